@@ -10,7 +10,7 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// The log has a line for each request once that is asked for, without what may be a secret.
+// If the access log is enabled, it has a line for each request, without query parameters that may be secret.
 func TestAccessLog(t *testing.T) {
 	for _, on := range []bool{false, true} {
 		var log bytes.Buffer
@@ -22,7 +22,7 @@ func TestAccessLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := strings.Contains(log.String(), "path=/am/json/serverinfo/*"); got != on || strings.Contains(log.String(), "secret=x") {
-			t.Errorf("asked for: %v; the log:\n%s", on, log.String())
+			t.Errorf("access log enabled: %v; the log:\n%s", on, log.String())
 		}
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// recalled adds a user and lets that one in without a password, by a persistent cookie.
+// recalled adds a user and logs the user in with a persistent cookie instead of a password. It returns the session
+// token and the cookie.
 func (s *site) recalled(name string) (token, cookie string) {
 	s.t.Helper()
 	s.remembering()
@@ -20,15 +21,15 @@ func (s *site) recalled(name string) (token, cookie string) {
 	return s.begin("Remember", "Cookie", cookie).member(s.t, "tokenId"), cookie
 }
 
-// resets is what somebody is answered who removes all own devices.
+// resets sends the request with which a user removes all of their own WebAuthn devices, and returns the response.
 func (s *site) resets(name, token string) answered {
 	s.t.Helper()
 	return s.do(http.MethodPost, below+"/users/"+name+"/devices/2fa/webauthn?_action=reset", "{}", "iPlanetDirectoryPro", token)
 }
 
-// accountEffects are those of what people may do with their own account.
+// accountEffects returns the tests for the settings that control what users may do with their own account.
 func accountEffects() map[string]func(*testing.T, *site) {
-	// takes shows that somebody may do something to the own account with a setting alone.
+	// takes checks that a self-service request is forbidden by default and allowed with the setting.
 	takes := func(method, body, setting string) func(*testing.T, *site) {
 		return func(t *testing.T, s *site) {
 			s.add("owner", firstPassword)
@@ -63,8 +64,8 @@ func accountEffects() map[string]func(*testing.T, *site) {
 	}
 }
 
-// Who was let in by a persistent cookie does what matters after a login with ForceAuth, and not
-// after a journey that asks for nothing; so it is for sessions that their holders keep.
+// A user who was logged in by a persistent cookie may make sensitive changes after a login with ForceAuth, but not
+// after a journey that asks for no credential. The same applies to client-side sessions.
 func TestFreshLogin(t *testing.T) {
 	s := newSite(t)
 	for _, clientSide := range []string{"false", "true"} {
@@ -84,19 +85,19 @@ func TestFreshLogin(t *testing.T) {
 			return token
 		}
 		if a := s.resets(name, again("Nothing")); a.status != http.StatusForbidden {
-			t.Errorf("after a journey that asks for nothing: %d %s", a.status, a.text)
+			t.Errorf("after a journey that asks for no credential: %d %s", a.status, a.text)
 		}
 		if a := s.resets(name, again("Remember", "X-OpenAM-Username", name, "X-OpenAM-Password", firstPassword)); a.status != http.StatusOK {
 			t.Errorf("after a login: %d %s", a.status, a.text)
 		}
 		if a := s.resets(name, again("Nothing")); a.status != http.StatusOK {
-			t.Errorf("and another journey: %d %s", a.status, a.text)
+			t.Errorf("after a login and then a journey that asks for no credential: %d %s", a.status, a.text)
 		}
 	}
 }
 
-// Who signs out everywhere else keeps this session, which is no new login, and browsers that remember one ask for
-// the password again.
+// A user who signs out of all other sessions keeps the current session, which does not count as a fresh login.
+// Browsers that have a remember-me cookie must enter the password again.
 func TestLogoutOthers(t *testing.T) {
 	s := newSite(t)
 	for _, clientSide := range []string{"false", "true"} {
@@ -115,16 +116,17 @@ func TestLogoutOthers(t *testing.T) {
 			t.Errorf("the other session: %d %s", a.status, a.text)
 		}
 		if a := s.resets(name, own); a.status != http.StatusForbidden {
-			t.Errorf("the own one, of somebody who has shown nothing: %d %s", a.status, a.text)
+			t.Errorf("the current session, whose user has entered no credential: %d %s, want 403", a.status, a.text)
 		}
 		if a := s.begin("Remember", "Cookie", cookie); a.member(t, "tokenId") != "" {
-			t.Errorf("a browser that remembers: %d %s", a.status, a.text)
+			t.Errorf("the remember-me cookie still logs the user in: %d %s", a.status, a.text)
 		}
 	}
 }
 
-// Who must change the password is asked for another one where the tree can ask, and refused
-// where it cannot, without a failure that counts; a new one ends that, whoever takes it.
+// A user who must change their password is asked for a new one if the journey can ask. Other journeys refuse the
+// login without counting a failure. A new password clears the requirement, whether it is set in a journey or with
+// changePassword.
 func TestPasswordThatMustBeChanged(t *testing.T) {
 	const check, askless = "70000000-0000-4000-8000-000000000009", "70000000-0000-4000-8000-000000000010"
 	s := newSite(t)
@@ -153,15 +155,15 @@ func TestPasswordThatMustBeChanged(t *testing.T) {
 	for range 3 {
 		a := s.enter("Askless", "asked", firstPassword)
 		if a.status != http.StatusUnauthorized || a.header.Get("Sojourn-Reason") != "expired" {
-			t.Fatalf("by a tree that cannot ask: %d %s %q", a.status, a.text, a.header.Get("Sojourn-Reason"))
+			t.Fatalf("with a journey that cannot ask for a new password: %d %s %q", a.status, a.text, a.header.Get("Sojourn-Reason"))
 		}
 	}
 	if why := s.latest().Reason; why != "the password must be changed" {
-		t.Errorf("operators are told %q", why)
+		t.Errorf("the login history has the reason %q", why)
 	}
 	a := s.enter("Store", "asked", firstPassword)
 	if !strings.Contains(a.text, "PASSWORD MUST BE RESET.") {
-		t.Errorf("by a tree that can ask: %d %s", a.status, a.text)
+		t.Errorf("with a journey that can ask for a new password: %d %s", a.status, a.text)
 	}
 	if a = s.reply(a, firstPassword, secondPassword, secondPassword, "0"); a.member(t, "tokenId") == "" {
 		t.Fatalf("%d %s", a.status, a.text)

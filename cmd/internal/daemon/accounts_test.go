@@ -15,8 +15,8 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// TestImportedOver: a user who is imported again with the same password is the same
-// account, and keeps its sessions. Another password ends them, and another ID makes it another account.
+// TestImportedOver checks that a user who is imported again with the same password keeps the account and its
+// sessions. A different password ends the sessions, and a different ID makes it a different account.
 func TestImportedOver(t *testing.T) {
 	s := newSite(t)
 	account := func() string {
@@ -55,8 +55,8 @@ func TestImportedOver(t *testing.T) {
 	}
 }
 
-// TestImportedHashes: a hash without a work factor never lies in the store, and gives way to
-// a new one at the first login. Imported again it neither ends sessions nor comes back.
+// TestImportedHashes checks that a hash without a work factor is never stored unwrapped, and that the first login
+// replaces it. Importing the user again neither ends sessions nor restores the old hash.
 func TestImportedHashes(t *testing.T) {
 	s := newSite(t)
 	sum := sha1.Sum([]byte(s.demo.Password + "saltsalt"))
@@ -71,16 +71,16 @@ func TestImportedHashes(t *testing.T) {
 		return who.Hash
 	}
 	if !password.IsWrapped(stored()) {
-		t.Error("the hash is stored as it came")
+		t.Error("the weak hash was stored without being wrapped")
 	}
 	token := s.token()
 	if renewed := stored(); password.NeedsRehash(renewed, s.hashing.Params()) || !s.valid(token) {
-		t.Errorf("after a login and another import the hash is an old one, or the session is over: %t", !s.valid(token))
+		t.Errorf("after a login and a second import, the old hash is back or the session has ended (ended: %t)", !s.valid(token))
 	}
 }
 
-// TestImportedByTheReleaseBefore: that has stored hashes as they came, and without a mark. One
-// that a login has replaced is still known when the same list is imported again.
+// TestImportedByTheReleaseBefore covers hashes that the previous release stored unchanged and without
+// ImportedHash. After a login has replaced such a hash, a repeated import of the same file still recognizes it.
 func TestImportedByTheReleaseBefore(t *testing.T) {
 	s := newSite(t)
 	key, err := pbkdf2.Key(sha256.New, s.demo.Password, []byte("saltsalt"), 1000, 32)
@@ -97,6 +97,6 @@ func TestImportedByTheReleaseBefore(t *testing.T) {
 	a := s.do(http.MethodPost, below+"/users?_action=import&overwrite=true", line, s.operator()...)
 	who, err := s.store.Identity(t.Context(), where, s.demo.User)
 	if a.member(t, "replaced") != "1" || err != nil || password.NeedsRehash(who.Hash, s.hashing.Params()) || !s.valid(token) {
-		t.Errorf("import: %s, %v; the session is over, or the old hash is back: %t", a.text, err, !s.valid(token))
+		t.Errorf("import: %s, %v; the old hash is back or the session has ended (ended: %t)", a.text, err, !s.valid(token))
 	}
 }

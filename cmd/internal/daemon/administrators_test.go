@@ -12,7 +12,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// chief adds an administrator of the realm, and is what logs in as that one.
+// chief adds an administrator of the realm. It returns a function that logs the administrator in with a journey
+// and returns the session token.
 func (s *site) chief(name string) func(tree string) string {
 	s.t.Helper()
 	if a := s.add(name, firstPassword); a.status != http.StatusCreated {
@@ -25,13 +26,13 @@ func (s *site) chief(name string) func(tree string) string {
 	return func(tree string) string { return s.enter(tree, name, firstPassword).member(s.t, "tokenId") }
 }
 
-// lists is the status of a list of a realm's users, which administrators may see.
+// lists returns the status of a request to list a realm's users, which administrators may do.
 func (s *site) lists(realm, token string) int {
 	s.t.Helper()
 	return s.do(http.MethodGet, realm+"/users?_queryFilter=true", "", "iPlanetDirectoryPro", token).status
 }
 
-// role is the highest whose deeds a session may do in the realm, where ann is a user.
+// role returns the highest role whose operations a session may perform in the realm. The user ann must exist.
 func (s *site) role(token string) realm.Role {
 	s.t.Helper()
 	held := realm.User
@@ -53,7 +54,8 @@ func (s *site) role(token string) realm.Role {
 	return held
 }
 
-// administratorEffects are those of settings that say how administrators log in.
+// administratorEffects returns the tests for the settings that control how administrators log in and who has a
+// role.
 func administratorEffects() map[string]func(*testing.T, *site) {
 	demands := func(setting string) func(*testing.T, *site) {
 		return func(t *testing.T, s *site) {
@@ -67,7 +69,7 @@ func administratorEffects() map[string]func(*testing.T, *site) {
 			}
 		}
 	}
-	// gives shows which role the members of a group have with a setting, for as long as they are in it.
+	// gives checks that a setting grants a role to the members of a group, for as long as they are in the group.
 	gives := func(list string, want realm.Role) func(*testing.T, *site) {
 		return func(t *testing.T, s *site) {
 			for _, name := range []string{"grouped", "ann"} {
@@ -98,8 +100,8 @@ func administratorEffects() map[string]func(*testing.T, *site) {
 	}
 }
 
-// An administrator of a realm has that realm alone, for as long as the right is there;
-// the account goes on without it.
+// A realm administrator has access only to that realm, and only while they have the role. The user can still log
+// in after the role is removed.
 func TestAdministratorOfARealm(t *testing.T) {
 	s := newSite(t)
 	token := s.chief("chief")("")
@@ -110,11 +112,11 @@ func TestAdministratorOfARealm(t *testing.T) {
 		t.Errorf("%d %s, the session is valid: %t", a.status, a.text, s.valid(token))
 	}
 	if status := s.lists(below, s.enter("", "chief", firstPassword).member(t, "tokenId")); status != http.StatusForbidden {
-		t.Errorf("without the right: %d", status)
+		t.Errorf("after the role was removed: %d, want 403", status)
 	}
 }
 
-// found are users as a repository finds them, or why it does not.
+// found is a fake repository whose Lookup returns a fixed user or error.
 type found struct {
 	identity.Repository
 
@@ -126,7 +128,7 @@ func (f found) Lookup(context.Context, realm.Name, string) (identity.Identity, e
 	return f.who, f.err
 }
 
-// grouped are realms in which the help desk has a role.
+// grouped is a fake source of realm settings in which the help desk group has the support role.
 type grouped struct{ err error }
 
 func (g grouped) SettingsIncludingInactive(context.Context, realm.Name) (*realm.Settings, error) {
@@ -135,8 +137,8 @@ func (g grouped) SettingsIncludingInactive(context.Context, realm.Name) (*realm.
 	return &settings, g.err
 }
 
-// Somebody who is gone, or disabled, has no role, though sessions may go on. Of whom nobody knows it,
-// nobody says so.
+// A deleted or disabled user has no role, even if their sessions are still valid. If the role cannot be
+// determined, the lookup returns an error.
 func TestRolesOf(t *testing.T) {
 	down := &unavailable.Error{Reason: "no lease"}
 	desk := identity.Identity{Name: "sam", Attributes: map[string][]string{"memberOf": {"CN=Desk"}}}

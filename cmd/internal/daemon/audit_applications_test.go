@@ -11,12 +11,12 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// The audit says who has logged in to which application, and which client was refused.
+// The audit log records who logged in to which application, and which OAuth client was refused.
 func TestAuditOfApplications(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
 	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
 	secrets := []string{appSecret}
-	t.Run("logins", func(t *testing.T) { // at whose end the settings go
+	t.Run("logins", func(t *testing.T) { // a subtest, so that the settings are removed before the member stops
 		s := &site{s.member, t, s.mails}
 		s.provider(`{` + skipping + `}`)
 		got := s.tokens()
@@ -37,10 +37,10 @@ func TestAuditOfApplications(t *testing.T) {
 		said = append(said, strings.Join([]string{path, strings.Join(e.HTTP.Request.Query["client_id"], " "), e.User, e.Response.Code}, " "))
 	}
 	if want := []string{"alpha/authorize app id=demo,ou=user,o=alpha,ou=services,ou=am-config 302", "alpha/access_token  id=app,ou=agent 200", "alpha/authorize nobody  400"}; !slices.Equal(said, want) {
-		t.Errorf("told: %q", said)
+		t.Errorf("access events: %q", said)
 	}
 	raw, err := os.ReadFile(filepath.Join(folder, "access.audit.json"))
 	if err != nil || slices.ContainsFunc(secrets, func(secret string) bool { return strings.Contains(string(raw), secret) }) {
-		t.Errorf("it has a secret, or is not there: %v", err)
+		t.Errorf("the audit file contains a secret or cannot be read: %v", err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"sojourn/cts/grant"
 )
 
-// What a user lets an application have is in the audit, and that it was taken back.
+// The audit log records the grant that a user gives to an application, and its revocation.
 func TestAuditOfGrants(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)

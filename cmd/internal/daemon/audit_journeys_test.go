@@ -14,8 +14,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// A journey has a line from its first page on, though nobody answers it, and another one when
-// somebody comes back to it.
+// A login has an audit event from its first page on, even if nobody submits the page, and another event when it is
+// resumed after a suspension.
 func TestAuditOfBeginnings(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
 	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
@@ -25,7 +25,7 @@ func TestAuditOfBeginnings(t *testing.T) {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
 	if a := s.resume(link); a.status != http.StatusUnauthorized {
-		t.Fatalf("a link that was used: %d %s", a.status, a.text)
+		t.Fatalf("reusing a link: %d %s", a.status, a.text)
 	}
 	if err := s.stop(); err != nil {
 		t.Fatal(err)
@@ -43,20 +43,20 @@ func TestAuditOfBeginnings(t *testing.T) {
 	first, journey := all[0], all[1:]
 	request := func(e audit.Event) bool { return e.TransactionID == first.TransactionID }
 	if info := first.Entries[0].Info; info.Address != "127.0.0.1" || first.Realm != "/alpha" || !slices.ContainsFunc(events(t, folder, "access"), request) {
-		t.Errorf("the page that was opened: %+v", first)
+		t.Errorf("wrong event for the login whose page was only opened: %+v", first)
 	}
 	for _, e := range journey {
 		if !slices.Equal(e.TrackingIDs, journey[0].TrackingIDs) || slices.Equal(e.TrackingIDs, first.TrackingIDs) {
-			t.Errorf("it is not found by its login: %+v", e)
+			t.Errorf("the event does not have the tracking ID of its login: %+v", e)
 		}
 	}
 	if journey[0].TransactionID != journey[1].TransactionID || journey[1].TransactionID == journey[2].TransactionID {
-		t.Errorf("the requests: %+v", journey)
+		t.Errorf("events must have the same transaction ID only if they belong to the same request: %+v", journey)
 	}
 }
 
-// Users whom journeys change are in the audit, with the login that did it. A lockout is nobody's
-// wish, and what stays as it was is no change.
+// The audit log records the changes that journeys make to users, with the login that made them. A lockout has no
+// acting user, and a write that changes nothing has no event.
 func TestAuditOfChangedUsers(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
 	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
@@ -90,7 +90,7 @@ func TestAuditOfChangedUsers(t *testing.T) {
 		}
 	}
 	for _, minutes := range []string{"0", "5"} {
-		t.Run("locked for "+minutes, func(t *testing.T) { // which puts settings and user back
+		t.Run("locked for "+minutes, func(t *testing.T) { // a subtest, so that its cleanup restores the settings and the user
 			s := &site{s.member, t, s.mails}
 			s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true,"loginFailureCount":1,"lockoutDuration":`+minutes+`}}`)
 			s.user(func(*identity.Identity) {})
@@ -114,7 +114,7 @@ func TestAuditOfChangedUsers(t *testing.T) {
 		if !slices.ContainsFunc(logins, func(l audit.Event) bool {
 			return l.TransactionID == e.TransactionID && slices.Equal(l.TrackingIDs, e.TrackingIDs)
 		}) {
-			t.Errorf("no login has done it: %+v", e)
+			t.Errorf("no login has the transaction ID and tracking IDs of this change: %+v", e)
 		}
 	}
 	if want := "CREATE id=sam givenName,inetuserstatus,mail,sn,sojournUnverifiedMail,userpassword by id=sam\nMODIFY id=sam mail,sojournUnverifiedMail by id=demo\n" +

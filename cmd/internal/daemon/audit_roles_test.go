@@ -9,8 +9,8 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// What people do by their roles has their names in the audit, also where it was refused; the operator is
-// whoever has the secret.
+// The audit log names the user who acts through a role, even if the request is refused. It names the holder of the
+// cluster secret "operator".
 func TestAuditOfRoles(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
@@ -19,7 +19,7 @@ func TestAuditOfRoles(t *testing.T) {
 		s.add(name, firstPassword)
 	}
 	s.put("sam", `{"sojournRole":"support"}`)
-	s.enter("", "ann", firstPassword) // while the password is enough
+	s.enter("", "ann", firstPassword) // before ann has a second factor
 	s.put("ann", `{"webauthnDeviceProfiles":["{\"uuid\":\"w1\"}"]}`)
 	sam := s.enter("", "sam", firstPassword).member(t, "tokenId")
 	const ann = below + "/users/ann"
@@ -59,6 +59,6 @@ func TestAuditOfRoles(t *testing.T) {
 		}
 	}
 	if refused != 1 {
-		t.Errorf("%d requests of sam were refused, they say", refused)
+		t.Errorf("the audit log has %d refused requests of sam, want 1", refused)
 	}
 }

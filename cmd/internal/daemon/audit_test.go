@@ -15,8 +15,8 @@ import (
 	"sojourn/cts/session"
 )
 
-// The file of the audit has a line for everything that became of a session, with
-// AM's names, and no secret.
+// The audit file has a line for each event in a session's life cycle, with PingAM's event names and without
+// secrets.
 func TestAuditFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "audit.jsonl")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.File = file }), nil)
@@ -70,14 +70,14 @@ func TestAuditFile(t *testing.T) {
 		t.Errorf("events %v, want %v", events, want)
 	}
 	if clients != 2 {
-		t.Errorf("%d lines have the client's address, of the login and of the logout", clients)
+		t.Errorf("%d lines have the client IP, want 2: the login and the logout", clients)
 	}
 	if secret, _, _ := strings.Cut(login.TokenID, "*"); bytes.Contains(raw, []byte(secret)) {
-		t.Error("a token is in it")
+		t.Error("the audit file contains the session token")
 	}
 }
 
-// A session that times out in the store has one line in the audit.
+// A session that times out in the store has exactly one line in the audit log.
 func TestTimeoutIsAuditedOnce(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	file := filepath.Join(t.TempDir(), "audit.jsonl")
@@ -96,7 +96,7 @@ func TestTimeoutIsAuditedOnce(t *testing.T) {
 		return n
 	}
 	users := []string{"first", "second"}
-	for i, user := range users { // by the time that the second has a line, the first has all
+	for i, user := range users { // once the second user has a line, all lines of the first have been written
 		past := time.Now().Add(-time.Hour)
 		x := session.New(session.Policy{MaxSession: time.Minute}, session.Principal{Realm: "/", Username: user, UniversalID: "id=" + user}, past)
 		x.ID = session.ID{byte(i + 1)}
@@ -106,31 +106,31 @@ func TestTimeoutIsAuditedOnce(t *testing.T) {
 		eventually(t, "the audit has a time-out", func() bool { return count(user) > 0 })
 	}
 	if n := count(users[0]); n != 1 {
-		t.Errorf("%d lines of one time-out", n)
+		t.Errorf("got %d lines for one timeout, want 1", n)
 	}
 }
 
-// An account that is closed has no sessions left, wherever they are kept; of those
-// that the holder keeps also the handle is enough to end one.
+// Disabling an account ends all of its sessions, both server-side and client-side. A client-side session can also
+// be ended by its handle.
 func TestClosedAccount(t *testing.T) {
 	s := newSite(t)
 	stored := s.token()
 	s.set("authentication", `{"general":{"statelessSessionsEnabled":true}}`)
 	first, second := s.token(), s.token()
 	if !s.stored(first).ClientSide || s.stored(stored).ClientSide || !s.valid(stored) {
-		t.Fatal("sessions of both kinds are wanted")
+		t.Fatal("the test needs a client-side session and a valid server-side session")
 	}
 	handle := s.stored(first).Handle()
 	if a := s.do("POST", below+"/sessions?_action=logoutByHandle", `{"sessionHandles":["`+string(handle)+`"]}`, s.operator()...); a.status != 200 {
 		t.Fatal(a.text)
 	}
 	if s.valid(first) || !s.valid(second) || !s.valid(stored) {
-		t.Error("by its handle another session ended")
+		t.Error("logoutByHandle did not end exactly the session with that handle")
 	}
 	if a := s.do("PUT", below+"/users/"+s.demo.User, `{"inetUserStatus":"Inactive"}`, s.operator()...); a.status != 200 {
 		t.Fatal(a.text)
 	}
 	if s.valid(second) || s.valid(stored) {
-		t.Error("the closed account has a session")
+		t.Error("the disabled account still has a valid session")
 	}
 }

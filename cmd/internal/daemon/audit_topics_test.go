@@ -16,7 +16,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// events are the lines of a topic.
+// events returns the audit events of a topic.
 func events(t *testing.T, folder, topic string) []audit.Event {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join(folder, topic+".audit.json"))
@@ -34,7 +34,8 @@ func events(t *testing.T, folder, topic string) []audit.Event {
 	return all
 }
 
-// Who logs in, out, or changes a setting is found in AM's four files, joined by AM's ids.
+// Logins, logouts and changes appear in PingAM's four audit files, and can be correlated by PingAM's transaction
+// IDs and tracking IDs.
 func TestAuditTopics(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)

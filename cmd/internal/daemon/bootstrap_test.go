@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// founded runs a member until it answers, hands it to look, and stops it.
+// founded runs a member until it is ready, passes it to look, stops it, and returns its log.
 func founded(t *testing.T, c Config, look func(*Daemon)) (said string) {
 	t.Helper()
 	var log bytes.Buffer
@@ -37,7 +37,7 @@ func founded(t *testing.T, c Config, look func(*Daemon)) (said string) {
 	return log.String()
 }
 
-// ended lets a member leave in order.
+// ended shuts a member down gracefully.
 func ended(t *testing.T, d *Daemon) error {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -58,8 +58,8 @@ func journeysOf(t *testing.T, d *Daemon) string {
 	return strings.Join(names, " ")
 }
 
-// A new server has a journey to log in with and a lockout, and says how to go on. What an operator
-// takes away does not come back.
+// A new server has a login journey and lockout settings, and logs how to add an administrator. A journey or
+// setting that an operator deletes is not installed again.
 func TestFirstJourney(t *testing.T) {
 	c := testConfig(t, func(c *config.Config) { c.SecretFile = "it's secret" })
 	want := func(want string) func(*Daemon) {
@@ -77,14 +77,14 @@ func TestFirstJourney(t *testing.T) {
 	failing := c
 	failing.HTTP.Addr = taken.Addr().String()
 	if d, err := New(t.Context(), failing); err == nil {
-		t.Error("two servers at one port", d.Close())
+		t.Error("a second server started on a port that is in use", d.Close())
 	}
 	if err := taken.Close(); err != nil {
 		t.Fatal(err)
 	}
 	said := founded(t, c, want("Login"))
 	if !strings.Contains(said, "sojourn users add amadmin --admin --password-stdin --server http://127.0.0.1:") || !strings.Contains(said, `/it'\\''s secret'`) {
-		t.Errorf("not told how to add an administrator:\n%s", said)
+		t.Errorf("the log does not explain how to add an administrator:\n%s", said)
 	}
 	said = founded(t, c, func(d *Daemon) {
 		want("Login")(d)
@@ -95,17 +95,17 @@ func TestFirstJourney(t *testing.T) {
 		}
 	})
 	if strings.Contains(said, "new cluster: installed") {
-		t.Errorf("told twice:\n%s", said)
+		t.Errorf("the installation was logged again after a restart:\n%s", said)
 	}
 	founded(t, c, func(d *Daemon) {
 		want("")(d)
 		if all, err := d.store.Documents(t.Context(), realm.KindGlobal, realm.Root); err != nil || len(all) > 0 {
-			t.Errorf("settings that an operator took away came back: %v, %v", all, err)
+			t.Errorf("settings that an operator deleted were installed again: %v, %v", all, err)
 		}
 	})
 }
 
-// The folder's journeys are those that there are.
+// A server that has a realms directory has only the journeys in that directory, and installs no default journey.
 func TestNoFirstJourneyBesideAFolder(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "Other.json"), []byte(folderJourney("Other", "UsernameCollectorNode")), 0o600); err != nil {
@@ -118,8 +118,8 @@ func TestNoFirstJourneyBesideAFolder(t *testing.T) {
 	})
 }
 
-// Members that found a cluster together make one journey, and one of them tells of it. A
-// cluster that is there gets none from a member that is new.
+// Members that bootstrap a cluster together install the login journey once, and only one of them logs it. A new
+// member of an existing cluster does not install the journey.
 func TestFirstJourneyOfACluster(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	listed := make([]string, 3)
@@ -135,7 +135,7 @@ func TestFirstJourneyOfACluster(t *testing.T) {
 	}
 	c := testConfig(t, func(c *config.Config) { c.Cluster.Join, c.Cluster.Expect = listed, 3 })
 	var log bytes.Buffer
-	c.Log = slog.New(slog.NewTextHandler(&log, nil)) // which writes one line at a time
+	c.Log = slog.New(slog.NewTextHandler(&log, nil)) // the handler serializes its writes
 	members := make([]*Daemon, len(listed))
 	together := func(do func(*Daemon) error) {
 		t.Helper()
@@ -163,12 +163,12 @@ func TestFirstJourneyOfACluster(t *testing.T) {
 		together(func(d *Daemon) error {
 			err := d.WaitReady(t.Context())
 			got := journeysOf(t, d)
-			// What another member has stored comes a moment later.
+			// A journey that another member has stored arrives a moment later.
 			for until := time.Now().Add(10 * time.Second); got != want && time.Now().Before(until); got = journeysOf(t, d) {
 				time.Sleep(time.Millisecond)
 			}
 			if got != want {
-				t.Errorf("a member that answers has the journeys %q, want %q", got, want)
+				t.Errorf("a ready member has the journeys %q, want %q", got, want)
 			}
 			return err
 		})
@@ -178,10 +178,10 @@ func TestFirstJourneyOfACluster(t *testing.T) {
 		t.Error(err)
 	}
 	together(func(d *Daemon) error { return ended(t, d) })
-	folders[2] = t.TempDir() // the member was replaced, with the configuration that it had
+	folders[2] = t.TempDir() // replaces the member with an empty one that has the same configuration
 	begin("")
 	together(func(d *Daemon) error { return ended(t, d) })
 	if told := strings.Count(log.String(), "new cluster: installed"); told != 1 {
-		t.Errorf("%d members tell of the journey:\n%s", told, log.String())
+		t.Errorf("%d members logged the installation of the journey, want 1:\n%s", told, log.String())
 	}
 }

@@ -20,7 +20,8 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// putCertificates writes a file with some that run out after as many days.
+// putCertificates writes a PEM file with one certificate for each value in days, which expires after that many
+// days.
 func putCertificates(t *testing.T, file string, days ...int) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -43,20 +44,19 @@ func putCertificates(t *testing.T, file string, days ...int) {
 	}
 }
 
-// lines takes what is written, a line at a time.
+// lines is a writer that sends each written line to the channel.
 type lines chan string
 
 func (l lines) Write(p []byte) (int, error) { l <- string(p); return len(p), nil }
 
-// A certificate that runs out is told every day from 30 days on, and not any more once its file
-// has a new one.
+// A certificate that expires within 30 days is logged once a day, until its file contains a new certificate.
 func TestCertificatesRunOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, folder := make(lines, 9), t.TempDir()
 		d := &Daemon{config: Config{Log: slog.New(slog.NewTextHandler(log, nil))}}
 		d.config.HTTP.TLSCert, d.config.Cluster.TLSCA = filepath.Join(folder, "cert.pem"), filepath.Join(folder, "ca.pem")
 		putCertificates(t, d.config.HTTP.TLSCert, 31, 90)
-		putCertificates(t, d.config.Cluster.TLSCA, 1, 90) // the old authority beside the new
+		putCertificates(t, d.config.Cluster.TLSCA, 1, 90) // the old CA certificate together with the new one
 		ctx, stop := context.WithCancel(t.Context())
 		go d.watchCertificateExpiry(ctx)
 		told := func(after time.Duration) string {
@@ -70,19 +70,19 @@ func TestCertificatesRunOut(t *testing.T) {
 		}
 		const day = 24 * time.Hour
 		if got := told(day); got != "" {
-			t.Errorf("told too early: %s", got)
+			t.Errorf("warned too early: %s", got)
 		}
 		if got := told(2 * day); strings.Count(got, "certificate=http.tlsCert") != 2 || strings.Count(got, "\n") != 2 || !strings.Contains(got, "days=29") {
-			t.Errorf("told in two days:\n%s", got)
+			t.Errorf("want two warnings about http.tlsCert in two days, got:\n%s", got)
 		}
 		putCertificates(t, d.config.HTTP.TLSCert, 90)
 		if got := told(2 * day); got != "" {
-			t.Errorf("told of a new one: %s", got)
+			t.Errorf("warned about a renewed certificate: %s", got)
 		}
 		stop()
 		synctest.Wait()
 	})
 	if ends := certificateExpiries(config.Config{HTTP: config.HTTP{TLSCert: "no such file"}}); len(ends) != 0 {
-		t.Errorf("%v", ends)
+		t.Errorf("got the expiry times %v for a file that does not exist", ends)
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// pair writes a certificate and its key as an editor on Windows saves them.
+// pair writes a certificate and its key as a Windows editor saves them, with a byte order mark and CRLF.
 func pair(t *testing.T, dir string) (cert, key string) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -45,7 +45,7 @@ func pair(t *testing.T, dir string) (cert, key string) {
 	return filepath.Join(dir, "CERTIFICATE"), filepath.Join(dir, "PRIVATE KEY")
 }
 
-// Whatever a start refuses of a configuration, Check has told, in the same words.
+// Check reports each configuration problem that makes New fail, with the key that causes it.
 func TestCheckTellsWhatNewRefuses(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := pair(t, dir)
@@ -55,7 +55,7 @@ func TestCheckTellsWhatNewRefuses(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		change func(*config.Config)
-		key    string // of the fault
+		key    string // the key of the expected problem
 	}{
 		"certificate":      {func(c *config.Config) { c.HTTP.TLSCert, c.HTTP.TLSKey = cert, cert }, "http.tlsCert"},
 		"key of the data":  {func(c *config.Config) { c.Encryption.Enabled, c.Encryption.KeyFile = true, cert }, "encryption.keyFile"},
@@ -88,10 +88,10 @@ func TestCheckTellsWhatNewRefuses(t *testing.T) {
 			tc.change(&c.Config)
 			faults := Check(c.Config)
 			if len(faults) != 1 || faults[0].Key != tc.key {
-				t.Fatalf("Check says %v, want a fault of %s", faults, tc.key)
+				t.Fatalf("Check returned %v, want one problem for %s", faults, tc.key)
 			}
 			if d, err := New(t.Context(), c); err == nil {
-				t.Errorf("%v is no obstacle to a start", faults)
+				t.Errorf("the member started despite %v", faults)
 				_ = d.Close()
 			}
 		})
@@ -109,7 +109,7 @@ func TestCheckTellsWhatNewRefuses(t *testing.T) {
 	_ = conn.Close()
 }
 
-// Links in mails lead to where people reach the server, or a warning names the setting.
+// Links in emails use a URL at which users can reach the server. Otherwise, a warning names http.publicURL.
 func TestOwnSite(t *testing.T) {
 	machine, err := os.Hostname()
 	if err != nil {
@@ -131,7 +131,7 @@ func TestOwnSite(t *testing.T) {
 	} {
 		c := config.Config{HTTP: tt.http, Dev: tt.dev}
 		if len(Warnings(c)) > 0 {
-			t.Errorf("%+v: a warning, though no mails are sent", tt.http)
+			t.Errorf("%+v: got a warning although no emails are sent", tt.http)
 		}
 		c.Mail.Host = "smtp.example.com"
 		told := Warnings(c)

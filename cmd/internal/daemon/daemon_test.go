@@ -24,15 +24,15 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if slices.Equal(os.Args[1:], []string{workers.Subcommand}) { // members of tests have scripts, too
+	if slices.Equal(os.Args[1:], []string{workers.Subcommand}) { // members in tests also start script workers
 		os.Exit(workers.Main())
 	}
 	testenv.UseTmpfs()
 	flag.Parse()
-	if err := flag.Set("test.parallel", "4"); err != nil { // they wait, whatever the number of processors
+	if err := flag.Set("test.parallel", "4"); err != nil { // parallel tests mostly wait, so this need not depend on the CPU count
 		panic(err)
 	}
-	// Gossip ends without waiting for a probe that is under way.
+	// memberlist shuts down without waiting for a probe in progress.
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 
@@ -41,7 +41,7 @@ type member struct {
 	*Daemon
 	demo Demo
 	base string
-	// stop ends it and returns what Run returned.
+	// stop shuts the member down and returns the result of Run.
 	stop func() error
 }
 
@@ -63,7 +63,7 @@ func testConfig(t testing.TB, change func(*config.Config)) Config {
 	return Config{Config: c, Secret: master, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}
 }
 
-// start starts a member whose run it is given, nil for Run.
+// start starts a member and runs it with the given function, or with Run if run is nil.
 func start(t testing.TB, c Config, run func(*Daemon, context.Context) error) *member {
 	t.Helper()
 	d, err := New(t.Context(), c)
@@ -101,7 +101,7 @@ func start(t testing.TB, c Config, run func(*Daemon, context.Context) error) *me
 	return m
 }
 
-// ask sends one request on a connection of its own.
+// ask sends one request on a new connection, and returns the status and the body.
 func (m *member) ask(t testing.TB, method, path string, body io.Reader, headers ...string) (int, string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -133,7 +133,7 @@ func (m *member) login(t testing.TB, password string) (int, string) {
 	return m.ask(t, http.MethodPost, "/json/authenticate", nil, "X-OpenAM-Username", m.demo.User, "X-OpenAM-Password", password)
 }
 
-// operator is the header of the operator's token.
+// operator returns the name and value of the header that carries the operator token.
 func (m *member) operator() []string {
 	return []string{"Authorization", "Bearer " + m.config.Secret.OperatorToken().Reveal()}
 }
@@ -147,7 +147,7 @@ func TestRunStopsInOrder(t *testing.T) {
 	if err := m.stop(); err != nil {
 		t.Fatal(err)
 	}
-	again, err := New(t.Context(), c) // nothing holds the folder any more
+	again, err := New(t.Context(), c) // the data directory is no longer locked
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestRunStopsInOrder(t *testing.T) {
 	}
 }
 
-// failing is a store that fails when it is told to.
+// failing is a fake store that fails once its channel is closed.
 type failing struct{ failed chan struct{} }
 
 var errFailing = errors.New("the log cannot be applied: bad entry")
@@ -174,7 +174,7 @@ func (f failing) Failure() error {
 	}
 }
 
-// A store that cannot go on ends the member in order, with an error.
+// If the store fails, the member shuts down gracefully and Run returns the error.
 func TestFailedStoreEndsTheMember(t *testing.T) {
 	c := testConfig(t, nil)
 	store := failing{make(chan struct{})}
@@ -194,7 +194,7 @@ func TestFailedStoreEndsTheMember(t *testing.T) {
 			t.Errorf("Run = %v", err)
 		}
 	case <-time.After(20 * time.Second):
-		t.Fatal("the member goes on")
+		t.Fatal("the member is still running after its store failed")
 	}
 	_ = m.stop()
 	again, err := New(t.Context(), c)
@@ -206,7 +206,7 @@ func TestFailedStoreEndsTheMember(t *testing.T) {
 	}
 }
 
-// crowded is a store that answers and has no room for anything new.
+// crowded is a fake store that is ready but has no free disk space.
 type crowded struct{ failing }
 
 func (crowded) CheckDiskSpace() error { return errFailing }
@@ -216,18 +216,18 @@ func TestHealth(t *testing.T) {
 	var leaving atomic.Bool
 	h := healthChecker{store, &leaving}
 	if h.Live() != nil || h.Ready() != nil {
-		t.Error("a store that is well")
+		t.Error("with a healthy store, the member must be live and ready")
 	}
 	if full := (healthChecker{crowded{store}, &leaving}); full.Live() != nil || full.Ready() == nil || full.ReadyForReads() != nil {
-		t.Error("a store without room")
+		t.Error("with a full disk, the member must be live and ready only for reads")
 	}
 	leaving.Store(true)
 	if h.Live() != nil || h.Ready() == nil {
-		t.Error("a member that leaves")
+		t.Error("a member that is shutting down must be live but not ready")
 	}
 	leaving.Store(false)
 	close(store.failed)
 	if h.Live() == nil || h.Ready() == nil {
-		t.Error("a store that has failed")
+		t.Error("with a failed store, the member must be neither live nor ready")
 	}
 }

@@ -107,7 +107,8 @@ func TestLoginByEmail(t *testing.T) {
 	}
 }
 
-// A node that took the address for a name found no second factor, so the address must not pass.
+// A node that treated the email address as a username found no second factor, so a login with the address must
+// fail.
 func TestEmailDoesNotSkipEarlierChecks(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

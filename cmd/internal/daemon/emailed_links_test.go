@@ -176,7 +176,7 @@ func testOldTemplateIsBranded(t *testing.T, s *site) {
 		email := <-s.mails.mails
 		for _, part := range []string{"multipart/alternative", "text/html", "<logo.png>", `From: "Example Shop"`, "valid for 1 hour"} {
 			if strings.Contains(email, part) != tc.branded {
-				t.Errorf("branded is %v, but not as to %q:\n%s", tc.branded, part, email)
+				t.Errorf("branded is %v, but the presence of %q does not match that:\n%s", tc.branded, part, email)
 			}
 		}
 	}

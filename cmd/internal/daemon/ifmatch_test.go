@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Of two administrators who change, or remove, the same revision of a user at one
-// time, one is refused.
+// If two administrators update the same revision of a user concurrently, one gets 412. A delete with an outdated
+// revision also gets 412.
 func TestIfMatchOnUsers(t *testing.T) {
 	s := newSite(t)
 	path := below + "/users/" + s.demo.User
@@ -23,7 +23,7 @@ func TestIfMatchOnUsers(t *testing.T) {
 		}
 		both.Wait()
 		if told != [2]int{200, 412} && told != [2]int{412, 200} {
-			t.Fatalf("round %d: the two were told %v", round, told)
+			t.Fatalf("round %d: got the statuses %v, want one 200 and one 412", round, told)
 		}
 	}
 	old := s.do("GET", path, "", s.operator()...).header.Get("Etag")
@@ -31,7 +31,7 @@ func TestIfMatchOnUsers(t *testing.T) {
 		t.Fatal(a.text)
 	}
 	if a := s.do("DELETE", path, "", append(s.operator(), "If-Match", old)...); a.status != 412 {
-		t.Errorf("an old revision is removed: %d %s", a.status, a.text)
+		t.Errorf("delete with an outdated revision: %d %s, want 412", a.status, a.text)
 	}
 	now := s.do("GET", path, "", s.operator()...).header.Get("Etag")
 	if a := s.do("DELETE", path, "", append(s.operator(), "If-Match", now)...); a.status != 200 {

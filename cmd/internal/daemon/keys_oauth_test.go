@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// checked is the id of the key that a text is signed with, if one of a set has signed it.
+// checked verifies a JWS with a key set, and returns the ID of the signing key.
 func checked(t *testing.T, text string, set *jose.JSONWebKeySet) string {
 	t.Helper()
 	signed, err := jose.ParseSignedCompact(text, []jose.SignatureAlgorithm{jose.RS256, jose.PS256, jose.ES256})
@@ -22,7 +22,7 @@ func checked(t *testing.T, text string, set *jose.JSONWebKeySet) string {
 	kid := signed.Signatures[0].Header.KeyID
 	keys := set.Key(kid)
 	if len(keys) != 1 || !keys[0].IsPublic() || keys[0].Use != "sig" || keys[0].Algorithm != signed.Signatures[0].Header.Algorithm {
-		t.Fatalf("%d keys are called %s", len(keys), kid)
+		t.Fatalf("found %d keys with the ID %s, want one public signing key for the token's algorithm", len(keys), kid)
 	}
 	if _, err := signed.Verify(keys[0]); err != nil {
 		t.Fatal(err)
@@ -30,8 +30,8 @@ func checked(t *testing.T, text string, set *jose.JSONWebKeySet) string {
 	return kid
 }
 
-// The first sign-ins come to two members at once, before anybody has made a key. All are
-// answered, and any member's keys check any other's tokens.
+// The first sign-ins reach two members at once, before any signing key exists. All of them succeed, and each
+// member's public keys verify the tokens of both.
 func TestFirstSignIns(t *testing.T) {
 	managers := twoManagers(t)
 	var all sync.WaitGroup
@@ -56,12 +56,12 @@ func TestFirstSignIns(t *testing.T) {
 		}
 	}
 	if _, err := managers[0].Sign(t.Context(), "none", nil); err == nil {
-		t.Error("signed with no key")
+		t.Error("Sign accepted the algorithm \"none\"")
 	}
 }
 
-// Who has read the keys just before a rotation can check what is signed for an hour, and who
-// comes with an old ID token after many rotations is known.
+// A client that fetched the public keys just before a rotation can verify new tokens until the publication delay
+// has passed. An old ID token can still be verified long after the rotation.
 func TestSigningKeysRotate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newLagging(t, 1).managers[0]
@@ -102,7 +102,8 @@ func TestSigningKeysRotate(t *testing.T) {
 	})
 }
 
-// What applications are given can be opened for as long as any realm lets it live.
+// After a rotation, tokens that were issued to applications can be decrypted for the longest token lifetime of any
+// realm.
 func TestGrantKeysAreKept(t *testing.T) {
 	k := newLagging(t, 1).managers[0]
 	k.cfg.Realms.(*oneRealm).settings.Provider = &realm.Provider{RefreshTokenLifetime: 100 * 24 * time.Hour}
@@ -111,6 +112,6 @@ func TestGrantKeysAreKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	if until := all[0].Generations[0].Until; until == nil || time.Until(*until) < 99*24*time.Hour {
-		t.Errorf("the keys before are accepted until %v", until)
+		t.Errorf("the previous keys are accepted until %v, want about 100 days from now", until)
 	}
 }

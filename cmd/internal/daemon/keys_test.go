@@ -28,13 +28,13 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// lagging is a store of which each member knows a part: a write that returns has
-// reached all of them, and one that fails may have reached some, later or never.
+// lagging is a fake replicated store in which members can lag behind. A successful write has reached all members.
+// A failed write may reach members later, or never.
 type lagging struct {
 	log      []realm.Document
 	applied  []int
 	managers []*keyManager
-	// outcome says how the next write goes; nil: well.
+	// outcome returns the outcome of the next write. If it is nil, all writes succeed.
 	outcome func() outcome
 }
 
@@ -42,8 +42,8 @@ type outcome int
 
 const (
 	done outcome = iota
-	lost         // it never was
-	late         // it is in the log, and nobody has waited for the others
+	lost         // the write never reaches the log
+	late         // the write is in the log, but fails before the members have applied it
 )
 
 var errLost = &unavailable.Error{Reason: "the leader has changed"}
@@ -87,7 +87,7 @@ func (l *lagging) apply(member, to int) {
 	}
 }
 
-// part is the store as one member knows it.
+// part is one member's view of the store.
 type part struct {
 	*lagging
 	member int
@@ -168,8 +168,8 @@ func newLagging(t *testing.T, members int) *lagging {
 	return l
 }
 
-// Whatever happens to a rotation, and whoever takes it up again: no member ever
-// uses a generation that another does not accept.
+// However a rotation fails, and whichever member retries it, no member ever uses a key generation that another
+// member does not accept.
 func TestNobodyMeetsAKeyThatItDoesNotHave(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		const members = 3
@@ -189,7 +189,7 @@ func TestNobodyMeetsAKeyThatItDoesNotHave(t *testing.T) {
 			for _, a := range l.managers {
 				for _, b := range l.managers {
 					if active := a.AuthIDKeys().Active; !accepts(b.AuthIDKeys(), active) {
-						rt.Fatalf("a member uses a key that another does not accept; they know %v of %d writes", l.applied, len(l.log))
+						rt.Fatalf("a member uses a key that another does not accept; the members have applied %v of %d writes", l.applied, len(l.log))
 					}
 				}
 			}
@@ -201,11 +201,11 @@ func accepts(k *wire.AuthIDKeys, key []byte) bool {
 	return bytes.Equal(k.Active, key) || slices.ContainsFunc(k.Older, func(other []byte) bool { return bytes.Equal(other, key) })
 }
 
-// A rotation that nobody disturbs ends at the generation it began, also when the
-// one before it was left half done.
+// A rotation that follows a half-finished rotation activates the generation that was already announced, instead of
+// creating another.
 func TestHalfARotationIsFinished(t *testing.T) {
 	l := newLagging(t, 3)
-	fate := []outcome{done, lost} // announced, and then the operator's member loses the leader
+	fate := []outcome{done, lost} // the generation is announced, and then the member loses contact with the leader
 	l.outcome = func() outcome {
 		if len(fate) == 0 {
 			return done
@@ -227,19 +227,19 @@ func TestHalfARotationIsFinished(t *testing.T) {
 	first := l.managers[2].AuthIDKeys().Active
 	r, err := rotate(1)
 	if err != nil || len(r.Generations) != 2 || r.Generations[1].State != wire.KeyActive || r.Generations[0].State != wire.KeyAccepted {
-		t.Fatalf("the second: %+v, %v", r, err)
+		t.Fatalf("the second rotation: %+v, %v", r, err)
 	}
 	if len(l.log) != 3 {
-		t.Errorf("%d writes: the generation must be announced once more, and used", len(l.log))
+		t.Errorf("got %d writes, want 3: the second rotation must announce the generation again and then activate it", len(l.log))
 	}
 	for member, k := range l.managers {
 		if bytes.Equal(k.AuthIDKeys().Active, first) || !accepts(k.AuthIDKeys(), first) {
-			t.Errorf("member %d still uses the first generation, or accepts it no more", member)
+			t.Errorf("member %d still uses the first generation, or no longer accepts it", member)
 		}
 	}
 }
 
-// twoManagers have the keys of two members, over one store.
+// twoManagers returns the key managers of two members that share one store.
 func twoManagers(t *testing.T) (managers []*keyManager) {
 	t.Helper()
 	store := ctstest.Open(t, cts.Config{OnDocument: func(kind realm.DocumentKind, _ realm.Name) {
@@ -254,7 +254,7 @@ func twoManagers(t *testing.T) (managers []*keyManager) {
 	return managers
 }
 
-// Two operators at once make one new generation.
+// Two concurrent rotations both succeed, and normally create only one new generation.
 func TestTwoRotationsAtOnce(t *testing.T) {
 	managers := twoManagers(t)
 	var both sync.WaitGroup
@@ -272,15 +272,15 @@ func TestTwoRotationsAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range all {
-		// The second may have come when the first was through with a ring.
+		// The second rotation may reach a key ring after the first has finished with it.
 		if n := len(r.Generations); n < 2 || n > 3 || r.Generations[n-1].State != wire.KeyActive {
 			t.Errorf("%+v", r)
 		}
 	}
 }
 
-// What was made before a rotation is good until its generation ends, and no
-// longer; and what a member without the store makes it make with keys it has.
+// Tokens from before a rotation are valid until their key generation expires, and no longer. Another member
+// accepts the tokens of the new generation.
 func TestKeysEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLagging(t, 2)
@@ -306,43 +306,42 @@ func TestKeysEnd(t *testing.T) {
 			return err == nil
 		}
 		if !good() {
-			t.Error("what was made before the rotation is worth nothing after it")
+			t.Error("a token from before the rotation is invalid right after it")
 		}
 		if again := k.SessionKeys().NewToken(journeyID, 7, "01"); again == marked || k.SessionKeys().SessionID(journeyID) != id {
-			t.Error("the mark has not changed, or the session's id has")
+			t.Error("the rotation must change the token's MAC, but not the session ID")
 		}
 		time.Sleep(time.Hour - time.Second)
 		if !good() {
-			t.Error("a generation ends too early")
+			t.Error("the old generation expired too early")
 		}
 		time.Sleep(time.Second)
 		if good() {
-			t.Error("a generation does not end")
+			t.Error("the old generation did not expire")
 		}
 		for _, m := range l.managers {
 			m.now = func() time.Time { return time.Now().Add(-time.Minute) }
 		}
 		if !good() {
-			t.Error("the keys do not follow a clock that was set back")
+			t.Error("the old generation is still expired after the clock was set back")
 		}
 		fresh, err := codec.Seal(clientside.Session, how, clientside.Content{Subject: "demo"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := clientside.New(l.managers[1].ClientSideKeys, rand.Reader).Open(clientside.Session, fresh); err != nil {
-			t.Errorf("what the new generation has made: %v", err)
+			t.Errorf("another member cannot open a token of the new generation: %v", err)
 		}
 	})
 }
 
-// The generation before is accepted for as long as any realm lets a journey or a
-// session live.
+// The previous generation is accepted for the longest login or session lifetime of any realm.
 func TestKeepIsLongEnough(t *testing.T) {
 	l := newLagging(t, 1)
 	k := l.managers[0]
 	k.cfg.Realms.(*oneRealm).settings.MaxSession = 90 * 24 * time.Hour
 	for p, want := range map[clientside.RingID]time.Duration{clientside.AuthID: 24 * time.Hour, clientside.TokenMAC: 90 * 24 * time.Hour} {
-		before := time.Now().Truncate(time.Millisecond) // as a listing tells it
+		before := time.Now().Truncate(time.Millisecond) // the precision of the key listing
 		all, err := k.Rotate(t.Context(), []string{string(p)}, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -353,7 +352,8 @@ func TestKeepIsLongEnough(t *testing.T) {
 	}
 }
 
-// Settings that want a private key get it, once, sealed, and for what they want.
+// If a realm's settings require a private key, the key is generated once, stored encrypted, and created only for
+// the purpose that needs it.
 func TestPrivateKeysAreMade(t *testing.T) {
 	var log bytes.Buffer
 	l, s := &lagging{applied: make([]int, 1)}, testSecret(t)
@@ -373,13 +373,13 @@ func TestPrivateKeysAreMade(t *testing.T) {
 		}
 	}
 	if len(l.log) != 2 {
-		t.Errorf("%d writes for one key", len(l.log))
+		t.Errorf("got %d writes for one key, want 2", len(l.log))
 	}
 	if _, err := codec.Seal(clientside.Session, settings.ClientSide, clientside.Content{}); err != nil {
 		t.Error(err)
 	}
 	if _, err := codec.Seal(clientside.Journey, settings.ClientSide, clientside.Content{}); !errors.As(err, &missing) {
-		t.Errorf("journeys have a key that no realm asks for: %v", err)
+		t.Errorf("journeys have a private key although no realm requires one: %v", err)
 	}
 	if _, err := k.Rotate(t.Context(), []string{string(clientside.SessionSigning)}, nil); err != nil {
 		t.Fatal(err)
@@ -406,8 +406,9 @@ func TestPrivateKeysAreMade(t *testing.T) {
 	}
 }
 
-// A text of a newer key than any here is not judged while this member is cut
-// off, read once it has learned of the key, and a forgery when it has them all.
+// A member may receive a token whose key is newer than any that it knows. Without a quorum, it does not decide
+// whether the token is valid. If it is up to date and still lacks the key, the token is invalid. Once the key
+// arrives, it opens the token.
 func TestNewerKeys(t *testing.T) {
 	l := newLagging(t, 2)
 	ahead, behind := l.managers[0], l.managers[1]
@@ -423,15 +424,15 @@ func TestNewerKeys(t *testing.T) {
 	var newer *clientside.NewerKeyError
 	behind.cfg.CheckQuorum = func(context.Context) error { return errLost }
 	if _, err := behind.Codec().Open(clientside.PersistentCookie, text); !errors.As(err, &newer) {
-		t.Errorf("while cut off: %v", err)
+		t.Errorf("without a quorum: got %v, want a NewerKeyError", err)
 	}
 	behind.cfg.CheckQuorum = func(context.Context) error { return nil }
 	if _, err := behind.Codec().Open(clientside.PersistentCookie, text); !errors.Is(err, clientside.ErrInvalidToken) {
-		t.Errorf("with all keys that there are: %v", err)
+		t.Errorf("on an up-to-date member that lacks the key: got %v, want ErrInvalidToken", err)
 	}
 	behind.cfg.CheckQuorum = func(context.Context) error { l.apply(1, 1); return nil }
 	if c, err := behind.Codec().Open(clientside.PersistentCookie, text); err != nil || c.Subject != "demo" {
-		t.Errorf("once the key has come: %+v, %v", c, err)
+		t.Errorf("after the key has arrived: %+v, %v", c, err)
 	}
 }
 
@@ -440,7 +441,7 @@ func TestRotateRefuses(t *testing.T) {
 	k := l.managers[0]
 	var refused *api.ConflictError
 	if _, err := k.Rotate(t.Context(), []string{"frob"}, nil); !errors.As(err, &refused) {
-		t.Errorf("a purpose that is none: %v", err)
+		t.Errorf("unknown purpose: got %v, want a conflict", err)
 	}
 	for range clientside.MaxGenerations - 1 {
 		if _, err := k.Rotate(t.Context(), []string{string(clientside.AuthID)}, nil); err != nil {
@@ -452,18 +453,18 @@ func TestRotateRefuses(t *testing.T) {
 	}
 	k.cfg.CheckQuorum = func(context.Context) error { return errLost }
 	if _, err := k.Keys(t.Context()); !errors.Is(err, errLost) {
-		t.Errorf("listed while cut off: %v", err)
+		t.Errorf("listing keys without a quorum: got %v, want the quorum error", err)
 	}
 }
 
-// The first generation is what members derived before there were any others.
+// The first generation has the keys that members derived from the secret before key rotation existed.
 func TestFirstGenerationIsOfBefore(t *testing.T) {
 	l, s := &lagging{applied: make([]int, 1)}, testSecret(t)
 	k := testManager(t, part{l, 0}, s, slog.New(slog.DiscardHandler))
 	if !bytes.Equal(k.AuthIDKeys().Active, s.Derive(secret.AuthID)) {
-		t.Error("authIds have another key")
+		t.Error("the authId key is not the one that is derived from the secret")
 	}
 	if want := session.NewTokenKeys(s.Derive(secret.TokenSecret), s.Derive(secret.TokenMark)); k.SessionKeys().NewToken([16]byte{1}, 7, "01") != want.NewToken([16]byte{1}, 7, "01") {
-		t.Error("tokens have other keys")
+		t.Error("the session token keys are not the ones that are derived from the secret")
 	}
 }

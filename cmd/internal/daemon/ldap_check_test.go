@@ -14,8 +14,9 @@ import (
 	"sojourn/http/wire"
 )
 
-// directoryServer answers binds, searches and changes on a loopback port with a result code.
-// It has one entry, that of ann, for searches that name her or all.
+// directoryServer starts a fake LDAP server on a loopback port, which responds to binds, searches and
+// modifications with the given result code. Its only entry is ann, which it returns for searches for her or for
+// all users.
 func directoryServer(t *testing.T, code byte) config.LDAP {
 	t.Helper()
 	port, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -38,7 +39,7 @@ func directoryServer(t *testing.T, code byte) config.LDAP {
 	}
 }
 
-// converse reads messages of BER whose ids have one byte.
+// converse serves one LDAP connection. It supports only BER messages whose message ID is one byte long.
 func converse(c net.Conn, code byte) {
 	defer func() { _ = c.Close() }()
 	for {
@@ -47,7 +48,7 @@ func converse(c net.Conn, code byte) {
 			return
 		}
 		length := int(head[1])
-		if length > 127 { // then so many bytes say it
+		if length > 127 { // long form: the low bits give the number of length bytes
 			more := make([]byte, length-128)
 			if _, err := io.ReadFull(c, more); err != nil {
 				return
@@ -77,14 +78,15 @@ func converse(c net.Conn, code byte) {
 	}
 }
 
-// ber is a short value of BER.
+// ber encodes a BER value that is shorter than 128 bytes.
 func ber(tag byte, parts ...[]byte) []byte {
 	value := slices.Concat(parts...)
 	return append([]byte{tag, byte(len(value))}, value...)
 }
 
-// Where a realm's users stand in a directory, the API speaks of them, and says of what the
-// directory does not take whose it is. Nobody is put where nobody logs in.
+// If a realm's users are in an LDAP directory, the API reads them from there. It refuses a change that the
+// directory does not allow, with an error that names the server. It does not create local users, who could never
+// log in.
 func TestUsersOfADirectory(t *testing.T) {
 	c := testConfig(t, func(c *config.Config) {
 		c.LDAP = []config.LDAP{directoryServer(t, 0)}
@@ -128,23 +130,24 @@ func TestUsersOfADirectory(t *testing.T) {
 		}
 	}
 	if err := change(wire.User{Name: "ann", Attributes: map[string][]string{"mail": {"ann@example.com"}}}); err != nil {
-		t.Errorf("what the directory takes: %v", err)
+		t.Errorf("changing a writable attribute: %v", err)
 	}
 }
 
-// That a directory has no such user is how it ought to answer.
+// CheckLDAP succeeds if the directory responds that the probe user does not exist, and fails if the directory
+// refuses the request or is unreachable.
 func TestTryDirectory(t *testing.T) {
 	if _, err := CheckLDAP(t.Context(), directoryServer(t, 0), ""); err != nil {
-		t.Errorf("a directory that answers: %v", err)
+		t.Errorf("a working directory: %v", err)
 	}
 	const insufficientAccessRights = 50
 	if _, err := CheckLDAP(t.Context(), directoryServer(t, insufficientAccessRights), ""); err == nil {
-		t.Error("a directory that refuses is taken for good")
+		t.Error("CheckLDAP succeeded although the directory denies access")
 	}
 	gone := directoryServer(t, 0)
 	gone.Servers = []string{"ldap://127.0.0.1:1"}
 	if _, err := CheckLDAP(t.Context(), gone, ""); err == nil || !strings.Contains(err.Error(), "refused") {
-		t.Errorf("no directory: %v", err)
+		t.Errorf("unreachable directory: got %v, want a refused connection", err)
 	}
 }
 

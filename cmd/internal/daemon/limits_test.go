@@ -18,7 +18,7 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// patience is longer than what the tests set, and shorter than all defaults.
+// patience is longer than the timeouts that the tests set, and shorter than all default timeouts.
 const patience = 4 * time.Second
 
 // dial opens a connection and sends text on it.
@@ -39,14 +39,13 @@ func (m *member) dial(t *testing.T, text string) net.Conn {
 	return conn
 }
 
-// answer is the status of the next answer on a connection, zero when it was
-// closed without one.
+// answer returns the status of the next response on a connection, or 0 if the connection closes without one.
 func answer(t *testing.T, conn net.Conn) int {
 	t.Helper()
 	r, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
-		if ne, ok := err.(net.Error); ok && ne.Timeout() { //nolint:errorlint // as it comes from net
-			t.Fatal("no answer, and the connection is open")
+		if ne, ok := err.(net.Error); ok && ne.Timeout() { //nolint:errorlint // net returns the error unwrapped
+			t.Fatal("got no response, and the connection is still open")
 		}
 		return 0
 	}
@@ -56,7 +55,7 @@ func answer(t *testing.T, conn net.Conn) int {
 
 const half = "POST /am/json/authenticate HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{"
 
-// awaited begins a request whose body the server is reading when it returns.
+// awaited starts a request, and returns its connection once the server is waiting for the body.
 func (m *member) awaited(t *testing.T) net.Conn {
 	t.Helper()
 	conn := m.dial(t, strings.TrimSuffix(strings.Replace(half, "Host: x", "Host: x\r\nExpect: 100-continue", 1), "{"))
@@ -68,8 +67,8 @@ func (m *member) awaited(t *testing.T) net.Conn {
 	return conn
 }
 
-// limitTests show for each limit of the configuration that it is the one that
-// acts: set on a member of its own, then passed by one.
+// limitTests check that each limit in the configuration is enforced. Each test sets the limit on a separate
+// member, and then exceeds it.
 var limitTests = map[string]struct {
 	set func(*config.Limits)
 	act func(*testing.T, *member)
@@ -89,7 +88,7 @@ var limitTests = map[string]struct {
 					t.Errorf("%s: %d %s", name, status, text)
 				}
 			}
-			if status, text := m.putTree(t, 6<<10); status != http.StatusCreated { // adminBody counts here
+			if status, text := m.putTree(t, 6<<10); status != http.StatusCreated { // adminBody applies to this request instead
 				t.Errorf("a tree: %d %s", status, text)
 			}
 		},
@@ -111,7 +110,7 @@ var limitTests = map[string]struct {
 			if status, _ := m.ask(t, http.MethodGet, "/json/health/live", nil, "X-Long", strings.Repeat("x", 7<<10)); status != http.StatusOK {
 				t.Errorf("fits: %d", status)
 			}
-			// net/http allows 4 KiB more than it was told.
+			// net/http allows 4 KiB more than the configured limit.
 			conn := m.dial(t, "GET /am/json/health/live HTTP/1.1\r\nHost: x\r\nX-Long: "+strings.Repeat("x", 13<<10)+"\r\n\r\n")
 			if status := answer(t, conn); status != http.StatusRequestHeaderFieldsTooLarge {
 				t.Errorf("larger: %d", status)
@@ -122,7 +121,7 @@ var limitTests = map[string]struct {
 		func(l *config.Limits) { l.HeaderTime = 50 * time.Millisecond },
 		func(t *testing.T, m *member) {
 			if status := answer(t, m.dial(t, "GET /am/json/health/live HTTP/1.1\r\nHost")); status == http.StatusOK {
-				t.Error("half a header is answered")
+				t.Error("a request with an incomplete header got status 200")
 			}
 		},
 	},
@@ -130,15 +129,15 @@ var limitTests = map[string]struct {
 		func(l *config.Limits) { l.ReadTime = 50 * time.Millisecond },
 		func(t *testing.T, m *member) {
 			if status := answer(t, m.dial(t, half)); status != http.StatusRequestTimeout {
-				t.Errorf("half a body is answered %d", status)
+				t.Errorf("a request with an incomplete body got status %d, want 408", status)
 			}
 		},
 	},
 	"writeTime": {
 		func(l *config.Limits) { l.WriteTime, l.ReadTime = 50*time.Millisecond, 300*time.Millisecond },
-		func(t *testing.T, m *member) { // answered after readTime, which is too late
+		func(t *testing.T, m *member) { // the response is written after readTime, when writeTime has passed
 			if status := answer(t, m.dial(t, half)); status != 0 {
-				t.Errorf("a late answer came: %d", status)
+				t.Errorf("got a response after the write timeout: %d", status)
 			}
 		},
 	},
@@ -149,8 +148,8 @@ var limitTests = map[string]struct {
 			if status := answer(t, conn); status != http.StatusOK {
 				t.Fatalf("%d", status)
 			}
-			if _, err := conn.Read(make([]byte, 1)); err != io.EOF { //nolint:errorlint // as it comes from net
-				t.Errorf("an idle connection: %v", err)
+			if _, err := conn.Read(make([]byte, 1)); err != io.EOF { //nolint:errorlint // net returns the error unwrapped
+				t.Errorf("reading from an idle connection: got %v, want EOF", err)
 			}
 		},
 	},
@@ -177,8 +176,8 @@ var limitTests = map[string]struct {
 			busy := m.awaited(t)
 			idle := m.dial(t, "")
 			other := m.awaited(t)
-			if _, err := idle.Read(make([]byte, 1)); err == nil { // it had to make room
-				t.Error("the idle connection is told something")
+			if _, err := idle.Read(make([]byte, 1)); err == nil { // the server closed it to make room
+				t.Error("the idle connection received data, want it to be closed")
 			}
 			if status := answer(t, m.dial(t, "")); status != http.StatusServiceUnavailable {
 				t.Errorf("one too many: %d", status)
@@ -197,7 +196,7 @@ var limitTests = map[string]struct {
 		func(l *config.Limits) { l.Requests, l.Reserved = 2, 1 },
 		func(t *testing.T, m *member) {
 			refused := 0
-			for refused == 0 { // until requests meet
+			for refused == 0 { // until requests overlap
 				path, body := m.firstPage(t, "wrong")
 				counts := tally(func() int {
 					status, _ := m.ask(t, http.MethodPost, path, strings.NewReader(body))
@@ -264,16 +263,16 @@ var limitTests = map[string]struct {
 				statuses = append(statuses, status)
 			}
 			if fmt.Sprint(statuses) != "[200 200 503]" {
-				t.Errorf("journeys that wait: %v", statuses)
+				t.Errorf("logins that wait at a second page got the statuses %v, want [200 200 503]", statuses)
 			}
-			if status, text := m.login(t, m.demo.Password); status != http.StatusOK { // it never waits
+			if status, text := m.login(t, m.demo.Password); status != http.StatusOK { // this login never waits, so the limit does not apply
 				t.Errorf("a login of one page: %d %s", status, text)
 			}
 		},
 	},
 	"minFreeDisk": {
 		func(l *config.Limits) { l.MinFreeDisk = 64 << 20 },
-		func(t *testing.T, _ *member) { // one that may not write cannot be seeded
+		func(t *testing.T, _ *member) { // start cannot seed a member that refuses writes
 			c := testConfig(t, func(c *config.Config) { c.Limits.MinFreeDisk = 1 << 50 })
 			d, err := New(t.Context(), c)
 			if err != nil {
@@ -287,9 +286,9 @@ var limitTests = map[string]struct {
 	},
 }
 
-// unseen limits change nothing that a client of a member alone could see:
-// sessions beyond the limit are read from disk, and journeys are handed over to
-// nobody. What noticeTime does is shown in virtual time, by cmd/internal/e2e/sim.
+// unseen lists the limits that have no effect that a client of a single member could observe: sessions beyond the
+// limit are read from disk, and there is no other member to hand logins over to. cmd/internal/e2e/sim tests
+// noticeTime in virtual time.
 var unseen = map[string]bool{"sessions": true, "handoverTime": true, "noticeTime": true}
 
 func TestLimits(t *testing.T) {
@@ -298,7 +297,7 @@ func TestLimits(t *testing.T) {
 		tc, ok := limitTests[name]
 		if !ok {
 			if !unseen[name] {
-				t.Errorf("nothing shows that limits.%s acts", name)
+				t.Errorf("no test checks that limits.%s is enforced", name)
 			}
 			continue
 		}
@@ -308,14 +307,13 @@ func TestLimits(t *testing.T) {
 				if name == "drainTime" || err == nil || !strings.Contains(err.Error(), "were aborted") {
 					return err
 				}
-				return nil // connections of the test that are still open
+				return nil // the aborted requests are on connections that the test left open
 			}))
 		})
 	}
 }
 
-// guesses logs in with a wrong password at once from many clients, and counts the
-// statuses.
+// guesses sends concurrent logins with a wrong password from many clients, and counts the statuses.
 func (m *member) guesses(t *testing.T) map[int]int {
 	t.Helper()
 	return tally(func() int {
@@ -324,7 +322,7 @@ func (m *member) guesses(t *testing.T) map[int]int {
 	})
 }
 
-// clients is how many ask at once.
+// clients is the number of concurrent requests.
 const clients = 24
 
 // tally counts the statuses of a request that many clients make at once.
@@ -352,14 +350,14 @@ func (m *member) putTree(t *testing.T, size int) (int, string) {
 		strings.NewReader(body), m.operator()...)
 }
 
-// secondPage logs in to a journey that then asks again.
+// secondPage submits the first page of a journey that then shows a second page.
 func (m *member) secondPage(t *testing.T) (int, string) {
 	t.Helper()
 	path, body := m.firstPage(t, m.demo.Password)
 	return m.ask(t, http.MethodPost, path, strings.NewReader(body))
 }
 
-// firstPage begins that journey and fills in its first page.
+// firstPage starts the journey Choice, and returns the path and body of a request that submits its first page.
 func (m *member) firstPage(t *testing.T, password string) (path, body string) {
 	t.Helper()
 	path = "/json/authenticate?authIndexType=service&authIndexValue=Choice"

@@ -15,7 +15,7 @@ import (
 
 const failure = "e301438c-0bd0-429c-ab0c-66126501069a"
 
-// latest is what operators are told of the login that was heard of last.
+// latest returns the most recent login in the login history.
 func (s *site) latest() logbook.Login {
 	s.t.Helper()
 	a := s.do(http.MethodGet, "/global-config/sojourn/logins?limit=1", "", s.operator()...)
@@ -26,7 +26,7 @@ func (s *site) latest() logbook.Login {
 	return page.Result[0]
 }
 
-// namedThen adds a tree that asks for a name, and goes on to another node.
+// namedThen adds a journey that asks for a username and then runs one node of the given type.
 func (s *site) namedThen(tree, kind, title, config, connections string) {
 	s.t.Helper()
 	s.node(anyone, "UsernameCollectorNode", "{}")
@@ -36,7 +36,7 @@ func (s *site) namedThen(tree, kind, title, config, connections string) {
 		"`+greeting+`":{"nodeType":"`+kind+`","displayName":"`+title+`","connections":{`+connections+`}}}}`)
 }
 
-// Whatever keeps somebody out, the first line that an operator reads says it.
+// For each way in which a login can fail, the login history gives the operator the reason.
 func TestWhyLoginsFail(t *testing.T) {
 	s := newSite(t)
 	const trueFalse = `"true":"` + success + `","false":"` + failure + `"`
@@ -122,25 +122,25 @@ func TestWhyLoginsFail(t *testing.T) {
 			at := &site{s.member, t, s.mails}
 			a := tt.fail(at)
 			if a.status < 400 {
-				t.Fatalf("it went well: %d %s", a.status, a.text)
+				t.Fatalf("the login did not fail: %d %s", a.status, a.text)
 			}
 			l := at.latest()
 			if !strings.Contains(l.Reason, tt.why) || l.Outcome != logbook.Failed && l.Outcome != logbook.Refused {
 				t.Errorf("%s, %q; want %q", l.Outcome, l.Reason, tt.why)
 			}
 			if request := a.header.Get("X-ForgeRock-TransactionId"); request != "" && l.Steps[len(l.Steps)-1].Request != request {
-				t.Errorf("the request is %q, and its answer said %q", l.Steps[len(l.Steps)-1].Request, request)
+				t.Errorf("the login history has the request ID %q, but the response had %q", l.Steps[len(l.Steps)-1].Request, request)
 			}
 		})
 	}
 }
 
-// Every member tells of the logins of all, also of the request's id where another one did the
-// step.
+// Every member lists the logins of all members. Each login has its request ID, even if the step was forwarded to
+// another member.
 func TestLoginsOfAllMembers(t *testing.T) {
 	sites := threeSites(t)
 	first := sites[0].begin("")
-	for i, s := range sites { // one of them leads the journey, the others hand its steps on
+	for i, s := range sites { // the login's leader runs a step, and the other members forward it
 		a := s.reply(s.begin(""), s.demo.User, "wrong")
 		if a.status != http.StatusUnauthorized {
 			t.Fatalf("member %d: %d %s", i, a.status, a.text)
@@ -153,7 +153,7 @@ func TestLoginsOfAllMembers(t *testing.T) {
 		a := s.do(http.MethodGet, "/global-config/sojourn/logins?failed=true", "", s.operator()...)
 		var page struct{ Result []logbook.Login }
 		if err := json.Unmarshal([]byte(a.text), &page); err != nil || len(page.Result) != 4 {
-			t.Fatalf("member %d tells %d %s, %v", i, a.status, a.text, err)
+			t.Fatalf("member %d returned %d %s, %v; want 4 logins", i, a.status, a.text, err)
 		}
 		for _, l := range page.Result {
 			if l.Reason != "wrong password" || l.Steps[0].Request == "" || l.Steps[0].Client == "" {
@@ -163,7 +163,8 @@ func TestLoginsOfAllMembers(t *testing.T) {
 	}
 }
 
-// Who has a role in a realm is told of its logins and of those below it; the top level knows all.
+// A user with a role in a realm sees the logins of that realm and its sub-realms. The top-level realm sees all
+// logins.
 func TestLoginsOfARealm(t *testing.T) {
 	s := newSite(t)
 	s.login("X-OpenAM-Password", "wrong")
@@ -181,10 +182,10 @@ func TestLoginsOfARealm(t *testing.T) {
 	}
 	alpha, top := logbook.Count{Realm: "/alpha", Name: "Login", Succeeded: 1, Failed: 1}, logbook.Count{Realm: "/", Name: "Login", Failed: 1}
 	if got := ask(below+"/realm-config/sojourn/logins?count=journey", "iPlanetDirectoryPro", token); !slices.Equal(got, []logbook.Count{alpha}) {
-		t.Errorf("the realm's administrator is told %+v", got)
+		t.Errorf("the realm's administrator got %+v", got)
 	}
 	if got := ask("/global-config/sojourn/logins?count=journey", s.operator()...); !slices.Equal(got, []logbook.Count{alpha, top}) {
-		t.Errorf("the operator is told %+v", got)
+		t.Errorf("the operator got %+v", got)
 	}
 	for path, want := range map[string]int{
 		"/global-config/sojourn/logins": http.StatusForbidden, "/global-config/sojourn/figures": http.StatusForbidden, "/realm-config/sojourn/logins": http.StatusForbidden,

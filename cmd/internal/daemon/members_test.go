@@ -6,7 +6,7 @@ import (
 	"sojourn/http/wire"
 )
 
-// Any member tells which release all run, and how quick they are.
+// Every member reports the release and the median login time of all members.
 func TestMembersTellOfThemselves(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	all := threeSites(t)
@@ -20,10 +20,10 @@ func TestMembersTellOfThemselves(t *testing.T) {
 		}
 		for _, m := range listed {
 			if m.State != wire.MemberAlive || m.Version != "1.2.3" {
-				t.Errorf("%s says that %s is %s and runs %q", s.config.Name, m.Name, m.State, m.Version)
+				t.Errorf("%s reports that %s is %s and runs %q", s.config.Name, m.Name, m.State, m.Version)
 			}
 			if asked := m.Name != "m1"; asked != (m.Median != nil) {
-				t.Errorf("%s says that logins take %v at %s", s.config.Name, m.Median, m.Name)
+				t.Errorf("%s reports the median login time %v for %s; want one only for members that had logins", s.config.Name, m.Median, m.Name)
 			}
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// scraped is a page of metrics: its values, by series as they are written.
+// scraped holds the values of a metrics page, keyed by the series as it is written on the page.
 type scraped map[string]string
 
 func (m *member) scrape(t *testing.T, headers ...string) scraped {
@@ -32,12 +32,12 @@ func (m *member) scrape(t *testing.T, headers ...string) scraped {
 	return all
 }
 
-// What people do is what operators are told.
+// The metrics reflect the logins and logouts that users perform.
 func TestMetricsOfLogins(t *testing.T) {
 	s := newSite(t)
 	s.monitoring.meters.Count("logins")
 	token := s.token()
-	s.begin("Login", "iPlanetDirectoryPro", token) // who is logged in begins no journey
+	s.begin("Login", "iPlanetDirectoryPro", token) // a user who is already logged in starts no journey
 	s.login("X-OpenAM-Password", "wrong")
 	s.login("X-OpenAM-Username", "nobody")
 	s.user(func(who *identity.Identity) { who.Status = identity.Inactive })
@@ -79,14 +79,14 @@ func TestMetricsOfLogins(t *testing.T) {
 	}
 	for series := range page {
 		if strings.Contains(series, "sojourn_lease_seconds") || strings.Contains(series, "NoSuchTree") {
-			t.Errorf("there is %s", series) // a member alone has no lease, and requests make no series
+			t.Errorf("unexpected series %s", series) // a member alone has no lease, and requests make no series
 		}
 	}
 	documented(t, page)
 }
 
-// documented says what of a page docs/reference/metrics.md does not have: names, and values of labels
-// that this program has chosen.
+// documented reports each metric name on a page that docs/reference/metrics.md lacks, and each such label value
+// that Sojourn itself defines.
 func documented(t *testing.T, page scraped) {
 	t.Helper()
 	text, err := os.ReadFile("../../../docs/reference/metrics.md")
@@ -102,21 +102,21 @@ func documented(t *testing.T, page scraped) {
 			name = strings.TrimSuffix(name, end)
 		}
 		if !bytes.Contains(text, []byte("`"+name)) {
-			t.Errorf("docs/reference/metrics.md does not tell of %s", name)
+			t.Errorf("docs/reference/metrics.md does not mention %s", name)
 		}
 		for label := range strings.SplitSeq(labels, ",") {
 			switch kind, value, _ := strings.Cut(label, "="); kind {
 			case "", "le", "quantile", "version", "level", "metric", "realm", "tree":
 			default:
 				if !bytes.Contains(text, []byte("`"+strings.Trim(value, `"`)+"`")) {
-					t.Errorf("docs/reference/metrics.md does not tell of %s in %s", label, name)
+					t.Errorf("docs/reference/metrics.md does not mention the label %s of %s", label, name)
 				}
 			}
 		}
 	}
 }
 
-// passwordFile has the password "secret".
+// passwordFile returns the path of a new file that contains the password "secret".
 func passwordFile(t *testing.T) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "password")
@@ -151,7 +151,7 @@ func TestWhoReadsMetrics(t *testing.T) {
 	}
 }
 
-// The port of its own answers when there is no place for another request, and nothing else.
+// The separate metrics port serves metrics but not the API, and closes when the member stops.
 func TestMetricsPort(t *testing.T) {
 	m := start(t, testConfig(t, func(c *config.Config) { c.Metrics.Addr, c.Metrics.WithoutPassword = "127.0.0.1:0", true }), nil)
 	at := *m
@@ -162,13 +162,13 @@ func TestMetricsPort(t *testing.T) {
 		}
 	}
 	if status, _ := at.ask(t, http.MethodGet, "/json/serverinfo/*", nil); status != http.StatusNotFound {
-		t.Errorf("the port for metrics answers %d to a client", status)
+		t.Errorf("an API request on the metrics port got status %d, want 404", status)
 	}
 	if err := m.stop(); err != nil {
 		t.Error(err)
 	}
 	if c, err := net.Dial("tcp", m.MetricsAddr().String()); err == nil {
 		_ = c.Close()
-		t.Error("the port outlives its member")
+		t.Error("the metrics port is still open after the member stopped")
 	}
 }

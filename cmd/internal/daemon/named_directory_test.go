@@ -10,7 +10,7 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// A tree reaches the directory that it names only where the operator lists that.
+// A journey can connect to the LDAP server that it names only if the operator has allowed that host.
 func TestDirectoryOfTree(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -25,7 +25,7 @@ func TestDirectoryOfTree(t *testing.T) {
 				return
 			}
 			called.Add(1)
-			_ = c.Close() // as a directory that is out of order
+			_ = c.Close() // like a broken LDAP server
 		}
 	}()
 	at := listener.Addr().String()
@@ -51,7 +51,7 @@ func TestDirectoryOfTree(t *testing.T) {
 			called.Store(0)
 			a := s.reply(s.reply(s.begin("Elsewhere"), s.demo.User), "correct horse")
 			if a.status != tt.status || (called.Load() > 0) != tt.called {
-				t.Errorf("%d %s, and it was called %d times", a.status, a.text, called.Load())
+				t.Errorf("%d %s, and the LDAP server received %d connections", a.status, a.text, called.Load())
 			}
 		})
 	}

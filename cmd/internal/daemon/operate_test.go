@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// page asks for the page of operators.
+// page requests a page of the admin console.
 func (s *site) page(query, token string) answered {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.context(), http.MethodGet, s.base+"/operate"+query, http.NoBody)
@@ -25,7 +25,7 @@ func (s *site) page(query, token string) answered {
 	return s.send(r)
 }
 
-// An administrator sees how logins go, finds one, and is led through it. Nobody else does.
+// An administrator can see the login overview, search for a login and view its details. Other users cannot.
 func TestOperatorsPage(t *testing.T) {
 	s := newSite(t)
 	ctx := s.context()
@@ -44,16 +44,16 @@ func TestOperatorsPage(t *testing.T) {
 		return a.member(t, "tokenId")
 	}
 	ordinary, admin := token("ordinary", false), token("chief", true)
-	s.login("X-OpenAM-Username", "<b>eve</b>", "X-OpenAM-Password", "x") // which may be her password: its beginning is kept
+	s.login("X-OpenAM-Username", "<b>eve</b>", "X-OpenAM-Password", "x") // an unknown name may be a password, so only its start is stored
 
 	if a := s.page("", ""); a.status != http.StatusFound || a.header.Get("Location") != "/am/XUI/?goto="+url.QueryEscape("/am/operate") {
-		t.Errorf("a stranger: %d %v", a.status, a.header)
+		t.Errorf("anonymous visitor: %d %v", a.status, a.header)
 	}
 	if a := s.page("?realm=/alpha", ""); a.header.Get("Location") != "/am/XUI/?goto="+url.QueryEscape("/am/operate?realm=/alpha")+"&realm=%2Falpha" {
-		t.Errorf("a stranger of another realm: %d %v", a.status, a.header)
+		t.Errorf("anonymous visitor of another realm: %d %v", a.status, a.header)
 	}
 	if a := s.page("", ordinary); a.status != http.StatusForbidden || strings.Contains(a.text, "eve&lt;") {
-		t.Errorf("a user: %d %s", a.status, a.text)
+		t.Errorf("user without a role: %d %s", a.status, a.text)
 	}
 	for _, path := range []string{"/console", "/XUI/account"} {
 		for token, wantLink := range map[string]bool{ordinary: false, admin: true} {
@@ -76,7 +76,7 @@ func TestOperatorsPage(t *testing.T) {
 		t.Errorf("a search: %s", a.text)
 	}
 	if a := s.page("?q=nobody+at+all", admin); !strings.Contains(a.text, "No logins for “nobody at all”") {
-		t.Errorf("a search for nobody: %s", a.text)
+		t.Errorf("a search without matches: %s", a.text)
 	}
 	if a := s.page("?login=zz", admin); a.status != http.StatusNotFound {
 		t.Errorf("no such login: %d", a.status)

@@ -22,7 +22,7 @@ const (
 	proving = "5e771265-0000-4000-8000-000000000033"
 )
 
-// coded publishes a journey that lets in who knows a code that it has sent.
+// coded stores a journey that sends a one-time code, and logs in the user who enters it.
 func (s *site) coded(name, sender, settings string) {
 	s.t.Helper()
 	s.node(anyone, "UsernameCollectorNode", "{}")
@@ -36,7 +36,7 @@ func (s *site) coded(name, sender, settings string) {
 		"`+proving+`":{"nodeType":"OneTimePasswordCollectorDecisionNode","displayName":"Prove","connections":{"true":"`+success+`","false":"`+failure+`"}}}}`)
 }
 
-// code is that of the next mail, which has a sender.
+// code returns the one-time code in the next email, which must have the given sender.
 func (p *postbox) code(t *testing.T, from string) string {
 	t.Helper()
 	head, text, _ := strings.Cut(<-p.mails, "\r\n\r\n")
@@ -48,8 +48,8 @@ func (p *postbox) code(t *testing.T, from string) string {
 	return code
 }
 
-// A code goes by the deployment's mail server, or by the journey's where the operator lists it.
-// Who has no address is asked for it all the same.
+// A one-time code is sent through the deployment's SMTP server, or through the journey's own server if the
+// operator has allowed it. A user without an email address is still asked for the code.
 func TestCodeByMail(t *testing.T) {
 	theirs := newPostbox(t)
 	s := newSite(t, func(c *config.Config) { c.Scripts.Hosts = []string{fmt.Sprintf("127.0.0.1:%d", theirs.port())} })
@@ -72,15 +72,15 @@ func TestCodeByMail(t *testing.T) {
 		}
 		nobody := s.reply(s.begin(name), "nobody")
 		if a, b := asked.member(t, "callbacks"), nobody.member(t, "callbacks"); a != b {
-			t.Errorf("%s: somebody is asked %s, nobody %s", name, a, b)
+			t.Errorf("%s: an existing user gets the callbacks %s, but an unknown user gets %s", name, a, b)
 		}
 		if a := s.reply(nobody, "00000000"); a.status != http.StatusUnauthorized {
-			t.Errorf("%s: nobody has %d %s", name, a.status, a.text)
+			t.Errorf("%s: an unknown user got %d %s, want 401", name, a.status, a.text)
 		}
 	}
 }
 
-// A webhook of the realm is the gateway for text messages, with a key that the operator keeps.
+// A realm's webhook serves as the SMS gateway, with an API key from the operator's values directory.
 func TestCodeByWebhook(t *testing.T) {
 	told := make(chan string, 10)
 	gateway := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -111,19 +111,19 @@ func TestCodeByWebhook(t *testing.T) {
 	text := <-told
 	code, said := strings.CutPrefix(text, `Key s3cret {"to":"+15550109999","text":"Your one-time code: `)
 	if a := s.reply(asked, strings.TrimSuffix(code, `"}`)); !said || a.status != http.StatusOK {
-		t.Errorf("told %s: %d %s", text, a.status, a.text)
+		t.Errorf("the gateway received %s, and the login returned %d %s", text, a.status, a.text)
 	}
 }
 
-// Nodes ask the servers that the operator lists: whether a password was seen in data breaches,
-// and whatever a journey wants to know.
+// Nodes can call the servers that the operator has allowed, to check whether a password appears in data breaches
+// or to send a journey's own REST requests.
 func TestOtherServers(t *testing.T) {
 	asked := make(chan string, 10)
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		asked <- r.Method + " " + r.URL.Path + " " + string(body)
 		switch r.URL.Path {
-		case "/range/5BAA6": // of "password"
+		case "/range/5BAA6": // the SHA-1 prefix of "password"
 			_, _ = io.WriteString(w, "1D72CD07550416C216D8AD296BF5C0AE8E0:10\r\n1E4C9B93F3F0682250B6CF8331B7EE68FD8:9545824")
 		case "/people":
 			_, _ = io.WriteString(w, `{"tier":"gold"}`)
@@ -148,16 +148,16 @@ func TestOtherServers(t *testing.T) {
 	}
 	rest(other.URL)
 	if status := enter("password"); status != http.StatusUnauthorized || <-asked != "GET /range/5BAA6 " {
-		t.Errorf("a known password: %d", status)
+		t.Errorf("with a breached password: %d", status)
 	}
 	if status := enter("none of them"); status != http.StatusOK || !strings.HasPrefix(<-asked, "GET /range/") || <-asked != `POST /people {"name":"`+s.demo.User+`"}` {
-		t.Errorf("another: %d", status)
+		t.Errorf("with a password that is not breached: %d", status)
 	}
 	rest("https://unlisted.example")
 	if status := enter("none of them"); status != http.StatusUnauthorized || len(asked) != 1 {
 		t.Errorf("with a server that is not listed: %d", status)
 	}
 	if why := s.latest().Reason; !strings.Contains(why, "unlisted.example") {
-		t.Errorf("the operator is told %q", why)
+		t.Errorf("the login history has the reason %q, want it to name the server", why)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// add makes a user of the realm with a password.
+// add creates a user with a password in the realm.
 func (s *site) add(name, password string) answered {
 	s.t.Helper()
 	return s.do(http.MethodPost, below+"/users?_action=create", `{"username":"`+name+`","userpassword":"`+password+`"}`, s.operator()...)
@@ -31,7 +31,7 @@ const (
 	secondPassword = "Another-Horse-8"
 )
 
-// passwordEffects are those of the rules for new passwords.
+// passwordEffects returns the tests for the password policy settings.
 func passwordEffects() map[string]func(*testing.T, *site) {
 	refuses := func(setting, password, says string) func(*testing.T, *site) {
 		return func(t *testing.T, s *site) {
@@ -71,8 +71,8 @@ func passwordEffects() map[string]func(*testing.T, *site) {
 	}
 }
 
-// remembering publishes a tree that remembers who logs in, and one by which users change
-// their passwords.
+// remembering stores two journeys: Remember, which sets and accepts a remember-me cookie, and Renew, which changes
+// a user's password.
 func (s *site) remembering() {
 	s.t.Helper()
 	const (
@@ -105,8 +105,8 @@ func (s *site) remembering() {
 	}, ",")+`}}`)
 }
 
-// A login that a browser remembers ends with what ends its user's sessions, and so does
-// the session; who logs in afterwards is remembered anew.
+// Every action that ends a user's sessions also revokes the remember-me cookie. A later login gets a new, valid
+// cookie.
 func TestWhatEndsARememberedLogin(t *testing.T) {
 	s := newSite(t)
 	s.remembering()
@@ -116,7 +116,7 @@ func TestWhatEndsARememberedLogin(t *testing.T) {
 		a := s.do(http.MethodPost, below+"/users/"+name+"?_action=changePassword",
 			`{"currentpassword":"`+firstPassword+`","userpassword":"`+secondPassword+`"}`, "iPlanetDirectoryPro", token)
 		if !s.valid(token) {
-			t.Error("the session in which the password was changed is over")
+			t.Error("the session in which the password was changed has ended")
 		}
 		return a
 	}
@@ -155,31 +155,31 @@ func TestWhatEndsARememberedLogin(t *testing.T) {
 			}
 			a := s.enter("Remember", name, firstPassword)
 			if token := a.member(t, "tokenId"); !s.valid(token) || !again(a) {
-				t.Fatalf("it is not remembered: %d %s", a.status, a.text)
+				t.Fatalf("the session or the remember-me cookie is not valid: %d %s", a.status, a.text)
 			}
 			if ended := tt.end(name); ended.status != http.StatusOK {
 				t.Fatalf("%d %s", ended.status, ended.text)
 			}
 			if s.valid(a.member(t, "tokenId")) || again(a) {
-				t.Errorf("the session is valid: %t, the cookie lets in: %t", s.valid(a.member(t, "tokenId")), again(a))
+				t.Errorf("the session is valid: %t, the cookie is valid: %t; want neither", s.valid(a.member(t, "tokenId")), again(a))
 			}
-			if tt.closes { // then a login that was under way is none of the next ones
+			if tt.closes { // the checks of a later login are skipped if the account was disabled
 				return
 			}
 			next := s.enter("Remember", name, tt.password)
 			if !again(next) {
-				t.Fatal("who logs in straight afterwards is not remembered")
+				t.Fatal("a login right after the revocation did not get a valid remember-me cookie")
 			}
 			jar, _, _ := strings.Cut(next.cookie("session-jwt="), ";")
 			out := s.do(http.MethodPost, below+"/sessions?_action=logout", "{}", "Cookie", jar+"; iPlanetDirectoryPro="+next.member(t, "tokenId"))
 			if out.status != http.StatusOK || again(next) {
-				t.Errorf("after a logout a copy of the cookie lets in: %t, %d %s", again(next), out.status, out.text)
+				t.Errorf("after a logout, a copy of the cookie is valid: %t, %d %s", again(next), out.status, out.text)
 			}
 		})
 	}
 }
 
-// A wrong old password is a guess: it counts under the realm's lockout as a login does.
+// A wrong current password in changePassword counts toward the realm's lockout, like a failed login.
 func TestChangingAPasswordIsNoWayToGuess(t *testing.T) {
 	s := newSite(t)
 	s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true,"loginFailureCount":3,"lockoutDuration":5}}`)
@@ -195,6 +195,6 @@ func TestChangingAPasswordIsNoWayToGuess(t *testing.T) {
 		}
 	}
 	if a := change(firstPassword); a.status != http.StatusForbidden || !strings.Contains(a.text, "locked") {
-		t.Errorf("the right one after three wrong ones: %d %s", a.status, a.text)
+		t.Errorf("the correct password after three wrong ones: %d %s, want 403 and a locked account", a.status, a.text)
 	}
 }

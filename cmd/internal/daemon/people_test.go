@@ -15,19 +15,19 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// encoded is a header's value for a text beyond ASCII (RFC 2047).
+// encoded encodes non-ASCII text as a header value (RFC 2047).
 func encoded(text string) string {
 	return "=?UTF-8?B?" + base64.StdEncoding.EncodeToString([]byte(text)) + "?="
 }
 
-// named logs somebody in at the top level.
+// named logs a user in to the top-level realm.
 func (s *site) named(name, password string) answered {
 	s.t.Helper()
 	return s.do(http.MethodPost, "/authenticate", "", "X-OpenAM-Username", encoded(name), "X-OpenAM-Password", encoded(password))
 }
 
-// TestNamesAsPeoplePasteThem: marks that nobody sees make no other name, and names that
-// have some since older members let them in are found as before.
+// TestNamesAsPeoplePasteThem checks that invisible characters in a username are ignored. Names that an earlier
+// release stored with such characters are still found as before.
 func TestNamesAsPeoplePasteThem(t *testing.T) {
 	s := newSite(t)
 	operator := s.operator()
@@ -52,11 +52,11 @@ func TestNamesAsPeoplePasteThem(t *testing.T) {
 		}
 	}
 	if a := s.named("ab", "Probe-Pass-99"); a.status != http.StatusUnauthorized {
-		t.Errorf("an older name without its mark: %d %s", a.status, a.text)
+		t.Errorf("a name from an earlier release, without its invisible character: %d %s, want 401", a.status, a.text)
 	}
 	found, err := normalizingStore{s.store}.SearchIdentity(t.Context(), realm.Root, "mail", "p@exam\u200bple.com")
 	if err != nil || found.Name != "pasted" {
-		t.Errorf("searched by mail: %q, %v", found.Name, err)
+		t.Errorf("search by email address: %q, %v", found.Name, err)
 	}
 	token := s.named("pasted", "Probe-Pass-99").member(t, "tokenId")
 	if a := s.do(http.MethodPost, "/sessions?_action=logoutByUser", `{"username":"past\u200bed"}`, operator...); a.status != http.StatusOK || s.valid(token) {
@@ -66,12 +66,12 @@ func TestNamesAsPeoplePasteThem(t *testing.T) {
 		t.Errorf("deleted: %d %s", a.status, a.text)
 	}
 	if _, err := s.store.Identity(t.Context(), realm.Root, "pasted"); !errors.Is(err, identity.ErrNotFound) {
-		t.Errorf("still there: %v", err)
+		t.Errorf("looking up the deleted user: got %v, want ErrNotFound", err)
 	}
 }
 
-// TestUniversalIDsOfSessions: what has a meaning in a distinguished name is escaped, and
-// a session with an id of an older member is the same user's.
+// TestUniversalIDsOfSessions checks that a session's universal ID escapes the characters that are special in a
+// distinguished name.
 func TestUniversalIDsOfSessions(t *testing.T) {
 	s := newSite(t)
 	operator := s.operator()
@@ -84,8 +84,8 @@ func TestUniversalIDsOfSessions(t *testing.T) {
 	}
 }
 
-// TestRealmNamesThatMeanTheSame: a letter may be composed or not, and marks that nobody
-// sees do not count. A realm of an older member keeps its name, and is found by others.
+// TestRealmNamesThatMeanTheSame checks that realm names are equal regardless of Unicode composition and invisible
+// characters. A realm that an earlier release created keeps its name, and is found by equivalent names.
 func TestRealmNamesThatMeanTheSame(t *testing.T) {
 	s := newSite(t)
 	operator := s.operator()
@@ -101,7 +101,7 @@ func TestRealmNamesThatMeanTheSame(t *testing.T) {
 	}
 	for _, name := range []string{"caf\u00e9", "cafe\u0301", "caf\u00e9\u200b", "\u00e4lter"} {
 		if a := create(name); a.status != http.StatusConflict {
-			t.Errorf("%+q is created beside its like: %d %s", name, a.status, a.text)
+			t.Errorf("creating %+q although an equivalent realm exists: %d %s, want 409", name, a.status, a.text)
 		}
 	}
 	for name, want := range map[string]string{
@@ -115,8 +115,8 @@ func TestRealmNamesThatMeanTheSame(t *testing.T) {
 	}
 }
 
-// TestPasswordsAreTheSameWithoutKernels: a member that may use none takes what others
-// have hashed, and they take its hashes.
+// TestPasswordsAreTheSameWithoutKernels checks that a member with all Argon2 kernels disabled and a member with
+// the default kernels verify each other's hashes.
 func TestPasswordsAreTheSameWithoutKernels(t *testing.T) {
 	with := start(t, testConfig(t, nil), nil)
 	without := start(t, testConfig(t, func(c *config.Config) { c.Argon2.DisabledKernels = argon2.Kernels() }), nil)

@@ -21,7 +21,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// documents is a store that tells of its changes.
+// documents is a fake store that calls changed after each write.
 type documents struct {
 	stored
 	changed func()
@@ -44,7 +44,7 @@ func (d *documents) DeleteDocument(ctx context.Context, kind realm.DocumentKind,
 	return d.stored.DeleteDocument(ctx, kind, r, id, p)
 }
 
-// registryRig is a store whose registries hear of its changes.
+// registryRig is a fake store that notifies its registries of changes.
 type registryRig struct {
 	t     *testing.T
 	store *documents
@@ -65,7 +65,7 @@ func newRegistryRig(t *testing.T) *registryRig {
 	return r
 }
 
-// process is a run of the program on a folder.
+// process is one incarnation of a member: a run of the binary on a data directory.
 type process struct {
 	*incarnationRegistry
 	end  func() // kills it
@@ -103,11 +103,11 @@ func (p *process) want(t *testing.T, what string, current []placement.MemberID, 
 	synctest.Wait()
 	got, err := p.ReadLive(t.Context())
 	if err != nil || !slices.Equal(got, current) {
-		t.Errorf("%s: current are %v, %v; want %v", what, got, err, current)
+		t.Errorf("%s: the live processes are %v, %v; want %v", what, got, err, current)
 	}
 	for _, id := range append(dead, current...) {
 		if p.IsRetired(id) != slices.Contains(dead, id) {
-			t.Errorf("%s: %s is dead: %t", what, id, p.IsRetired(id))
+			t.Errorf("%s: IsRetired(%s) = %t, want the opposite", what, id, p.IsRetired(id))
 		}
 	}
 }
@@ -135,9 +135,9 @@ func TestRetireSelfRetries(t *testing.T) {
 	})
 }
 
-// TestRegistry: a run is registered when it starts, over when it has said so,
-// when the next one uses its folder, or when it was removed; and comes back
-// after a restore, unless it is over.
+// TestRegistry checks that a process is registered when it starts. It is retired when it deregisters, when the
+// next process uses its data directory, or when its member is removed. After a restore, a process registers again
+// unless it is retired.
 func TestRegistry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()
@@ -150,7 +150,7 @@ func TestRegistry(t *testing.T) {
 		r.start("B", "b2")
 		a.want(t, "b restarted", ids{"a1", "b2", "c1"}, "b1")
 		if heir := a.Successor("b1"); heir != "b2" {
-			t.Errorf("the place of b1 was taken by %q", heir)
+			t.Errorf("the successor of b1 is %q, want b2", heir)
 		}
 
 		c.end()
@@ -159,7 +159,7 @@ func TestRegistry(t *testing.T) {
 		}
 		a.want(t, "c left", ids{"a1", "b2"}, "b1", "c1")
 		if heir := cmp.Or(a.Successor("c1"), a.Successor("a1")); heir != "" {
-			t.Errorf("%q took a place that is free, or not", heir)
+			t.Errorf("got the successor %q for a process that left or is still running, want none", heir)
 		}
 
 		if there, err := a.RetireStore(ctx, "B"); !there || err != nil {
@@ -170,18 +170,18 @@ func TestRegistry(t *testing.T) {
 		}
 		a.want(t, "b was removed", ids{"a1"}, "b1", "b2", "c1")
 		if a.isOver() {
-			t.Error("a takes itself to be over")
+			t.Error("a considers itself retired")
 		}
 
-		// A backup of a time when an earlier run of A was there is restored.
+		// Restore a backup from a time when an earlier process of A was registered.
 		old, _ := incarnation.Entry{}.Register("a0", time.Now())
 		put(t, r.store, realm.KindIncarnation, "A", old.Encode())
 		a.want(t, "after a restore", ids{"a1"}, "a0")
 	})
 }
 
-// TestRemovedWhileItRuns: a process that an operator removed learns of it, once,
-// and does not register again.
+// TestRemovedWhileItRuns checks that a running process that an operator removes is notified once, and does not
+// register again.
 func TestRemovedWhileItRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistryRig(t)
@@ -192,16 +192,15 @@ func TestRemovedWhileItRuns(t *testing.T) {
 		}
 		synctest.Wait()
 		if !b.isOver() || a.isOver() {
-			t.Errorf("over: a %t, b %t", a.isOver(), b.isOver())
+			t.Errorf("retired: a %t, b %t; want only b", a.isOver(), b.isOver())
 		}
 		b.NotifyChanged()
 		a.want(t, "later", ids{"a1"}, "b1")
 	})
 }
 
-// TestRegistryWaitsForTheStore: while nothing can be read or written nothing is
-// known to be over, nobody waits for it longer than they like, and a run is
-// registered as soon as it can be.
+// TestRegistryWaitsForTheStore checks the registry while the store is unavailable: no process counts as retired,
+// and WaitRegistered returns at its timeout. The process registers as soon as the store is back.
 func TestRegistryWaitsForTheStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistryRig(t)
@@ -223,7 +222,7 @@ func TestRegistryWaitsForTheStore(t *testing.T) {
 		}
 		a.want(t, "at last", ids{"a1"})
 
-		// The store of a process that has just started is there a moment later.
+		// The store of a process that has just started becomes available a moment later.
 		r.store.FailWith(&unavailable.Error{Reason: "starting"})
 		b := r.start("A", "a2")
 		time.Sleep(50 * time.Millisecond)
@@ -231,13 +230,13 @@ func TestRegistryWaitsForTheStore(t *testing.T) {
 		begun = time.Now()
 		b.WaitRegistered(t.Context(), time.Hour)
 		if took := time.Since(begun); took > 50*time.Millisecond {
-			t.Errorf("took %v to register a run that has just begun", took)
+			t.Errorf("took %v to register a process that has just started, want at most 50ms", took)
 		}
 		b.want(t, "its successor", ids{"a2"}, "a1")
 	})
 }
 
-// TestFounding: of many that found a journey at once all get the same set.
+// TestFounding checks that concurrent callers of ChooseReplicas for one login all get the same replica set.
 func TestFounding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()
@@ -245,7 +244,7 @@ func TestFounding(t *testing.T) {
 		a := r.start("A", "a1")
 		id := journey.ID{1}
 		if set, err := a.ChosenReplicas(ctx, id); set != nil || err != nil {
-			t.Fatalf("founded before anybody did: %v, %v", set, err)
+			t.Fatalf("a replica set exists before any was chosen: %v, %v", set, err)
 		}
 		const askers = 8
 		sets := make([]ids, askers)
@@ -262,33 +261,32 @@ func TestFounding(t *testing.T) {
 		work.Wait()
 		founded, err := a.ChosenReplicas(ctx, id)
 		if err != nil || len(founded) != 2 {
-			t.Fatalf("founded: %v, %v", founded, err)
+			t.Fatalf("the chosen replica set is %v, %v; want two members", founded, err)
 		}
 		for i, set := range sets {
 			if !slices.Equal(set, founded) {
-				t.Errorf("asker %d was given %v, the document says %v", i, set, founded)
+				t.Errorf("caller %d got %v, but the stored set is %v", i, set, founded)
 			}
 		}
 		until := time.Now().Add(time.Minute)
 		if set, err := a.ChooseReplicas(ctx, id, ids{"x"}, ids{"y"}, until); err != nil || !slices.Equal(set, founded) {
-			t.Errorf("instead of what it is not: %v, %v", set, err)
+			t.Errorf("replacing a set that is not the stored one: got %v, %v; want the stored set", set, err)
 		}
 		if set, err := a.ChooseReplicas(ctx, id, founded, ids{"y"}, until); err != nil || !slices.Equal(set, ids{"y"}) {
-			t.Errorf("instead of those that have died: %v, %v", set, err)
+			t.Errorf("replacing the stored set: got %v, %v; want the new set", set, err)
 		}
 	})
 }
 
-// TestSweep: whoever leads removes foundings that have expired and folders of
-// which nothing is known any more, and takes runs of folders for over that have
-// been out of the cluster for a day.
+// TestSweep checks that the leader deletes expired replica choices, and registry entries that no longer hold any
+// process. It also retires the process of a member that has been out of the cluster for a day.
 func TestSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistryRig(t)
 		a, b := r.start("A", "a1"), r.start("B", "b1")
 		a.want(t, "both started", ids{"a1", "b1"})
-		b.end()                        // its machine burnt
-		var leads, without atomic.Bool // B
+		b.end()                        // as if its machine were destroyed
+		var leads, without atomic.Bool // whether A is the leader, and whether B is out of the cluster
 		ctx, cancel := context.WithCancel(t.Context())
 		var work sync.WaitGroup
 		work.Go(func() {
@@ -330,7 +328,7 @@ func TestSweep(t *testing.T) {
 			time.Sleep(s.wait + time.Second)
 			synctest.Wait()
 			if left := foundings(); left != s.left {
-				t.Errorf("%s: %d foundings are left, want %d", s.what, left, s.left)
+				t.Errorf("%s: %d replica choices are left, want %d", s.what, left, s.left)
 			}
 			a.want(t, s.what, s.current, s.dead...)
 		}

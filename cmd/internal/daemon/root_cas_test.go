@@ -16,7 +16,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// authority is a new one: a file that has it, and a certificate for 127.0.0.1 that it has signed.
+// authority returns a CA certificate file, and a server certificate for 127.0.0.1 that this CA has signed.
 func authority(t *testing.T) (file string, signed []tls.Certificate) {
 	t.Helper()
 	s := httptest.NewTLSServer(nil)
@@ -29,7 +29,8 @@ func authority(t *testing.T) (file string, signed []tls.Certificate) {
 	return file, s.TLS.Certificates
 }
 
-// sceptic is a server that hangs up on everybody, and tells of each whether it was believed.
+// sceptic starts a TLS server that closes each connection after the handshake, and reports whether the client
+// trusted its certificate.
 func sceptic(t *testing.T, signed []tls.Certificate) (address string, believed <-chan bool) {
 	t.Helper()
 	port, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -52,13 +53,13 @@ func sceptic(t *testing.T, signed []tls.Certificate) (address string, believed <
 	return port.Addr().String(), told
 }
 
-// All that a member calls is believed with a certificate of the authority that its configuration
-// names, and not without.
+// Every outbound connection of a member trusts a certificate from the custom CA if, and only if, that CA is
+// configured.
 func TestAuthorities(t *testing.T) {
 	ca, signed := authority(t)
 	for _, known := range []string{ca, ""} {
 		t.Run(fmt.Sprintf("known %t", known != ""), func(t *testing.T) {
-			t.Parallel() // spans wait for company
+			t.Parallel() // spans are exported in batches, after a delay
 			told := map[string]<-chan bool{}
 			at := map[string]string{}
 			for _, who := range []string{"mail", "mail of a node", "directory", "directory of a node", "webhook", "node", "traces"} {
@@ -108,10 +109,10 @@ func TestAuthorities(t *testing.T) {
 				select {
 				case is := <-believed:
 					if is != (known != "") {
-						t.Errorf("%s: believed %t", who, is)
+						t.Errorf("%s: the certificate was trusted: %t, want the opposite", who, is)
 					}
 				case <-time.After(20 * time.Second):
-					t.Errorf("%s: was not called", who)
+					t.Errorf("%s: the server received no connection", who)
 				}
 			}
 		})

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// BenchmarkLoginsBesideALoop measures logins by turns, every other one with a script: alone, and
-// while somebody logs in again and again by a script that never ends, in a function where QuickJS
-// does not look at the time. It tells the 99th of 100, in milliseconds.
+// BenchmarkLoginsBesideALoop measures sequential logins, half of which run a script. It measures them on an idle
+// member, and while another client repeatedly runs a script that is stuck in a function where QuickJS does not
+// check the time limit. It reports the 99th percentile in milliseconds.
 func BenchmarkLoginsBesideALoop(b *testing.B) {
 	c := testConfig(b, nil)
 	c.Log = slog.New(slog.DiscardHandler)
@@ -26,7 +26,8 @@ func BenchmarkLoginsBesideALoop(b *testing.B) {
 	}
 	const config = "realm-config/authentication/authenticationtrees/"
 	put(config+"nodes/UsernameCollectorNode/5e771265-0000-4000-8000-000000000040", `{}`)
-	// journey makes one that runs a script and asks for a name, and returns what begins it.
+	// journey stores a journey that runs a script and asks for a username. It returns a function that starts a
+	// login.
 	journey := func(name, script, text string) func() {
 		node := strings.Replace(script, "0000", "0001", 1)
 		put("scripts/"+script, `{"name":"`+name+`","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+

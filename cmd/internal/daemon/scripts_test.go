@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A script that a realm has stored configures a node of a journey.
+// ConfigProviderNode configures a journey's node with a script that is stored in the realm.
 func TestConfigProvider(t *testing.T) {
 	const script = "5e771265-0000-4000-8000-000000000021"
 	s := newSite(t)
@@ -25,7 +25,7 @@ func TestConfigProvider(t *testing.T) {
 	for answer, want := range map[string]int{"0": http.StatusOK, "1": http.StatusUnauthorized} {
 		a := s.reply(s.begin("Configured"), s.demo.User)
 		if !strings.Contains(a.text, "In /alpha") || !strings.Contains(a.text, `"Go","No"`) {
-			t.Fatalf("asked: %d %s", a.status, a.text)
+			t.Fatalf("the configured page: %d %s", a.status, a.text)
 		}
 		if a = s.reply(a, answer); a.status != want {
 			t.Errorf("answered %s: %d %s", answer, a.status, a.text)

@@ -20,7 +20,7 @@ const (
 	folderEnd  = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
 )
 
-// folderJourney is a journey file in frodo's form.
+// folderJourney returns a journey file in frodo's export format.
 func folderJourney(name, kind string) string {
 	id := strings.Replace(folderNode, "0001", "00"+string("abcdef"[len(name)%6])+"1", 1)
 	return `{"trees":{"` + name + `":{"tree":{"entryNodeId":"` + id + `","nodes":{
@@ -28,8 +28,8 @@ func folderJourney(name, kind string) string {
  "nodes":{"` + id + `":{"_type":{"_id":"` + kind + `"}}}}}}`
 }
 
-// A folder is in force when the member is ready; what changes in it holds soon after,
-// what is at fault keeps what held, and the API writes users alone.
+// The realms directory is applied before the member is ready, and changes to it take effect soon after. An invalid
+// file leaves the previous configuration in effect, and the API refuses to change journeys.
 func TestFolderOfRealms(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	dir := t.TempDir()
@@ -51,7 +51,7 @@ func TestFolderOfRealms(t *testing.T) {
 		return strings.Contains(text, `"_id":"`+name+`"`)
 	}
 	if !has("", "Login") || !has("/realms/alpha", "Other") {
-		t.Fatal("the folder is not in force")
+		t.Fatal("the journeys in the realms directory were not loaded")
 	}
 	status, text := m.ask(t, http.MethodDelete, "/json/realms/root"+trees+"/Login", nil, m.operator()...)
 	if status != http.StatusConflict || !strings.Contains(text, dir) {
@@ -68,11 +68,11 @@ func TestFolderOfRealms(t *testing.T) {
 			}
 		}
 	}
-	write("root/Login.json", `{"trees":`) // and that is all that is written yet
+	write("root/Login.json", `{"trees":`) // a partially written file
 	write("root/New.json", folderJourney("New", "UsernameCollectorNode"))
 	until("a new journey does not come", func() bool { return has("", "New") })
 	if !has("", "Login") {
-		t.Error("half a file has taken a journey away")
+		t.Error("a partially written file removed its journey")
 	}
 	if err := os.Remove(filepath.Join(dir, "root/Login.json")); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestFolderOfRealms(t *testing.T) {
 		t.Error("another realm has lost its journey")
 	}
 
-	// A journey that a person has written, with a script that changes beside it.
+	// A handwritten YAML journey, whose script is in a separate file that then changes.
 	script := func() string {
 		_, text := m.ask(t, http.MethodGet, "/json/realms/root/scripts?_queryFilter=true", nil, m.operator()...)
 		return text
@@ -96,7 +96,7 @@ func TestFolderOfRealms(t *testing.T) {
 	until("a script that changed stays", func() bool { return strings.Contains(script(), base64.StdEncoding.EncodeToString([]byte("two"))) })
 }
 
-// The folder says what clients there are, and the API which secrets they have.
+// The realms directory defines the OAuth clients, but their secrets are set through the API.
 func TestClientsOfAFolder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -111,7 +111,7 @@ func TestClientsOfAFolder(t *testing.T) {
 		return status
 	}
 	if status := change(`{"coreOAuth2ClientConfig":{"scopes":["email"]}}`); status != http.StatusConflict {
-		t.Errorf("other scopes over the API: %d", status)
+		t.Errorf("changing the scopes through the API: %d, want 409", status)
 	}
 	stored, err := m.store.Document(t.Context(), realm.KindClient, realm.Root, "grafana")
 	if err != nil {
@@ -123,7 +123,7 @@ func TestClientsOfAFolder(t *testing.T) {
 	}
 	const secret = "yOsZ4mDtkPbiCTsFV3tDrgWJ"
 	if status := change(`{"coreOAuth2ClientConfig":{"userpassword":"` + secret + `"}}`); status != http.StatusOK {
-		t.Errorf("a secret over the API: %d", status)
+		t.Errorf("setting the secret through the API: %d, want 200", status)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "grafana.oauth2.app.json"), []byte(strings.Replace(file, "openid", "profile", 1)), 0o600); err != nil {
 		t.Fatal(err)
@@ -135,17 +135,17 @@ func TestClientsOfAFolder(t *testing.T) {
 		}
 		c, err := settings.DecodeStoredClient(d.ID, d.Body)
 		if err != nil || !c.VerifySecret(secret, time.Now()) {
-			t.Fatalf("the secret is gone, %v", err)
+			t.Fatalf("the client lost its secret, %v", err)
 		}
 		if c.StableID != first.StableID || !c.Created.Equal(first.Created) {
-			t.Fatalf("the client is now %s of %s, and was %s of %s", c.StableID, c.Created, first.StableID, first.Created)
+			t.Fatalf("the client has the ID %s and creation time %s, want %s and %s as before", c.StableID, c.Created, first.StableID, first.Created)
 		}
 		if slices.Equal(c.Scopes, []string{"profile"}) {
 			break
 		}
 		select {
 		case <-late:
-			t.Fatal("a changed client does not come")
+			t.Fatal("the change to the client's file did not take effect")
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
@@ -158,6 +158,6 @@ func TestFolderIsNotThere(t *testing.T) {
 		t.Error(d.Close())
 	}
 	if err == nil || !strings.Contains(err.Error(), missing) {
-		t.Errorf("a folder that is not there: %v", err)
+		t.Errorf("missing realms directory: got %v, want an error that names it", err)
 	}
 }

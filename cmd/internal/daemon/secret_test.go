@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// A member that is started on its folder with another cluster secret says so, once.
+// A member that starts with a different cluster secret than its data directory was last used with logs one
+// warning.
 func TestFolderOfAnotherSecret(t *testing.T) {
 	c, other := testConfig(t, nil), testConfig(t, nil)
 	other.Data = c.Data
@@ -21,7 +22,7 @@ func TestFolderOfAnotherSecret(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Contains(log.String(), "the cluster secret differs from the one") != step.warns {
-			t.Errorf("start %d says %q", i+1, log.String())
+			t.Errorf("start %d logged %q", i+1, log.String())
 		}
 	}
 }

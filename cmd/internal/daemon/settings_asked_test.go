@@ -10,7 +10,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// single adds a tree of one node.
+// single adds a journey that has one node.
 func (s *site) single(kind string) {
 	s.t.Helper()
 	s.node(greeting, kind, "{}")
@@ -34,13 +34,13 @@ func (s *site) reply(a answered, values ...string) answered {
 	for _, c := range step.Callbacks {
 		for _, input := range c.Input {
 			if len(values) == 0 {
-				s.t.Fatalf("more is asked than is answered: %s", a.text)
+				s.t.Fatalf("the step has more inputs than there are values: %s", a.text)
 			}
 			input["value"], values = values[0], values[1:]
 		}
 	}
 	if len(values) > 0 {
-		s.t.Fatalf("no question for %q: %s", values, a.text)
+		s.t.Fatalf("the step has no input for %q: %s", values, a.text)
 	}
 	body, err := json.Marshal(step)
 	if err != nil {
@@ -49,8 +49,8 @@ func (s *site) reply(a answered, values ...string) answered {
 	return s.do(http.MethodPost, below+"/authenticate", string(body))
 }
 
-// questioning adds the trees Defining and Verifying: a user's security questions are
-// answered and stored in the one, and asked in the other.
+// questioning adds two journeys: Defining stores a user's answers to security questions, and Verifying asks those
+// questions.
 func (s *site) questioning() {
 	s.t.Helper()
 	const (
@@ -72,9 +72,9 @@ func (s *site) questioning() {
 		"`+verify+`":{"nodeType":"KbaVerifyNode","displayName":"Verify","connections":{"true":"`+success+`","false":"`+failure+`"}}}}`)
 }
 
-// askedEffects are those of settings that say what users are asked.
+// askedEffects returns the tests for the settings that define terms, consents and security questions.
 func askedEffects() map[string]func(*testing.T, *site) {
-	// shows wants what a node asks with a setting, and not without.
+	// shows checks that a node's page contains text with the settings after, but not with the settings before.
 	shows := func(kind, before, after, text string) func(*testing.T, *site) {
 		return func(t *testing.T, s *site) {
 			s.single(kind)
@@ -98,7 +98,7 @@ func askedEffects() map[string]func(*testing.T, *site) {
 		"sojourn consents.texts":    shows("ConsentNode", `{}`, `{"consents":{"texts":{"shop":{"en":"Our shop"}}}}`, "Our shop"),
 		"sojourn questions.minimum": shows(questions, `{}`, `{"questions":{"minimum":3}}`, "IDToken3answer"),
 		"sojourn questions.asked": func(t *testing.T, s *site) {
-			s.user(func(*identity.Identity) {}) // put back at the end
+			s.user(func(*identity.Identity) {}) // restores the user when the test ends
 			s.questioning()
 			a := s.reply(s.reply(s.begin("Defining"), s.demo.User), "Who was your first employer?", "Acme Ltd", "My dog?", "Rex")
 			if a.status != http.StatusOK || a.member(t, "tokenId") == "" {

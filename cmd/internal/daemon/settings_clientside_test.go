@@ -9,7 +9,7 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// What settings let through, tokens can be made by, and the other way round.
+// The realm settings and the token codec accept the same combinations of signing and encryption.
 func TestClientSideSettingsAgree(t *testing.T) {
 	for _, signing := range []realm.Signing{realm.SigningNone, realm.HS256, realm.HS384, realm.HS512, realm.RS256, realm.ES256, realm.ES384, realm.ES512} {
 		for _, encryption := range []realm.Encryption{realm.EncryptionNone, realm.Direct, realm.AESKeyWrap, realm.RSAEncryption} {
@@ -22,7 +22,7 @@ func TestClientSideSettingsAgree(t *testing.T) {
 			_, settings := l.Settings()
 			tokens := clientside.ValidateSettings(realm.ClientSide{Signing: signing, Encryption: encryption})
 			if (settings == nil) != (tokens == nil) {
-				t.Errorf("%s and %s: settings say %v, tokens say %v", signing, encryption, settings, tokens)
+				t.Errorf("%s and %s: the settings return %v, but the token codec returns %v", signing, encryption, settings, tokens)
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// threeSites are the members of one cluster.
+// threeSites starts a cluster of three members.
 func threeSites(t *testing.T, changes ...func(*config.Config)) []*site {
 	t.Helper()
 	founder := testConfig(t, func(c *config.Config) { c.Name, c.Cluster.Addr = "m1", "127.0.0.1:0" })
@@ -34,7 +34,7 @@ func threeSites(t *testing.T, changes ...func(*config.Config)) []*site {
 	return all
 }
 
-// eventually waits until something holds.
+// eventually waits until a condition is true, and fails the test after 30 seconds.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	look := time.NewTicker(2 * time.Millisecond)
@@ -44,13 +44,13 @@ func eventually(t *testing.T, what string, holds func() bool) {
 		select {
 		case <-look.C:
 		case <-late:
-			t.Fatalf("never: %s", what)
+			t.Fatalf("timed out waiting until: %s", what)
 		}
 	}
 }
 
-// A setting that was written at any member is in force at every member when the
-// call returns: those of a realm as well as those of all.
+// A setting that is written on any member is in effect on every member when the request returns. This applies to
+// both realm settings and global settings.
 func TestSettingsOnEveryMember(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	all := threeSites(t)
@@ -70,7 +70,7 @@ func TestSettingsOnEveryMember(t *testing.T) {
 		}
 		for i, s := range all {
 			if got := seconds(s); got < float64(minutes*60)-1 || got > float64(minutes*60)+1 {
-				t.Errorf("round %d: member %d says %v seconds instead of %d", round, i+1, got, minutes*60)
+				t.Errorf("round %d: member %d uses %v seconds, want %d", round, i+1, got, minutes*60)
 			}
 		}
 		name := fmt.Sprint("sid", round)
@@ -83,7 +83,7 @@ func TestSettingsOnEveryMember(t *testing.T) {
 	}
 }
 
-// How many members hold a journey is a setting of its realm.
+// A realm setting determines how many members store a replica of each login.
 func TestReplicasOfARealm(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	all := threeSites(t)

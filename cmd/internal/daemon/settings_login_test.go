@@ -10,7 +10,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Nodes of the trees that the tests add.
+// Node IDs and a definition for the journeys that the tests add.
 const (
 	anyone    = "5e771265-0000-4000-8000-000000000001"
 	greeting  = "5e771265-0000-4000-8000-000000000002"
@@ -19,7 +19,7 @@ const (
 		`"connections":{"outcome":"` + success + `"}}}}`
 )
 
-// believing adds a tree that takes any name for a user.
+// believing adds the journey Believing, which accepts any username without a credential.
 func (s *site) believing() {
 	s.t.Helper()
 	s.node(anyone, "UsernameCollectorNode", "{}")
@@ -92,7 +92,7 @@ func journeyEffects() map[string]func(*testing.T, *site) {
 
 func lockoutEffects() map[string]func(*testing.T, *site) {
 	const on = `{"accountlockout":{"loginFailureLockoutMode":true,`
-	// fails logs in with a wrong password, and returns what the client is told.
+	// fails logs in with a wrong password, and returns the error message that the client gets.
 	fails := func(s *site) string {
 		s.t.Helper()
 		a := s.login("X-OpenAM-Password", "wrong")
@@ -112,17 +112,17 @@ func lockoutEffects() map[string]func(*testing.T, *site) {
 			}
 			s.set(realm.DocumentAuthentication, on+`"loginFailureCount":1}}`)
 			if fails(s); !locked(s) {
-				t.Error("not locked")
+				t.Error("not locked although lockout is on")
 			}
 		},
 		"authentication accountlockout.loginFailureCount": func(t *testing.T, s *site) {
 			fresh(s)
 			s.set(realm.DocumentAuthentication, on+`"loginFailureCount":2}}`)
 			if fails(s); locked(s) {
-				t.Error("locked by the first")
+				t.Error("locked after the first failure, want after the second")
 			}
 			if fails(s); !locked(s) {
-				t.Error("not locked by the second")
+				t.Error("not locked after the second failure")
 			}
 		},
 		"authentication accountlockout.loginFailureDuration": func(t *testing.T, s *site) {
@@ -132,12 +132,12 @@ func lockoutEffects() map[string]func(*testing.T, *site) {
 			s.user(once)
 			s.set(realm.DocumentAuthentication, on+`"loginFailureCount":2,"loginFailureDuration":60}}`)
 			if fails(s); locked(s) {
-				t.Error("locked by a failure of ten minutes ago")
+				t.Error("locked by a failure from ten minutes ago, outside the one-minute window")
 			}
 			s.user(once)
 			s.set(realm.DocumentAuthentication, on+`"loginFailureCount":2,"loginFailureDuration":3600}}`)
 			if fails(s); !locked(s) {
-				t.Error("a failure of ten minutes ago does not count")
+				t.Error("a failure from ten minutes ago was not counted within the one-hour window")
 			}
 		},
 		"authentication accountlockout.lockoutDuration": func(t *testing.T, s *site) {
@@ -197,7 +197,7 @@ func loginEffects() map[string]func(*testing.T, *site) {
 				t.Errorf("user.mail is %q", got)
 			}
 			if x.Properties["AuthLevel"] != "" {
-				t.Error("a property of the server's own was set")
+				t.Error("the mapping overwrote the reserved property AuthLevel")
 			}
 			if _, there := x.Properties["user.none"]; there {
 				t.Error("an attribute that the user lacks was set")
@@ -237,10 +237,10 @@ func loginEffects() map[string]func(*testing.T, *site) {
 			}
 			s.set(realm.DocumentAuthentication, `{"security":{"zeroPageLoginReferrerWhiteList":["`+listed+`"]}}`)
 			if a := s.login("Referer", "https://other.example.com/"); !asked(a) {
-				t.Errorf("another page: %s", a.text)
+				t.Errorf("with a referrer that is not listed: %s", a.text)
 			}
 			if a := s.login("Referer", listed); asked(a) {
-				t.Errorf("the page: %s", a.text)
+				t.Errorf("with the listed referrer: %s", a.text)
 			}
 			if got := serverinfo(s, "refererWhitelist"); got != `["`+listed+`"]` {
 				t.Error(got)
@@ -249,10 +249,10 @@ func loginEffects() map[string]func(*testing.T, *site) {
 		"authentication security.zeroPageLoginAllowedWithoutReferrer": func(t *testing.T, s *site) {
 			s.set(realm.DocumentAuthentication, `{"security":{"zeroPageLoginAllowedWithoutReferrer":false}}`)
 			if a := s.login(); !asked(a) {
-				t.Errorf("without: %s", a.text)
+				t.Errorf("without a referrer: %s", a.text)
 			}
 			if a := s.login("Referer", "https://any.example.com/"); asked(a) {
-				t.Errorf("with one: %s", a.text)
+				t.Errorf("with a referrer: %s", a.text)
 			}
 			if got := serverinfo(s, "allowedWithoutReferer"); got != "false" {
 				t.Error(got)

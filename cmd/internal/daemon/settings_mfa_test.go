@@ -77,7 +77,8 @@ func (s *site) addPasswordJourney(name string) {
 
 func mfaEffects() map[string]func(*testing.T, *site) {
 	const custom, builtIn = "PasswordOnly", "MailCode"
-	// ledToEnroll shows that a policy applies to the user who has some attributes, and not to others.
+	// ledToEnroll checks that a policy requires MFA enrollment of a user who has the given attributes, and not of
+	// others.
 	ledToEnroll := func(attributes, policy string) func(*testing.T, *site) {
 		return func(_ *testing.T, s *site) {
 			s.addPasswordJourney(custom)

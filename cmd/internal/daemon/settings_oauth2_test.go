@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	appSecret = "the secret of an application" //nolint:gosec // a test's
+	appSecret = "the secret of an application" //nolint:gosec // a test secret
 	appHome   = "https://app.example.com/back"
 )
 
-// provider sets the provider of the realm up, with a client that it can have.
+// provider stores the realm's OpenID provider settings, and creates the OAuth client "app".
 func (s *site) provider(settings string) {
 	s.t.Helper()
 	s.set(realm.DocumentProvider, settings)
@@ -30,7 +30,8 @@ func (s *site) provider(settings string) {
 	}
 }
 
-// asksForCode is the address at which the client asks for one.
+// asksForCode returns the URL of the client's authorization request. more holds extra parameters as name-value
+// pairs.
 func asksForCode(more ...string) string {
 	query := url.Values{"client_id": {"app"}, "redirect_uri": {appHome}, "response_type": {"code"}, "scope": {"openid profile"}}
 	for i := 0; i < len(more); i += 2 {
@@ -39,7 +40,7 @@ func asksForCode(more ...string) string {
 	return "/oauth2/alpha/authorize?" + query.Encode()
 }
 
-// authorize asks for a code and returns where that leads.
+// authorize sends an authorization request, and returns the URL that it redirects to.
 func (s *site) authorize(token string, more ...string) *url.URL {
 	s.t.Helper()
 	a := s.outside(asksForCode(more...), "iPlanetDirectoryPro", token)
@@ -50,7 +51,7 @@ func (s *site) authorize(token string, more ...string) *url.URL {
 	return to
 }
 
-// exchange asks for tokens.
+// exchange sends a request to the token endpoint.
 func (s *site) exchange(form url.Values) answered {
 	s.t.Helper()
 	form.Set("client_id", "app")
@@ -69,7 +70,7 @@ func (s *site) refresh(token string) answered {
 	return s.exchange(url.Values{"grant_type": {"refresh_token"}, "refresh_token": {token}})
 }
 
-// tokens are those of a new login.
+// tokens logs the demo user in, runs the authorization code flow, and returns the token response.
 func (s *site) tokens(more ...string) answered {
 	s.t.Helper()
 	code := s.authorize(s.token(), more...).Query().Get("code")
@@ -80,7 +81,7 @@ func (s *site) tokens(more ...string) answered {
 	return a
 }
 
-// idToken has the claims of an answer's ID token.
+// idToken returns the claims of the ID token in a token response.
 func (a answered) idToken(t *testing.T) map[string]any {
 	t.Helper()
 	parts := strings.Split(a.member(t, "id_token"), ".")
@@ -95,7 +96,7 @@ func (a answered) idToken(t *testing.T) map[string]any {
 	return nil
 }
 
-// life is how long a token is good.
+// life returns the lifetime of a token.
 func (s *site) life(k grant.Kind, text string) time.Duration {
 	s.t.Helper()
 	got, err := s.grants.Open(s.context(), k, text)
@@ -116,7 +117,7 @@ func providerEffects() map[string]func(*testing.T, *site) {
 			}
 		}
 	}
-	// claims compares what userinfo tells by a script that only says "made".
+	// claims checks the userinfo response for a claims script that returns only the claim "made".
 	claims := func(kind, want string) func(*testing.T, *site) {
 		return func(t *testing.T, s *site) {
 			const id = "0c1e3a52-7c1b-4a58-9d0e-2b6f4a1c9e77"

@@ -9,7 +9,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// outside asks for what is not below /json.
+// outside sends a GET request for a path that is not under /json.
 func (s *site) outside(path string, headers ...string) answered {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.context(), http.MethodGet, s.base+path, http.NoBody)
@@ -24,7 +24,7 @@ func (s *site) outside(path string, headers ...string) answered {
 }
 
 func pageEffects() map[string]func(*testing.T, *site) {
-	// shows wants a text in the realm's login page that it has by a setting alone.
+	// shows checks that the realm's login page contains text with the setting, and not without it.
 	shows := func(setting, text string) func(*testing.T, *site) {
 		return func(t *testing.T, s *site) {
 			if a := s.outside("/XUI/?realm=alpha"); a.status != http.StatusOK || strings.Contains(a.text, text) {

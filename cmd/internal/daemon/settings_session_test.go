@@ -11,7 +11,7 @@ import (
 )
 
 func sessionEffects() map[string]func(*testing.T, *site) {
-	// properties are those that a client is shown.
+	// properties returns the session properties that a client can read.
 	properties := func(s *site) string { s.t.Helper(); return s.sessions("getSessionProperties", s.token()).text }
 	return map[string]func(*testing.T, *site){
 		"session dynamic.maxSessionTime": func(t *testing.T, s *site) {
@@ -46,7 +46,7 @@ func sessionEffects() map[string]func(*testing.T, *site) {
 			s.set(realm.DocumentSession, `{"general":{"latestAccessTimeUpdateFrequency":17}}`)
 			x := s.stored(s.token())
 			if at := x.LastAccess; x.Policy.ShouldPersistAccess(at, at.Add(16*time.Second)) || !x.Policy.ShouldPersistAccess(at, at.Add(17*time.Second)) {
-				t.Errorf("written every %v", x.Policy.TouchInterval)
+				t.Errorf("the access time is stored every %v, want 17s", x.Policy.TouchInterval)
 			}
 		},
 		"session search.maxSessionListSize": func(t *testing.T, s *site) {
@@ -80,7 +80,7 @@ func sessionEffects() map[string]func(*testing.T, *site) {
 	}
 }
 
-// The order of session limits is AM's: user, node, tree, realm, all realms.
+// Session time limits have PingAM's order of precedence: user, node, journey, realm, global.
 func TestOrderOfLimits(t *testing.T) {
 	const limiting = "5e771265-0000-4000-8000-000000000004"
 	s := newSite(t)
@@ -122,8 +122,8 @@ func quotaEffects() map[string]func(*testing.T, *site) {
 		on    = `"quotas":{"iplanet-am-session-enable-session-constraint":"ON"`
 		class = `,"behaviourWhenQuotaExhausted":"org.forgerock.openam.session.service.`
 	)
-	// three logs in three times, after all sessions of before have ended, and
-	// tells which of the sessions are alive then.
+	// three ends the demo user's sessions and logs in three times. It returns a character for each login: 1 if its
+	// session is still valid, 0 if the session has ended, and - if the login was refused.
 	three := func(s *site) string {
 		s.t.Helper()
 		if a := s.do(http.MethodPost, below+"/sessions?_action=logoutByUser", `{"username":"demo"}`, s.operator()...); a.status != http.StatusOK {

@@ -8,14 +8,14 @@ import (
 	"sojourn/internal/realm"
 )
 
-// cookieEffects are of settings that all realms share; their defaults are those
-// of the process.
+// cookieEffects returns the tests for the cookie settings. All realms share these settings, and their defaults
+// come from the server's configuration.
 func cookieEffects() map[string]func(*testing.T, *site) {
 	const (
 		plain    = "; Path=/; HttpOnly"
 		security = `{"amconfig.header.cookie":{`
 	)
-	// marks are what follows the value in both cookies of a login.
+	// marks returns the attributes of the two cookies that a login sets, which must be the same for both.
 	marks := func(s *site) string {
 		s.t.Helper()
 		a := s.login()
@@ -44,10 +44,10 @@ func cookieEffects() map[string]func(*testing.T, *site) {
 				t.Errorf("in the cookie: %d", got)
 			}
 			if got := info("iPlanetDirectoryPro", old); got == http.StatusOK {
-				t.Error("the old name is taken")
+				t.Error("the old cookie name is still accepted")
 			}
 			if got := s.do(http.MethodGet, "/serverinfo/*", "").member(t, "cookieName"); got != "sid" {
-				t.Errorf("clients are told of %s", got)
+				t.Errorf("serverinfo reports the cookie name %s, want sid", got)
 			}
 		},
 		"server-security amconfig.header.cookie.com.iplanet.am.cookie.secure": func(t *testing.T, s *site) {
@@ -59,7 +59,7 @@ func cookieEffects() map[string]func(*testing.T, *site) {
 				t.Error(got)
 			}
 			if got := s.do(http.MethodGet, "/serverinfo/*", "").member(t, "secureCookie"); got != "true" {
-				t.Errorf("clients are told %s", got)
+				t.Errorf("serverinfo reports secureCookie %s, want true", got)
 			}
 		},
 		"server-advanced com.sun.identity.cookie.httponly": func(t *testing.T, s *site) {
@@ -85,7 +85,7 @@ func cookieEffects() map[string]func(*testing.T, *site) {
 		},
 		"server-advanced com.iplanet.am.lbcookie.value": func(t *testing.T, s *site) {
 			if a := s.begin(""); a.cookie("amlbcookie=07") == "" {
-				t.Errorf("of the process: %q", a.header["Set-Cookie"])
+				t.Errorf("with the server's default value: %q", a.header["Set-Cookie"])
 			}
 			s.global(realm.DocumentServerAdvanced, `{"com.iplanet.am.lbcookie.value":"01"}`)
 			if a := s.begin(""); a.cookie("amlbcookie=01") == "" {
@@ -149,7 +149,7 @@ func apiEffects() map[string]func(*testing.T, *site) {
 			}
 		},
 		"server-advanced org.forgerock.http.TrustTransactionHeader": func(t *testing.T, s *site) {
-			told := func() string { // an answer that blames the server carries the id
+			told := func() string { // a response that reports a server error carries the transaction ID
 				return s.do(http.MethodPost, below+"/sessions?_action=nonsense", "{}", "X-ForgeRock-TransactionId", "frodo-1").
 					header.Get("X-ForgeRock-TransactionId")
 			}
@@ -161,11 +161,11 @@ func apiEffects() map[string]func(*testing.T, *site) {
 		},
 		"server-advanced openam.auth.destroy_session_after_upgrade": func(t *testing.T, s *site) {
 			if before, after := s.upgraded(s.token()); s.valid(before) || !s.valid(after) {
-				t.Error("the old session lives, or the new one does not")
+				t.Error("by default, an upgrade must end the old session and create a valid new one")
 			}
 			s.global(realm.DocumentServerAdvanced, `{"openam.auth.destroy_session_after_upgrade":false}`)
 			if before, after := s.upgraded(s.token()); !s.valid(before) || !s.valid(after) {
-				t.Error("one of the sessions does not live")
+				t.Error("with the setting, both sessions must be valid after an upgrade")
 			}
 		},
 		"server-advanced org.forgerock.openam.redirecturlvalidator.maxUrlLength": func(t *testing.T, s *site) {

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// kept is what a journey's sessionId says of the place where it waits.
+// kept returns where a login's state is stored, according to the sessionId claim of its authId.
 func (s *site) kept(step answered) string {
 	s.t.Helper()
 	id, _ := s.claims(step)["sessionId"].(string)
@@ -29,7 +29,7 @@ func (s *site) kept(step answered) string {
 	return id
 }
 
-// answers the page of the tree Login.
+// answers submits the page of the journey Login with the demo user's credentials.
 func (s *site) answers(step answered) answered {
 	s.t.Helper()
 	body := strings.NewReplacer(`{"name":"IDToken1","value":""}`, `{"name":"IDToken1","value":"`+s.demo.User+`"}`,
@@ -52,12 +52,12 @@ func storeEffects() map[string]func(*testing.T, *site) {
 				}
 			}
 			if a := s.answers(begun); a.status != http.StatusOK || a.member(t, "tokenId") == "" {
-				t.Errorf("a journey that had begun: %d %s", a.status, a.text)
+				t.Errorf("a login that started before the setting changed: %d %s", a.status, a.text)
 			}
 		},
 		"authentication trees.authenticationSessionsWhitelist": func(t *testing.T, s *site) {
 			if _, there := s.claims(s.begin(""))["whitelist-state"]; there {
-				t.Error("claims without the setting")
+				t.Error("the authId has the claim whitelist-state without the setting")
 			}
 			s.set(realm.DocumentAuthentication, `{"trees":{"authenticationSessionsWhitelist":true}}`)
 			step := s.begin("")
@@ -87,27 +87,27 @@ func storeEffects() map[string]func(*testing.T, *site) {
 		"session notifications.propertyChangeNotifications": func(t *testing.T, s *site) {
 			s.set(realm.DocumentProperties, `{"sessionPropertyWhitelist":["one","two"]}`)
 			if got := s.told(t, "one"); strings.Contains(got, `"one"`) {
-				t.Errorf("told while off: %s", got)
+				t.Errorf("notified although notifications are off: %s", got)
 			}
 			s.set(realm.DocumentSession, `{"notifications":{"propertyChangeNotifications":"ON"}}`)
 			if got := s.told(t, "one"); !strings.Contains(got, `"one"`) {
-				t.Errorf("told while on: %s", got)
+				t.Errorf("not notified although notifications are on: %s", got)
 			}
 		},
 		"session notifications.notificationPropertyList": func(t *testing.T, s *site) {
 			s.set(realm.DocumentProperties, `{"sessionPropertyWhitelist":["one","two"]}`)
 			s.set(realm.DocumentSession, `{"notifications":{"propertyChangeNotifications":"ON","notificationPropertyList":["two"]}}`)
 			if got := s.told(t, "one"); strings.Contains(got, `"one"`) {
-				t.Errorf("told of one: %s", got)
+				t.Errorf("notified of the unlisted property \"one\": %s", got)
 			}
 			if got := s.told(t, "two"); !strings.Contains(got, `"two"`) {
-				t.Errorf("told of two: %s", got)
+				t.Errorf("not notified of the listed property \"two\": %s", got)
 			}
 		},
 	}
 }
 
-// upgraded is a session and the one that took its place.
+// upgraded upgrades a session with ForceAuth, and returns the old and the new session token.
 func (s *site) upgraded(before string) (old, renewed string) {
 	s.t.Helper()
 	a := s.do(http.MethodPost, below+"/authenticate?ForceAuth=true", "", "iPlanetDirectoryPro", before,
@@ -115,8 +115,7 @@ func (s *site) upgraded(before string) (old, renewed string) {
 	return before, a.member(s.t, "tokenId")
 }
 
-// told is all that a listener hears of a session between its beginning and its
-// end, in which one property is changed.
+// told changes one property of a new session, logs out, and returns all notifications that a listener received.
 func (s *site) told(t *testing.T, property string) string {
 	t.Helper()
 	token := s.token()
@@ -151,7 +150,7 @@ func (s *site) told(t *testing.T, property string) string {
 
 func clientSideEffects() map[string]func(*testing.T, *site) {
 	const on = `{"general":{"statelessSessionsEnabled":true}}`
-	// held switches client-side sessions on, with these settings beside.
+	// held enables client-side sessions, with the given additional settings.
 	held := func(s *site, stateless string) {
 		s.t.Helper()
 		s.set(realm.DocumentAuthentication, on)
@@ -159,7 +158,7 @@ func clientSideEffects() map[string]func(*testing.T, *site) {
 			s.set(realm.DocumentSession, `{"stateless":{`+stateless+`}}`)
 		}
 	}
-	// parts are those of the token's text that its holder keeps.
+	// parts returns the dot-separated parts of the JWT in a client-side session token.
 	parts := func(token string) []string { return strings.Split(token[strings.LastIndexByte(token, '*')+1:], ".") }
 	header := func(s *site, part string) map[string]any {
 		s.t.Helper()
@@ -173,7 +172,7 @@ func clientSideEffects() map[string]func(*testing.T, *site) {
 		}
 		return h
 	}
-	// inner is the header of what is encrypted inside a signed token.
+	// inner returns the header of the JWE that is nested in a signed token.
 	inner := func(s *site, token string) map[string]any {
 		s.t.Helper()
 		raw, err := base64.RawURLEncoding.DecodeString(parts(token)[1])
@@ -183,8 +182,8 @@ func clientSideEffects() map[string]func(*testing.T, *site) {
 		first, _, _ := strings.Cut(string(raw), ".")
 		return header(s, first)
 	}
-	// fresh is a session's token, once there is a key for it: the leader makes
-	// private keys when a realm's settings ask for them.
+	// fresh returns the token of a new session. It retries until the key exists, because the leader generates
+	// private keys only when a realm's settings require them.
 	fresh := func(s *site) string {
 		s.t.Helper()
 		var token string
@@ -197,7 +196,7 @@ func clientSideEffects() map[string]func(*testing.T, *site) {
 			return true
 		})
 		if !s.valid(token) {
-			s.t.Error("its token is not valid")
+			s.t.Error("the new session's token is not valid")
 		}
 		return token
 	}
@@ -206,10 +205,10 @@ func clientSideEffects() map[string]func(*testing.T, *site) {
 			stored := s.token()
 			held(s, "")
 			if token := fresh(s); len(parts(token)) != 3 || !s.stored(token).ClientSide {
-				t.Error("the session is not kept by its holder")
+				t.Error("the session is not a client-side session")
 			}
 			if !s.valid(stored) {
-				t.Error("a session that was there has ended")
+				t.Error("the existing server-side session has ended")
 			}
 		},
 		"session stateless.statelessSigningType": func(t *testing.T, s *site) {
@@ -224,7 +223,7 @@ func clientSideEffects() map[string]func(*testing.T, *site) {
 			s.set(realm.DocumentSession, `{}`)
 			s.global(realm.DocumentSession, `{"stateless":{"statelessSigningType":"ES384"}}`)
 			if got := header(s, parts(fresh(s))[0])["alg"]; got != "ES384" {
-				t.Errorf("signed by %v, with the setting of all realms", got)
+				t.Errorf("signed by %v, want ES384 from the global setting", got)
 			}
 		},
 		"session stateless.statelessEncryptionType": func(t *testing.T, s *site) {
@@ -249,12 +248,12 @@ func clientSideEffects() map[string]func(*testing.T, *site) {
 			held(s, "")
 			token := fresh(s)
 			if s.sessions("logout", token); s.valid(token) {
-				t.Error("valid after its logout")
+				t.Error("the session is still valid after its logout")
 			}
 			held(s, `"openam-session-stateless-enable-session-blacklisting":false`)
 			token = fresh(s)
 			if s.sessions("logout", token); !s.valid(token) {
-				t.Error("without a list, a logout ended the session")
+				t.Error("a logout ended the session although the denylist is off")
 			}
 		},
 	}

@@ -17,7 +17,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// postbox is a mail server that takes every mail.
+// postbox is a fake SMTP server that accepts every email.
 type postbox struct {
 	listener net.Listener
 	mails    chan string
@@ -53,7 +53,7 @@ func newPostbox(t *testing.T) *postbox {
 
 func (p *postbox) port() int { return p.listener.Addr().(*net.TCPAddr).Port }
 
-// take speaks as much SMTP as a client needs.
+// take serves one connection, with the minimum of SMTP that a client needs.
 func (p *postbox) take(conn net.Conn) {
 	defer func() { _ = conn.Close() }()
 	in := bufio.NewScanner(conn)
@@ -82,7 +82,7 @@ func (p *postbox) take(conn net.Conn) {
 	}
 }
 
-// link is that of the next mail.
+// link returns the resume link in the next email.
 func (p *postbox) link(t *testing.T) *url.URL {
 	t.Helper()
 	mail := <-p.mails
@@ -103,7 +103,7 @@ func (p *postbox) link(t *testing.T) *url.URL {
 
 const suspending = "5e771265-0000-4000-8000-000000000003"
 
-// suspend runs a journey until it has mailed a link to the demo user.
+// suspend runs a journey until it has emailed a resume link to the demo user.
 func (s *site) suspend() (link *url.URL, a answered) {
 	s.t.Helper()
 	path := below + "/realm-config/emailTemplates/resume"
@@ -123,7 +123,7 @@ func (s *site) suspend() (link *url.URL, a answered) {
 	return s.mails.link(s.t), a
 }
 
-// resume goes on by a link.
+// resume continues a suspended login with an emailed link.
 func (s *site) resume(link *url.URL, headers ...string) answered {
 	s.t.Helper()
 	return s.do(http.MethodPost, below+"/authenticate?suspendedId="+url.QueryEscape(link.Query().Get("suspendedId")), "", headers...)
@@ -133,7 +133,7 @@ func suspendEffects() map[string]func(*testing.T, *site) {
 	const here = `{"journeys":{"resumeElsewhere":false}}`
 	return map[string]func(*testing.T, *site){
 		"authentication trees.suspendedAuthenticationTimeout": func(t *testing.T, s *site) {
-			s.set(realm.DocumentSojourn, here) // its cookie ends with the suspension
+			s.set(realm.DocumentSojourn, here) // the resume cookie expires with the suspension
 			for _, minutes := range []int{2, 4} {
 				s.set(realm.DocumentAuthentication, fmt.Sprintf(`{"trees":{"suspendedAuthenticationTimeout":%d}}`, minutes))
 				_, a := s.suspend()
@@ -147,26 +147,26 @@ func suspendEffects() map[string]func(*testing.T, *site) {
 		},
 		"authentication general.externalLoginPageUrl": func(t *testing.T, s *site) {
 			if link, _ := s.suspend(); !strings.HasPrefix(link.String(), "https://login.example.com/am/") {
-				t.Errorf("of the process: %s", link)
+				t.Errorf("with the server's public URL: %s", link)
 			}
 			s.set(realm.DocumentAuthentication, `{"general":{"externalLoginPageUrl":"https://ours.example.com/login"}}`)
 			if link, _ := s.suspend(); !strings.HasPrefix(link.String(), "https://ours.example.com/login?") {
-				t.Errorf("of the realm: %s", link)
+				t.Errorf("with the realm's login page URL: %s", link)
 			}
 		},
 		"sojourn journeys.resumeElsewhere": func(t *testing.T, s *site) {
 			link, _ := s.suspend()
 			if a := s.resume(link); a.status != http.StatusOK || a.member(t, "tokenId") == "" {
-				t.Errorf("elsewhere: %d %s", a.status, a.text)
+				t.Errorf("in another browser, by default: %d %s", a.status, a.text)
 			}
 			s.set(realm.DocumentSojourn, here)
 			link, a := s.suspend()
 			proof, _, _ := strings.Cut(a.cookie("sojourn-resume-"), ";")
 			if a := s.resume(link); a.status != http.StatusUnauthorized {
-				t.Errorf("elsewhere, though it may not: %d %s", a.status, a.text)
+				t.Errorf("in another browser, although the setting forbids it: %d %s", a.status, a.text)
 			}
 			if a := s.resume(link, "Cookie", proof); a.status != http.StatusOK || a.member(t, "tokenId") == "" {
-				t.Errorf("here: %d %s", a.status, a.text)
+				t.Errorf("in the same browser: %d %s", a.status, a.text)
 			}
 		},
 	}

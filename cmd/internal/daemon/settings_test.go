@@ -31,7 +31,7 @@ type site struct {
 	mails *postbox
 }
 
-// context is the test's, also for what it puts right at its end.
+// context returns the test's context without its cancellation, so that cleanup functions can use it too.
 func (s *site) context() context.Context { return context.WithoutCancel(s.t.Context()) }
 
 func newSite(t *testing.T, also ...func(*config.Config)) *site {
@@ -49,7 +49,7 @@ func newSite(t *testing.T, also ...func(*config.Config)) *site {
 	return &site{start(t, c, nil), t, mails}
 }
 
-// answered is what an API call answered.
+// answered is the response to an API request.
 type answered struct {
 	status int
 	header http.Header
@@ -73,7 +73,7 @@ func (a answered) member(t *testing.T, path ...string) string {
 	return string(raw)
 }
 
-// cookie is the whole first Set-Cookie line that begins with a prefix.
+// cookie returns the first Set-Cookie line that begins with prefix.
 func (a answered) cookie(prefix string) string {
 	for _, line := range a.header["Set-Cookie"] {
 		if strings.HasPrefix(line, prefix) {
@@ -83,7 +83,7 @@ func (a answered) cookie(prefix string) string {
 	return ""
 }
 
-// do sends a request. Headers come in pairs; a value of "-" sends none.
+// do sends a request to a path under /json. headers holds name-value pairs, and the value "-" omits a header.
 func (s *site) do(method, path, body string, headers ...string) answered {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.context(), method, s.base+"/json"+path, strings.NewReader(body))
@@ -106,7 +106,7 @@ func (s *site) do(method, path, body string, headers ...string) answered {
 	return s.send(r)
 }
 
-// send sends a request and reads the whole answer, a redirect as it is.
+// send sends a request and reads the whole response. It does not follow redirects.
 func (s *site) send(r *http.Request) answered {
 	s.t.Helper()
 	response, err := http.DefaultTransport.RoundTrip(r)
@@ -121,10 +121,10 @@ func (s *site) send(r *http.Request) answered {
 	return answered{response.StatusCode, response.Header, string(text)}
 }
 
-// below is the realm's part of a path.
+// below is the path prefix of the realm /alpha.
 const below = "/realms/root/realms/alpha"
 
-// document is the path of a settings document.
+// document returns the path of a settings document.
 func document(id string, global bool) string {
 	root := below + "/realm-config/"
 	if global {
@@ -139,8 +139,8 @@ func document(id string, global bool) string {
 	return root + "services/" + id
 }
 
-// set writes a settings document of the realm until the test has ended, global
-// one of the whole deployment.
+// set writes a settings document of the realm, and global writes one of the whole deployment. Both delete the
+// document when the test ends.
 func (s *site) set(id, body string)    { s.t.Helper(); s.write(id, body, false) }
 func (s *site) global(id, body string) { s.t.Helper(); s.write(id, body, true) }
 
@@ -157,7 +157,7 @@ func (s *site) write(id, body string, global bool) {
 	})
 }
 
-// begin starts a journey of a tree, of the default one for an empty name.
+// begin starts a login with the named journey, or with the default journey if the name is empty.
 func (s *site) begin(tree string, headers ...string) answered {
 	s.t.Helper()
 	path := below + "/authenticate"
@@ -173,7 +173,7 @@ func (s *site) login(headers ...string) answered {
 	return s.begin("", append([]string{"X-OpenAM-Username", s.demo.User, "X-OpenAM-Password", s.demo.Password}, headers...)...)
 }
 
-// token is that of a new session of the demo user.
+// token logs the demo user in and returns the session token.
 func (s *site) token() string {
 	s.t.Helper()
 	a := s.login()
@@ -195,7 +195,7 @@ func (s *site) valid(token string) bool {
 	return s.sessions("validate&refresh=false", token).member(s.t, "valid") == "true"
 }
 
-// stored is the session of a token as the member keeps it.
+// stored returns the member's session for a token.
 func (s *site) stored(token string) session.Session {
 	s.t.Helper()
 	x, err := s.member.sessions.Session(s.context(), session.TokenID(token))
@@ -205,7 +205,7 @@ func (s *site) stored(token string) session.Session {
 	return x
 }
 
-// claims are those of the authId of a step.
+// claims returns the claims of a step's authId.
 func (s *site) claims(a answered) map[string]any {
 	s.t.Helper()
 	parts := strings.Split(a.member(s.t, "authId"), ".")
@@ -223,7 +223,8 @@ func (s *site) claims(a answered) map[string]any {
 	return claims
 }
 
-// user is the demo user as stored, changed by edit when it is not nil.
+// user returns the stored demo user. If edit is not nil, user applies it, and restores the user when the test
+// ends.
 func (s *site) user(edit func(*identity.Identity)) identity.Identity {
 	s.t.Helper()
 	who, err := s.store.Identity(s.context(), where, s.demo.User)
@@ -266,8 +267,8 @@ func (s *site) define(path, body string) {
 	}
 }
 
-// effects show for each setting, by document and path, that a change over the
-// API has its effect at once.
+// effects returns a test for each setting, keyed by document and path. Each test checks that a change through the
+// API takes effect immediately.
 func effects() map[string]func(*testing.T, *site) {
 	all := map[string]func(*testing.T, *site){}
 	for _, some := range []map[string]func(*testing.T, *site){
@@ -298,7 +299,7 @@ func TestSettingsTakeEffect(t *testing.T) {
 	}
 }
 
-// Every setting that means something has a test of its effect.
+// Every setting that is not ignored has a test of its effect.
 func TestEverySettingIsTested(t *testing.T) {
 	all := effects()
 	known := map[string]bool{}
@@ -315,7 +316,7 @@ func TestEverySettingIsTested(t *testing.T) {
 		}
 		switch {
 		case setting.Ignored && shown > 0:
-			t.Errorf("%s does nothing, they say, and has a test of what it does", name)
+			t.Errorf("%s is marked as ignored, but has a test of its effect", name)
 		case !setting.Ignored && shown != 1:
 			t.Errorf("%s needs one test of its effect, and has %d", name, shown)
 		case there:

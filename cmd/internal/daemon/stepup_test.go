@@ -29,7 +29,7 @@ func TestStepUpDoesNotRenewASession(t *testing.T) {
 	}
 }
 
-// A step-up adds a factor to a session, and is no login without it.
+// A step-up adds a factor to an existing session, and cannot log a user in without that session.
 func TestStepUpNeedsItsSession(t *testing.T) {
 	s := newSite(t)
 	s.addPasswordJourney("PasswordOnly")

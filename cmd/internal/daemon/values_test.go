@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Values come from the environment, where their names say so, and from files; nothing else
-// of either can be read.
+// Values come from environment variables with the permitted names, and from files in the values directory. No
+// other variable or file can be read.
 func TestOperatorValues(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "values")
 	for name, text := range map[string]string{"esv.file": "one\r\n", "scripted.node.key": "\ufeffs3cret", "fqdn": "am.example.com", "../outside": "x"} {
@@ -43,16 +43,16 @@ func TestOperatorValues(t *testing.T) {
 		}
 	}
 	if host, _ := (configuredValues{host: "login.example.com"}).resolvePlaceholder("am.server.domain"); host != "" {
-		t.Errorf("another placeholder is %q", host)
+		t.Errorf("an unknown placeholder resolved to %q", host)
 	}
 	t.Setenv("AM_SERVER_FQDN", "")
 	if err := os.Unsetenv("AM_SERVER_FQDN"); err != nil {
 		t.Fatal(err)
 	}
 	if host, _ := v.resolvePlaceholder("am.server.fqdn"); host != "login.example.com" {
-		t.Errorf("the server's name is %q", host)
+		t.Errorf("am.server.fqdn resolved to %q, want the server's host name", host)
 	}
 	if _, ok := (configuredValues{}).readValueFile("fqdn"); ok {
-		t.Error("without a folder there are values")
+		t.Error("a value file was read although no directory is configured")
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"sojourn/actors/node"
 )
 
-// BenchmarkLogin is what the audit of a login's nodes and end costs: three lines.
+// BenchmarkLogin measures the cost of auditing a login's two nodes and its end, which is three lines.
 func BenchmarkLogin(b *testing.B) {
 	at := time.Now()
 	t, err := Open(Options{Output: io.Discard}, "5b0e7c1a-8f0d-4f0e-9a57-1c2d3e4f5a6b", time.Now, slog.New(slog.DiscardHandler))

@@ -16,7 +16,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// full is a disk that takes nothing for a while.
+// full is a fake full disk: its first writes fail.
 type full struct {
 	bytes.Buffer
 
@@ -31,7 +31,7 @@ func (f *full) Write(p []byte) (int, error) {
 	return f.Buffer.Write(p)
 }
 
-// A full disk keeps nobody waiting, and the operator hears of it.
+// A full disk blocks no caller. The lost lines are counted, and the error is logged once.
 func TestFullDisk(t *testing.T) {
 	var log bytes.Buffer
 	disk := &full{until: 3}
@@ -56,7 +56,7 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// A request may outlive the server that was to end it.
+// A request may outlive the server's shutdown. An event that it logs after Close is discarded.
 func TestToldTooLate(t *testing.T) {
 	var out bytes.Buffer
 	trail, err := Open(Options{Output: &out}, "run", time.Now, slog.New(slog.DiscardHandler))
@@ -73,7 +73,7 @@ func TestToldTooLate(t *testing.T) {
 	}
 }
 
-// Somebody else may take a file away: the next line begins another.
+// If another process removes the audit file, the next line creates a new one.
 func TestFileTakenAway(t *testing.T) {
 	r := &rotatingFile{name: filepath.Join(t.TempDir(), "access.audit.json"), maxBytes: 10, maxBackups: 2, now: time.Now}
 	for i := range 3 {
@@ -94,7 +94,7 @@ func TestFileTakenAway(t *testing.T) {
 	}
 }
 
-// A file that has grown is put aside, and of these the latest are kept.
+// A file that reaches the size limit is rotated, and only the newest rotated files are retained.
 func TestRotation(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	folder := filepath.Join(t.TempDir(), "logs[1]") // must not be read as a glob pattern
@@ -124,12 +124,12 @@ func TestRotation(t *testing.T) {
 	}
 	const want = "access.audit.json line8\naccess.audit.json.20260301T120007.000000000 line6\naccess.audit.json.20260301T120008.000000000 line7\n"
 	if kept != want {
-		t.Errorf("kept:\n%s", kept)
+		t.Errorf("remaining files:\n%s", kept)
 	}
 }
 
-// A log server that hangs or is away keeps no line out of the files and no member from starting
-// or ending. Its lines wait; those that it never takes are counted.
+// An unreachable syslog server does not keep lines out of the files, and does not block a member's startup or
+// shutdown. Its lines are queued, and those that it never receives are counted as lost.
 func TestLogServerAway(t *testing.T) {
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -181,7 +181,7 @@ func TestLogServerAway(t *testing.T) {
 	}
 }
 
-// A log server that lets connections in and reads nothing holds up no other sink.
+// A syslog server that accepts connections but reads nothing does not block the other sinks.
 func TestLogServerHangs(t *testing.T) {
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

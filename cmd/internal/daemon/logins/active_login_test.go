@@ -8,7 +8,7 @@ import (
 	"sojourn/http/logbook"
 )
 
-// What is told is what was noted, word for word.
+// The steps of a login are returned exactly as they were recorded.
 func TestPacked(t *testing.T) {
 	at := time.Unix(1_770_000_000, 123_456_789)
 	steps := []logbook.Step{
@@ -23,11 +23,11 @@ func TestPacked(t *testing.T) {
 		e.appendStep(s)
 	}
 	if got := e.toLogin("one"); !reflect.DeepEqual(got.Steps, steps) {
-		t.Errorf("noted %+v\ntold  %+v", steps, got.Steps)
+		t.Errorf("recorded %+v\nreturned %+v", steps, got.Steps)
 	}
 }
 
-// Of a login with very many steps the first and the last are told.
+// A login with too many steps retains its first and last steps.
 func TestStepsAreBounded(t *testing.T) {
 	var e activeLogin
 	for i := range 3 * maxSteps {

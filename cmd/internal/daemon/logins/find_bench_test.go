@@ -13,7 +13,7 @@ import (
 	"sojourn/http/logbook"
 )
 
-// people have names, addresses and habits, always the same.
+// people is a deterministic set of users, with their names, IP addresses and login behavior.
 type people struct {
 	*rand.Rand
 
@@ -31,7 +31,7 @@ func manyPeople(n int) people {
 	return p
 }
 
-// login is one of somebody: by two pages or one, and now and then with a wrong password.
+// login records a login of a random user. It has one or two steps, and occasionally a wrong password.
 func (p people) login(b *History, at time.Time) {
 	who := p.IntN(len(p.names))
 	r := actors.Report{
@@ -58,7 +58,7 @@ func (p people) login(b *History, at time.Time) {
 	b.RecordStep(r)
 }
 
-// What an operator asks after a month of logins of 20,000 people at one member.
+// BenchmarkFind measures an operator's queries on one member after a month of logins by 20,000 users.
 func BenchmarkFind(b *testing.B) {
 	const logins = 1_500_000
 	for _, key := range [][]byte{nil, make([]byte, 32)} {

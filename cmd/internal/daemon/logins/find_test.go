@@ -18,20 +18,20 @@ import (
 	"sojourn/internal/realm"
 )
 
-// alone is a cluster of one member.
+// alone returns a cluster of one member.
 func alone(b *History) Cluster {
 	return Cluster{History: b, Self: "one", Peers: &others{members: []placement.Member{{ID: "one"}}}, Log: slog.New(slog.DiscardHandler)}
 }
 
-// dies ends a book as the death of its member does: what was not written is gone.
+// dies stops a history as if its member had crashed: anything that was not written is lost.
 func (b *History) dies() {
 	close(b.stop)
 	b.stopped.Wait()
 	_ = b.dir.Close()
 }
 
-// Whatever is asked is answered as by somebody who has noted each step and looks at all of them:
-// wherever the steps lie, over restarts and deaths of the member.
+// Every query returns the same result as a reference model that records each step and scans all of them. This
+// holds whether the steps are in memory or in files, and across restarts and crashes.
 func TestFindAsOneWhoLooksAtAll(t *testing.T) {
 	root, runs := t.TempDir(), 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -74,7 +74,7 @@ func TestFindAsOneWhoLooksAtAll(t *testing.T) {
 			switch {
 			case s.Outcome == logbook.Refused:
 				b.RecordRefusal(l, r.Request, journey.ErrGone)
-			case ended: // no journey goes on behind its end
+			case ended: // a login has no steps after its end
 				continue
 			default:
 				b.RecordStep(r)
@@ -146,7 +146,7 @@ func TestFindAsOneWhoLooksAtAll(t *testing.T) {
 		if want = want[:min(len(want), q.Limit)]; !slices.Equal(got, want) {
 			t.Errorf("%+v\nfound %q\nwant  %q", q, got, want)
 		}
-		if q.Text != "" { // which may be the id of a request that came too late: that one is not counted
+		if q.Text != "" { // the text may match a request that arrived after its login ended, which Count ignores
 			return
 		}
 		if all, err := alone(b).Count(t.Context(), q, by); err != nil || !slices.Equal(all, counts.List(q.Limit)) {
@@ -155,7 +155,7 @@ func TestFindAsOneWhoLooksAtAll(t *testing.T) {
 	})
 }
 
-// A request that came behind the end of its login is still found after a restart.
+// A request that arrived after its login ended can still be found after a restart.
 func TestLateRequestIsKept(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b, r := book(t, "one", folder, c), report(1, c, &journey.Done{Success: true})

@@ -24,7 +24,8 @@ type clock struct{ now time.Time }
 
 func noon() *clock { return &clock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)} }
 
-// book opens one in a folder, for an hour of ten logins of each kind unless it is edited.
+// book opens a history in a directory. Unless edit changes the configuration, the history retains ten logins of
+// each kind for an hour.
 func book(t testing.TB, name, folder string, c *clock, edit ...func(*Config)) *History {
 	t.Helper()
 	config := Config{Member: name, Dir: folder, MaxLogins: 10, Retention: time.Hour, Now: func() time.Time { return c.now }, Log: slog.New(slog.DiscardHandler)}
@@ -38,7 +39,7 @@ func book(t testing.TB, name, folder string, c *clock, edit ...func(*Config)) *H
 	return b
 }
 
-// closed closes a book at the test's end.
+// closed returns b, and closes it when the test ends.
 func closed(t testing.TB, b *History) *History {
 	t.Cleanup(func() {
 		if err := b.Close(); err != nil {
@@ -64,7 +65,7 @@ func report(n int, c *clock, done *journey.Done) actors.Report {
 	}
 }
 
-// Logins that succeed, and what anybody can begin and leave, push out none that failed.
+// Successful logins, and refused or abandoned logins that anyone can create, do not evict failed logins.
 func TestFailuresAreKept(t *testing.T) {
 	c := noon()
 	b := closed(t, book(t, "one", t.TempDir(), c))
@@ -75,7 +76,7 @@ func TestFailuresAreKept(t *testing.T) {
 		b.RecordStep(report(100+n, c, &journey.Done{Success: true}))
 		w := RecordingJourneys{Journeys: nowhere{}, History: b}
 		_, _ = w.Start(t.Context(), journey.StartRequest{Request: node.Request{Headers: map[string][]string{node.TransactionHeader: {fmt.Sprint("stray", n)}}}})
-		b.RecordStep(report(300+n, c, nil)) // with which nobody goes on
+		b.RecordStep(report(300+n, c, nil)) // abandoned
 		if n%7 == 0 {
 			b.flush()
 		}
@@ -87,7 +88,7 @@ func TestFailuresAreKept(t *testing.T) {
 		counts[l.Outcome]++
 	}
 	if counts[logbook.Failed] != 5 || counts[logbook.Succeeded] != 10 || counts[logbook.Refused]+counts[logbook.TimedOut] != 10 {
-		t.Errorf("kept %v", counts)
+		t.Errorf("retained %v, want 5 failed, 10 succeeded, and 10 refused or timed out", counts)
 	}
 	c.now = c.now.Add(time.Hour + time.Second)
 	if left := b.find(t, logbook.Query{Limit: 10}); len(left) != 0 {
@@ -95,7 +96,7 @@ func TestFailuresAreKept(t *testing.T) {
 	}
 }
 
-// Neither long texts nor long journeys take more memory than there is for others.
+// Long texts and logins with many steps do not exceed the history's memory limits.
 func TestMemoryIsBounded(t *testing.T) {
 	c := noon()
 	b := closed(t, book(t, "one", "", c))
@@ -111,7 +112,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 	for _, l := range b.find(t, logbook.Query{Limit: 10}) {
 		if len(l.User) > maxNameBytes || !utf8.ValidString(l.User) || len(l.Reason) != maxReasonBytes {
-			t.Errorf("kept a name of %d bytes and a reason of %d", len(l.User), len(l.Reason))
+			t.Errorf("stored a name of %d bytes and a reason of %d bytes, want both truncated to their limits", len(l.User), len(l.Reason))
 		}
 	}
 	for n := range 10 {
@@ -125,11 +126,11 @@ func TestMemoryIsBounded(t *testing.T) {
 		steps += len(l.Steps)
 	}
 	if steps == 0 || steps > stepsPerLogin*b.config.MaxLogins {
-		t.Errorf("%d steps of logins that are over are in memory", steps)
+		t.Errorf("%d steps of finished logins are in memory", steps)
 	}
 }
 
-// A request's id stands in a login's steps alone, and finds it among later ones.
+// A request ID is stored only in a login's steps. A search for it finds that login even if there are newer logins.
 func TestFindByRequest(t *testing.T) {
 	c := noon()
 	b := closed(t, book(t, "one", t.TempDir(), c))
@@ -148,7 +149,7 @@ func (nowhere) Start(context.Context, journey.StartRequest) (journey.Reply, erro
 	return journey.Reply{}, journey.ErrNoTree
 }
 
-// others are members in one process.
+// others is a fake network of members that run in one process.
 type others struct {
 	members []placement.Member
 	answer  map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error)
@@ -163,7 +164,7 @@ func (o *others) Call(ctx context.Context, m placement.Member, question []byte) 
 	return nil, errors.New("no handler")
 }
 
-// Any member tells of the logins of all, as far as they can be asked.
+// Any member returns the logins of all members that respond to its query.
 func TestClusterKnowsAll(t *testing.T) {
 	c := noon()
 	net := &others{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){}}
@@ -172,7 +173,7 @@ func TestClusterKnowsAll(t *testing.T) {
 		id := placement.MemberID(name)
 		m := Cluster{History: closed(t, book(t, name, t.TempDir(), c)), Self: id, Peers: net, Log: slog.New(slog.DiscardHandler)}
 		members, net.members = append(members, m), append(net.members, placement.Member{ID: id, Name: name})
-		if name != "three" { // of a release that keeps none
+		if name != "three" { // "three" runs a release that has no login history
 			net.answer[id] = m.ServePeer
 		}
 	}
@@ -188,12 +189,12 @@ func TestClusterKnowsAll(t *testing.T) {
 		}
 	}
 	if _, err := members[0].ServePeer(t.Context(), "two", []byte("x")); err == nil {
-		t.Error("a question that is none was answered")
+		t.Error("ServePeer accepted a malformed query")
 	}
 }
 
-// Who asks while others read all files, and is not answered in time, does not hear that there are no
-// logins.
+// If all query slots are busy until a query times out, the query returns an unavailable error instead of an empty
+// result.
 func TestTooManyQuestions(t *testing.T) {
 	c := noon()
 	one := alone(closed(t, book(t, "one", t.TempDir(), c)))
@@ -216,8 +217,8 @@ func TestTooManyQuestions(t *testing.T) {
 	}
 }
 
-// early answers as a member of a release that knows only the first conditions of a question, and
-// keeps no files.
+// early responds like a member of an earlier release, which supports only the original query filters and stores no
+// history files.
 func early(logins ...logbook.Login) func(context.Context, string, []byte) ([]byte, error) {
 	return func(_ context.Context, _ string, asked []byte) ([]byte, error) {
 		var q struct {
@@ -240,8 +241,8 @@ func early(logins ...logbook.Login) func(context.Context, string, []byte) ([]byt
 	}
 }
 
-// While members are upgraded one by one, those of before tell too much: nobody is shown what is not
-// for them, and nothing that was found is lost behind it.
+// During a rolling upgrade, members of the earlier release ignore new filters and return too many logins. The
+// extra logins are not shown to the caller, and do not push matching logins past the limit.
 func TestBesideAnEarlierRelease(t *testing.T) {
 	c := noon()
 	var theirs []logbook.Login
@@ -263,7 +264,7 @@ func TestBesideAnEarlierRelease(t *testing.T) {
 	}
 }
 
-// A member that knows the beginning of a login alone does not have it listed as given up.
+// A login that another member has finished is not listed as timed out by the member that recorded only its start.
 func TestTakenOver(t *testing.T) {
 	c := noon()
 	net := &others{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){}}
@@ -280,13 +281,13 @@ func TestTakenOver(t *testing.T) {
 	c.now = c.now.Add(10 * time.Minute)
 	for _, m := range members {
 		if failed, err := m.Logins(t.Context(), logbook.Query{Failed: true, Limit: 10}); err != nil || len(failed) != 1 || failed[0].User != "user2" {
-			t.Errorf("%s tells %+v, %v", m.Self, failed, err)
+			t.Errorf("%s returned %+v, %v; want only the login of user2", m.Self, failed, err)
 		}
 		m.History.flush()
 	}
 }
 
-// What a login of one step costs, and one of whose steps most are not the last.
+// BenchmarkMoved measures the cost of recording a step that ends its login, and of a step that does not.
 func BenchmarkMoved(b *testing.B) {
 	for name, done := range map[string]*journey.Done{"ends": {Success: true}, "goes on": nil} {
 		b.Run(name, func(b *testing.B) {
@@ -298,7 +299,7 @@ func BenchmarkMoved(b *testing.B) {
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				r.Journey[0], r.Journey[1] = byte(i), byte(i>>8)
-				if kept.RecordStep(r); i%200 == 0 { // as with a thousand a second
+				if kept.RecordStep(r); i%200 == 0 { // as at a rate of 1,000 steps per second
 					kept.flush()
 				}
 			}

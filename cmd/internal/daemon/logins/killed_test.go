@@ -12,10 +12,10 @@ import (
 	"sojourn/http/logbook"
 )
 
-// toldBy is for the process that TestKilled kills: the folder in which it remembers logins.
+// toldBy is the environment variable that passes the history directory to the process that TestKilled kills.
 const toldBy = "SOJOURN_TEST_LOGINS"
 
-// A process that is killed loses what it has done in its last moment, and nothing of before.
+// A killed process loses only the logins that it recorded in its last moments.
 func TestKilled(t *testing.T) {
 	c := &clock{time.Now()}
 	if folder := os.Getenv(toldBy); folder != "" {

@@ -18,7 +18,7 @@ import (
 	"sojourn/http/logbook"
 )
 
-// files are the names in a folder of one kind.
+// files returns the paths of the history files of one kind in a directory.
 func files(t testing.TB, folder, kind string) []string {
 	t.Helper()
 	all, err := filepath.Glob(filepath.Join(folder, kind+"-*"))
@@ -28,8 +28,8 @@ func files(t testing.TB, folder, kind string) []string {
 	return all
 }
 
-// A file may end at any byte when the machine goes down: all that was written before the frame that
-// is torn is there at the next start, and what comes then is there too.
+// A machine crash can truncate a file at any byte. After the next start, the history has everything before the
+// torn frame, and also stores new logins.
 func TestTornAtEachByte(t *testing.T) {
 	for _, key := range [][]byte{nil, make([]byte, 32)} {
 		c, folder := noon(), t.TempDir()
@@ -51,7 +51,7 @@ func TestTornAtEachByte(t *testing.T) {
 		for size := range len(whole) + 1 {
 			again := t.TempDir()
 			torn := bytes.Clone(whole[:size])
-			if size%2 == 1 { // a disk may also have made room, and written nothing there
+			if size%2 == 1 { // the file system may also have allocated space without writing to it
 				torn = append(torn, make([]byte, random.IntN(100))...)
 			}
 			if err := os.WriteFile(filepath.Join(again, filepath.Base(path)), torn, 0o600); err != nil {
@@ -71,13 +71,14 @@ func TestTornAtEachByte(t *testing.T) {
 			b = book(t, "one", again, c, keyed)
 			all := b.find(t, logbook.Query{Limit: 10})
 			if err := b.Close(); err != nil || len(all) != want+1 {
-				t.Fatalf("of %d bytes %d logins are left, want %d: %v", size, len(all)-1, want, err)
+				t.Fatalf("after truncation to %d bytes, %d logins are left, want %d: %v", size, len(all)-1, want, err)
 			}
 		}
 	}
 }
 
-// What goes on when a member dies is told by the next one, and is no failure if it was over.
+// Logins that are in progress when a member crashes are listed after its restart. A login that had already
+// succeeded is not reported as failed.
 func TestGoesOnAfterADeath(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := book(t, "one", folder, c)
@@ -90,7 +91,7 @@ func TestGoesOnAfterADeath(t *testing.T) {
 	b.dies()
 	b = closed(t, book(t, "one", folder, c))
 	if f := b.Figures(""); f.Waiting != 2 || f.Total().Succeeded != 1 {
-		t.Errorf("%d wait, %+v", f.Waiting, f.Total())
+		t.Errorf("got %d waiting logins and the totals %+v, want 2 waiting and 1 succeeded", f.Waiting, f.Total())
 	}
 	c.now = c.now.Add(time.Minute)
 	b.RecordStep(report(2, c, &journey.Done{}))
@@ -104,11 +105,11 @@ func TestGoesOnAfterADeath(t *testing.T) {
 		t.Errorf("%+v", left)
 	}
 	if b.flush(); len(b.active) != 0 || len(files(t, folder, journalKind)) > 1 {
-		t.Errorf("%d logins go on, in %q", len(b.active), files(t, folder, journalKind))
+		t.Errorf("%d logins are still active, in the journals %q", len(b.active), files(t, folder, journalKind))
 	}
 }
 
-// Who gave up while no member ran is told to have done so.
+// A login that was abandoned while the member was down is reported as timed out.
 func TestTimesOutBeforeAStart(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := book(t, "one", folder, c)
@@ -123,7 +124,7 @@ func TestTimesOutBeforeAStart(t *testing.T) {
 	}
 }
 
-// A journal does not grow for ever.
+// The journal does not grow without bound.
 func TestJournalBeginsAnew(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := closed(t, book(t, "one", folder, c))
@@ -143,7 +144,7 @@ func TestJournalBeginsAnew(t *testing.T) {
 	}
 }
 
-// full is a disk that takes nothing while it is so, but for a few bytes.
+// full is a fake disk. While *is is true, each write stores at most three bytes and fails.
 type full struct {
 	io.Writer
 
@@ -158,7 +159,7 @@ func (f full) Write(b []byte) (int, error) {
 	return n, syscall.ENOSPC
 }
 
-// A full disk stops no login. It is said once, and what memory has room for is written later.
+// A full disk blocks no login. The problem is logged once, and the logins that fit in memory are written later.
 func TestFullDisk(t *testing.T) {
 	c, folder, is := noon(), t.TempDir(), false
 	var said strings.Builder
@@ -172,7 +173,7 @@ func TestFullDisk(t *testing.T) {
 		b.RecordStep(report(100+n, c, nil))
 		b.flush()
 		if all := b.find(t, logbook.Query{Failed: true, Limit: 100}); len(all) != n+1 {
-			t.Fatalf("after %d logins %d are told", n+1, len(all))
+			t.Fatalf("after %d failed logins, %d are listed", n+1, len(all))
 		}
 	}
 	if strings.Count(said.String(), "level=WARN") != 1 || strings.Count(said.String(), "level=INFO") != 1 {
@@ -181,11 +182,11 @@ func TestFullDisk(t *testing.T) {
 	b.dies()
 	b = closed(t, book(t, "one", folder, c, func(c *Config) { c.MaxLogins = 1000 }))
 	if all := b.find(t, logbook.Query{Limit: 100}); len(all) != 60 {
-		t.Errorf("after a start %d are told", len(all))
+		t.Errorf("after a restart, %d logins are listed, want 60", len(all))
 	}
 }
 
-// A folder that cannot be made, and one of another key, stop no start.
+// The history still opens if its directory was written with a different key, or cannot be created.
 func TestOtherFolders(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	for _, key := range []string{"", "0123456789abcdef", "fedcba9876543210", ""} {
@@ -197,7 +198,7 @@ func TestOtherFolders(t *testing.T) {
 			}
 		})
 		if all := b.find(t, logbook.Query{Limit: 10}); len(all) != 0 {
-			t.Errorf("with key %q it tells %+v", key, all)
+			t.Errorf("with the key %q, got %+v, want no logins", key, all)
 		}
 		b.RecordStep(report(1, c, &journey.Done{}))
 		b.RecordStep(report(2, c, nil))
@@ -218,11 +219,11 @@ func TestOtherFolders(t *testing.T) {
 	b := closed(t, book(t, "one", is, c))
 	b.RecordStep(report(1, c, &journey.Done{}))
 	if all := b.find(t, logbook.Query{Limit: 10}); len(all) != 1 {
-		t.Errorf("in memory there are %d", len(all))
+		t.Errorf("without a directory, %d logins are in memory, want 1", len(all))
 	}
 }
 
-// A file that cannot be read costs what is in it, and nothing else.
+// An unreadable file loses only the logins that it contains.
 func TestUnreadableFile(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := book(t, "one", folder, c)
@@ -243,11 +244,11 @@ func TestUnreadableFile(t *testing.T) {
 		}
 	}
 	if all := closed(t, book(t, "one", folder, c)).find(t, logbook.Query{Limit: 10}); len(all) != 4 {
-		t.Errorf("%d logins are told", len(all))
+		t.Errorf("%d logins are listed, want 4", len(all))
 	}
 }
 
-// Long texts take no more of the disk than there is, and a disk that is nearly full gets some back.
+// Long texts do not exceed the history's disk limit, and the history frees space when the disk is nearly full.
 func TestDiskIsBounded(t *testing.T) {
 	c, folder, low := noon(), t.TempDir(), false
 	b := closed(t, book(t, "one", folder, c, func(c *Config) { c.MaxLogins, c.IsDiskLow = 1000, func() bool { return low } }))
@@ -303,7 +304,7 @@ func FuzzRead(f *testing.F) {
 	f.Add(raw[fileHeaderSize+frameHeaderSize:])
 	f.Fuzz(func(_ *testing.T, body []byte) {
 		c := fileContents{stringTable: stringTable{""}}
-		c.addFrame(cursor{body}) // whose checksum was right
+		c.addFrame(cursor{body}) // as if the frame's checksum were valid
 		for r, rest := range c.records(10) {
 			r.decodeSteps(rest)
 			c.loginFromRecord(r, "one")

@@ -108,7 +108,8 @@ n_count{l="x"} 2`},
 	}
 }
 
-// What a member tells is what Prometheus reads: each family once, and all of a kind.
+// Prometheus's parser accepts a member's metrics, which requires each family to appear once, with series of one
+// type.
 func TestScrapeIsRead(t *testing.T) {
 	m, err := New(func() Sample { return fullSample("sessions") })
 	if err != nil {
@@ -126,36 +127,36 @@ func TestScrapeIsRead(t *testing.T) {
 		}
 		for _, f := range m.families {
 			if read[f.name] == nil {
-				t.Errorf("%s is not there", f.name)
+				t.Errorf("the family %s is missing", f.name)
 			}
 		}
 		for _, name := range []string{"go_goroutines", "process_start_time_seconds", "am_cts_task_seconds_total"} {
 			if read[name] == nil {
-				t.Errorf("%s is not there", name)
+				t.Errorf("the metric %s is missing", name)
 			}
 		}
 		if there := bytes.Contains(p.buf, []byte("am_authentication_sum{")); there != sums {
-			t.Errorf("AM's sums are there: %v", there)
+			t.Errorf("PingAM's _sum series are present: %v, want the opposite", there)
 		}
 	}
 }
 
-// Quantiles are those of the last minutes, however long the member has run.
+// Quantiles cover only the last few minutes, however long the member has run.
 func TestQuantilesForget(t *testing.T) {
 	var p slidingWindow[int]
 	begun := time.Unix(1000, 0)
 	for second := 0; second < 1200; second += 15 {
 		was := p.advance(begun.Add(time.Duration(second)*time.Second), second)
 		if age := second - was; second > 300 && (age < 240 || age > 300) {
-			t.Errorf("after %d s quantiles are those of %d s", second, age)
+			t.Errorf("after %d s, the quantiles cover %d s, want 240 to 300", second, age)
 		}
 	}
 	if n := len(p.times); n > 6 {
-		t.Errorf("%d moments are kept", n)
+		t.Errorf("%d snapshots are retained, want at most 6", n)
 	}
 }
 
-// BenchmarkScrape is of a page with 10,000 series.
+// BenchmarkScrape measures a scrape with 10,000 series.
 func BenchmarkScrape(b *testing.B) {
 	sample := fullSample(manyRoutes(10_000)...)
 	m, err := New(func() Sample { return sample })

@@ -9,7 +9,7 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// What a login takes is that of the last minutes: a month of quick ones hides no slow disk.
+// The median login time covers only the last few minutes, so that a month of fast logins cannot hide a slow disk.
 func TestPace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passwords, sessions telemetry.Histogram

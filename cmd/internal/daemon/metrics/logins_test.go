@@ -18,7 +18,7 @@ func TestLogins(t *testing.T) {
 	c.CountStart(realm.CTS)
 	c.CountStart(realm.JWT)
 	c.CountStart(realm.JWT)
-	c.ObserveStep(actors.Report{}) // a question
+	c.ObserveStep(actors.Report{}) // a step that does not end its login
 	c.ObserveStep(actors.Report{Done: &journey.Done{Success: true}})
 	for _, cause := range []node.Reason{
 		node.WrongPassword, node.WrongCode, node.NoSuchUser, node.NoPasskey, node.AccountLocked, node.AccountInactive, node.InternalError, node.NameTaken, "",
@@ -31,7 +31,8 @@ func TestLogins(t *testing.T) {
 	}
 }
 
-// Journeys that are not told apart have no names: "other" could be a journey's.
+// The combined count of the journeys that are not counted separately has empty labels, because "other" could be
+// the name of a journey.
 func TestJourneysWithoutNames(t *testing.T) {
 	sample := Sample{ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 2}, {Name: logbook.Other, Failed: 3}}}
 	all := allFamilies()
@@ -40,12 +41,12 @@ func TestJourneysWithoutNames(t *testing.T) {
 	f.collect(&r, &sample, &Sample{})
 	const want = `realm="/",tree="Login",outcome="success"` + `realm="/",tree="Login",outcome="failure"` + `realm="",tree="",outcome="success"` + `realm="",tree="",outcome="failure"`
 	if string(r.labelText) != want || r.rows[3].count != 3 {
-		t.Errorf("%s, the rest failed %d times", r.labelText, r.rows[3].count)
+		t.Errorf("got the labels %s and %d failures of other journeys", r.labelText, r.rows[3].count)
 	}
 }
 
-// BenchmarkLoginCounted is what counting adds to a login of two requests that stores a
-// session: the looks at the clock and the additions, without the login.
+// BenchmarkLoginCounted measures what metrics add to a login of two requests that stores a session. It includes
+// the clock readings and counter updates, but not the login itself.
 func BenchmarkLoginCounted(b *testing.B) {
 	var logins LoginCounter
 	var tasks, requests, waits telemetry.Histogram
@@ -54,7 +55,7 @@ func BenchmarkLoginCounted(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		logins.CountStart(realm.InMemory)
-		for range 2 { // a request has looked at the clock before
+		for range 2 { // each request has already read the clock on arrival
 			requests.Observe(time.Since(arrived))
 		}
 		begun := time.Now()

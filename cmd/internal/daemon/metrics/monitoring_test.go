@@ -12,7 +12,7 @@ import (
 
 const monitoring = "../../../../docs/monitoring"
 
-// promtool runs Prometheus' own judge on files of docs/monitoring.
+// promtool runs Prometheus's validation tool in docs/monitoring.
 func promtool(t *testing.T, stdin []byte, args ...string) {
 	t.Helper()
 	tool, err := exec.LookPath("promtool")
@@ -43,7 +43,7 @@ func TestPromtoolFindsNothing(t *testing.T) {
 	promtool(t, p.buf, "check", "metrics")
 }
 
-// What dashboard and rules ask for is what a member tells.
+// Every metric that the dashboard and the alerting rules use is one that a member exports.
 func TestMonitoringAsksForWhatIsThere(t *testing.T) {
 	m, err := New(func() Sample { return fullSample("sessions") })
 	if err != nil {
@@ -64,16 +64,16 @@ func TestMonitoringAsksForWhatIsThere(t *testing.T) {
 			t.Fatal(err)
 		}
 		if filepath.Ext(file) == ".json" && !json.Valid(text) {
-			t.Errorf("%s is no JSON", file)
+			t.Errorf("%s is not valid JSON", file)
 		}
 		for _, name := range regexp.MustCompile(`\b(?:am|sojourn)_\w+`).FindAll(text, -1) {
 			asked++
 			if !regexp.MustCompile(`(?m)^` + string(name) + `[ {]`).Match(p.buf) {
-				t.Errorf("%s asks for %s", filepath.Base(file), name)
+				t.Errorf("%s uses the metric %s, which members do not export", filepath.Base(file), name)
 			}
 		}
 	}
 	if asked < 50 {
-		t.Errorf("%d names were looked for", asked)
+		t.Errorf("found only %d metric names, want at least 50", asked)
 	}
 }

@@ -11,14 +11,14 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the table of docs/reference/metrics.md anew")
 
-// routesOf are those of a member, which the daemon's tests compare with the page.
+// routesOf returns a member's route labels. The daemon's tests compare the real labels with the reference page.
 func routesOf() []string {
 	return []string{
 		"authenticate", "forward-auth", "global-config", "groups", "health", "metrics", "oauth2", "operate", "pages", "push", "realm-config", "scripts", "serverinfo", "sessions", "users", "other",
 	}
 }
 
-// The table in docs/reference/metrics.md is that of the families.
+// The table in docs/reference/metrics.md matches the metric families.
 func TestReferenceIsUpToDate(t *testing.T) {
 	const path, begin, end = "../../../../docs/reference/metrics.md", "<!-- made by go test ./cmd/internal/daemon/metrics -run Reference -rewrite -->\n", "<!-- end -->\n"
 	raw, err := os.ReadFile(path)
@@ -28,7 +28,7 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	before, rest, begun := strings.Cut(string(raw), begin)
 	_, after, ended := strings.Cut(rest, end)
 	if !begun || !ended {
-		t.Fatal("docs/reference/metrics.md has no place for the table")
+		t.Fatal("docs/reference/metrics.md lacks the markers around the table")
 	}
 	text := before + begin + reference() + end + after
 	switch {
@@ -73,7 +73,7 @@ func typeOf(k metricKind) string {
 	}[k]
 }
 
-// valuesOf lists the labels of rows with their values, in the order in which they come.
+// valuesOf lists the labels of the rows with their values, in order of appearance.
 func valuesOf(r *rowSet) string {
 	var all []string
 	for i, label := range r.labelNames {

@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/users/ldap"
 )
 
-// fullSample is that of a member on which everything is configured and has happened.
+// fullSample returns the sample of a member on which every feature is configured and has been used.
 func fullSample(routes ...string) Sample {
 	var h telemetry.Histogram
 	for _, d := range []time.Duration{30 * time.Microsecond, 4 * time.Millisecond, 80 * time.Millisecond, time.Minute} {
@@ -36,9 +36,9 @@ func fullSample(routes ...string) Sample {
 	return s
 }
 
-// manyRoutes are names for so many series of requests at least.
+// manyRoutes returns enough route names to produce at least the given number of request series.
 func manyRoutes(series int) []string {
-	const each = 4 * (13 + 3) // statuses, with the bounds that are written, +Inf, sum and count
+	const each = 4 * (13 + 3) // 4 status classes, each with 13 buckets, +Inf, sum and count
 	names := make([]string, series/each+1)
 	for i := range names {
 		names[i] = fmt.Sprint("route", i)

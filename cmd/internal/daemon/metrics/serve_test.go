@@ -44,15 +44,15 @@ func TestGuard(t *testing.T) {
 					t.Errorf("%s: %d, want %d", mount.Path, w.Code, tc.want)
 				}
 				if asks := w.Header().Get("WWW-Authenticate"); (asks == `Basic realm="metrics"`) != (tc.want == http.StatusUnauthorized) {
-					t.Errorf("%s: asks for %q", mount.Path, asks)
+					t.Errorf("%s: unexpected WWW-Authenticate header %q", mount.Path, asks)
 				}
 				if told := strings.Contains(w.Body.String(), "am_"); told != (tc.want == http.StatusOK) {
-					t.Errorf("%s: tells metrics: %v", mount.Path, told)
+					t.Errorf("%s: the response contains metrics: %v, want the opposite", mount.Path, told)
 				}
 			}
 		})
 	}
 	if n := len(m.Mounts("", Auth{User: "prometheus"})); n != 0 {
-		t.Errorf("%d paths without a password", n)
+		t.Errorf("%d paths are served although no password is configured, want 0", n)
 	}
 }

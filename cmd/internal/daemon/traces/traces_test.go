@@ -14,7 +14,7 @@ import (
 	"sojourn/actors/node"
 )
 
-// A step belongs to the trace that its request came with, and has its nodes.
+// A step's span joins the trace of its request, and has an event for each node.
 func TestStepJoinsTheTrace(t *testing.T) {
 	var mu sync.Mutex
 	var all []span
@@ -42,13 +42,13 @@ func TestStepJoinsTheTrace(t *testing.T) {
 		}
 	}
 	tracer.TraceStep(report("01"))
-	tracer.TraceStep(report("00")) // nobody collects that one
+	tracer.TraceStep(report("00")) // this trace is not sampled
 	tracer.TraceStep(actors.Report{Request: &node.Request{}})
 	if err := tracer.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if len(all) != 1 {
-		t.Fatalf("%d spans", len(all))
+		t.Fatalf("got %d spans, want 1", len(all))
 	}
 	s := all[0]
 	if s.TraceID != "0af7651916cd43dd8448eb211c80319c" || s.ParentID != "b7ad6b7169203331" || s.Name != "step Login" ||
