@@ -17,7 +17,7 @@ import (
 	"sojourn/internal/language"
 )
 
-// journeys are those of one file.
+// journeys returns the journeys that one file defines.
 func journeys(t *testing.T, f File) []tree.Journey {
 	t.Helper()
 	export, err := Decode(f.Text)
@@ -27,7 +27,7 @@ func journeys(t *testing.T, f File) []tree.Journey {
 	return export.Journeys
 }
 
-// Each file is stored with what it needs, and nothing is to be said of it.
+// Each built-in file loads together with its dependencies, and validation reports no problems.
 func TestNothingIsWrong(t *testing.T) {
 	for _, f := range Files() {
 		export, err := LoadJourneys(f.Name)
@@ -35,11 +35,11 @@ func TestNothingIsWrong(t *testing.T) {
 			t.Fatalf("%s: %v, %v", f.Name, err, export.Err())
 		}
 		if about := f.Description(); len(about) < 20 || len(about) > 100 || !strings.HasPrefix(string(f.Text), "# ") {
-			t.Errorf("%s: %q is no line about it", f.Name, about)
+			t.Errorf("%s: the file must start with a comment that describes it in 20 to 100 bytes, got %q", f.Name, about)
 		}
 		for _, j := range journeys(t, f) {
 			if j.Tree.InnerOnly != f.Inner && j.Tree.Name != "NewApp" {
-				t.Errorf("%s: journey %s stands in the wrong folder", f.Name, j.Tree.Name)
+				t.Errorf("%s: journey %s is in the wrong directory: only inner journeys belong in the directory for inner journeys", f.Name, j.Tree.Name)
 			}
 		}
 		for _, j := range tree.ValidateImport(&tree.Set{}, export, nodes.Builtin()) {
@@ -60,10 +60,10 @@ func TestNothingIsWrong(t *testing.T) {
 	}
 }
 
-// value finds what a mail has in the place of a name.
+// value matches a placeholder in an email template.
 var value = regexp.MustCompile(`{{.*?}}`)
 
-// Whoever reads a page in their own language reads its journeys in it, and their mails.
+// Every text in the built-in journeys and their emails is translated into all languages of the login pages.
 func TestAllLanguages(t *testing.T) {
 	tags := language.Tags()
 	slices.Sort(tags)
@@ -75,18 +75,18 @@ func TestAllLanguages(t *testing.T) {
 				look(at, one)
 			}
 		case string:
-			var inner any // links of a journey are texts of JSON
+			var inner any // a journey stores its links as JSON inside a string
 			if strings.HasPrefix(v, "{") && json.Unmarshal([]byte(v), &inner) == nil {
 				look(at, inner)
 			}
 		case map[string]any:
 			if english, ok := v["en"].(string); ok {
 				if got := slices.Sorted(maps.Keys(v)); !slices.Equal(got, tags) {
-					t.Errorf("%s: %q is there in %v, want %v", at, english, got, tags)
+					t.Errorf("%s: %q exists in the languages %v, want %v", at, english, got, tags)
 				}
 				for tag, text := range v {
 					if text, _ := text.(string); text == "" || !slices.Equal(value.FindAllString(text, -1), value.FindAllString(english, -1)) {
-						t.Errorf("%s: %s has not the values of the English text: %q", at, tag, text)
+						t.Errorf("%s: the %s translation is empty or has different placeholders than the English text: %q", at, tag, text)
 					}
 				}
 				return
@@ -111,10 +111,12 @@ func TestAllLanguages(t *testing.T) {
 	}
 }
 
-// untried are outcomes that no file of cases takes. Cases have no persistent cookies, and the others are there for who
-// changes the journey: a passkey that has the name is asked for whoever comes, and an app that was just shown a
-// secret is there. Only a directory has passwords that nobody can renew any more. What is a wrong password to a
-// journey is tried by that of Login. A provider is always chosen, and the gateway of cases takes every message.
+// untried returns the outcomes that no test case reaches. Test cases have no persistent cookies. The other
+// outcomes are connected for operators who edit the journey: the passkey node prompts every visitor because the
+// passkey supplies the username, and an authenticator app always exists right after its secret was shown. Only an
+// LDAP directory has expired passwords that can no longer be changed. The cases of Login cover the outcomes that a
+// journey treats as a wrong password. An identity provider is always chosen, and the tests' gateway accepts every
+// message.
 func untried() map[string][]string {
 	return map[string][]string{
 		"RememberMe, Is it remembered": {"true"},
@@ -133,7 +135,7 @@ func untried() map[string][]string {
 	}
 }
 
-// Each file's cases pass, and together they take every outcome.
+// The test cases of each built-in file pass, and together they reach every outcome except those in untried.
 func TestCases(t *testing.T) {
 	left := map[string][]string{} // outcomes by journey and node
 	seen := map[string]bool{}
@@ -151,7 +153,7 @@ func TestCases(t *testing.T) {
 				t.Fatal(err)
 			}
 			var parts []tree.Export
-			for _, name := range cases.Journeys { // all that the command needs
+			for _, name := range cases.Journeys { // the test file must list every journey file that the command needs
 				text, err := os.ReadFile(filepath.Join("cases", name))
 				if err != nil {
 					t.Fatal(err)
@@ -194,12 +196,12 @@ func TestCases(t *testing.T) {
 	}
 	for at, outcomes := range left {
 		if !slices.Equal(outcomes, untried()[at]) {
-			t.Errorf("%s: no case takes %q, expected %q", at, outcomes, untried()[at])
+			t.Errorf("%s: no case reaches the outcomes %q, want only %q to be unreached", at, outcomes, untried()[at])
 		}
 	}
 }
 
-// The manual shows how to write a journey by one of them.
+// The guide to writing journeys quotes the built-in login.yaml as its example.
 func TestManual(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/guides/journeys.md")
 	if err != nil {

@@ -12,8 +12,8 @@ func TestValidateCluster(t *testing.T) {
 	names := []string{"a.example:7946", "b.example:7946", "c.example:7946"}
 	for name, tc := range map[string]struct {
 		cluster Cluster
-		key     string // of the one fault; empty for none
-		says    string // a part of it
+		key     string // the key of the only expected problem, or empty for none
+		says    string // part of the problem's message
 	}{
 		"alone":                       {Cluster{}, "", ""},
 		"the first of many":           {Cluster{Addr: "10.0.0.1:7946"}, "", ""},
@@ -77,9 +77,9 @@ func TestValidateCluster(t *testing.T) {
 			faults := c.findProblems()
 			switch {
 			case tc.key == "" && len(faults) > 0:
-				t.Errorf("faults %v", faults)
+				t.Errorf("got the problems %v, want none", faults)
 			case tc.key != "" && (len(faults) != 1 || faults[0].Key != tc.key || !strings.Contains(faults[0].Message, tc.says)):
-				t.Errorf("faults %v, want one of %s with %q", faults, tc.key, tc.says)
+				t.Errorf("got the problems %v, want one for %s that contains %q", faults, tc.key, tc.says)
 			}
 		})
 	}
@@ -99,7 +99,7 @@ func TestValidateDevCluster(t *testing.T) {
 			c.SecretFile, c.Cluster.Addr = tc.secret, tc.addr
 			faults := c.findProblems()
 			if tc.key == "" && len(faults) > 0 || tc.key != "" && (len(faults) != 1 || faults[0].Key != tc.key) {
-				t.Errorf("faults %v, want one of %q", faults, tc.key)
+				t.Errorf("got the problems %v, want one for the key %q (none if it is empty)", faults, tc.key)
 			}
 		})
 	}
@@ -119,8 +119,8 @@ func TestAdvertised(t *testing.T) {
 	}
 }
 
-// Whatever is accepted: of the members that a list plans, no two groups without
-// a common member are large enough to found a cluster each.
+// Validation rejects a configuration exactly if two disjoint groups of the planned members would each be large
+// enough to bootstrap a cluster.
 func TestNoTwoFoundations(t *testing.T) {
 	hosts := []string{"10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1", "10.0.0.4:1", "10.0.0.5:1", "10.0.0.6:1", "10.0.0.7:1"}
 	rapid.Check(t, func(t *rapid.T) {
@@ -132,7 +132,7 @@ func TestNoTwoFoundations(t *testing.T) {
 			c.Cluster.Join = append(append([]string{}, members[:self]...), members[self+1:]...)
 		}
 		c.Cluster.Expect = rapid.IntRange(2, maxExpect).Draw(t, "expect")
-		fits := len(members)/c.Cluster.Expect >= 2 // two groups of that size side by side
+		fits := len(members)/c.Cluster.Expect >= 2 // two disjoint groups of that size exist
 		if refused := c.Validate() != nil; refused != fits {
 			t.Errorf("%d of %d members: refused %t", c.Cluster.Expect, len(members), refused)
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// ready is a configuration without faults.
+// ready returns a valid configuration.
 func ready() Config {
 	c := Default()
 	c.Data, c.SecretFile = "/var/lib/sojourn", "/etc/sojourn/secret"
@@ -26,7 +26,7 @@ func TestSampleIsTheDefaults(t *testing.T) {
 			continue
 		}
 		if !strings.HasPrefix(l.Origin(f.key), "sample:") {
-			t.Errorf("the sample says nothing of %s", f.key)
+			t.Errorf("the sample does not contain %s", f.key)
 		}
 		if got, want := f.formatValue(&l.Config), f.formatValue(&plain); got != want {
 			t.Errorf("%s is %q in the sample, %q by default", f.key, got, want)
@@ -34,7 +34,7 @@ func TestSampleIsTheDefaults(t *testing.T) {
 	}
 	for key := range ldapFields() {
 		if !strings.Contains(Sample(), " "+strings.TrimPrefix(key, "ldap.")+":") {
-			t.Errorf("the sample says nothing of %s", key)
+			t.Errorf("the sample does not contain %s", key)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func TestLayers(t *testing.T) {
 	}
 }
 
-// Cookies are for https where clients come by it, unless somebody says otherwise.
+// cookie.secure defaults to true if clients connect over HTTPS, unless it is set explicitly.
 func TestSecure(t *testing.T) {
 	https := map[string]string{"http.publicURL": "https://login.example.com"}
 	for _, tt := range []struct {
@@ -100,7 +100,7 @@ func TestLoadRefuses(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		s    Sources
-		want []string // each a line of the error
+		want []string // the lines of the error
 	}{
 		{
 			"unknown keys, all at once",
@@ -131,7 +131,7 @@ func TestLoadRefuses(t *testing.T) {
 			tc.s.FileName = "f.yaml"
 			_, err := Load(tc.s)
 			if err == nil {
-				t.Fatal("accepted")
+				t.Fatal("Load succeeded, want an error")
 			}
 			if got, want := err.Error(), strings.Join(tc.want, "\n"); got != want {
 				t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -153,8 +153,8 @@ func TestLoadPassesOver(t *testing.T) {
 	}
 }
 
-// Kubernetes gives every container these variables for each service of its
-// namespace, some of which have the name of a setting or nearly so.
+// Kubernetes sets these variables in every container for each service in its namespace. Load must ignore them,
+// although some have the name of a setting or a similar name.
 func TestKubernetesServices(t *testing.T) {
 	for _, service := range []string{"SOJOURN", "SOJOURN_HTTP", "SOJOURN_MAIL", "SOJOURN_PROD_2_ADMIN"} {
 		env := []string{
@@ -163,7 +163,7 @@ func TestKubernetesServices(t *testing.T) {
 			service + "_PORT_8080_TCP_PROTO=tcp", service + "_PORT_8080_TCP_PORT=8080", service + "_PORT_8080_TCP_ADDR=10.96.0.12",
 		}
 		if l, err := Load(Sources{Env: env}); err != nil || l.Config.Mail.Port != 0 {
-			t.Errorf("beside the service %s: port %d, %v", service, l.Config.Mail.Port, err)
+			t.Errorf("with the variables of the service %s: port %d, %v; want them to be ignored", service, l.Config.Mail.Port, err)
 		}
 	}
 	if l, err := Load(Sources{Env: []string{"SOJOURN_MAIL_PORT=25"}}); err != nil || l.Config.Mail.Port != 25 {
@@ -171,7 +171,7 @@ func TestKubernetesServices(t *testing.T) {
 	}
 	for _, wrong := range []string{"SOJOURN_HTTP_PORT=8080", "SOJOURN_HTTP_ADRR=x", "SOJOURN_MAIL_PORT=25x", "SOJOURN_HTTP_PORT_8080=x", "SOJOURN_HTTP_HOST=10.0.0.1"} {
 		if _, err := Load(Sources{Env: []string{wrong}}); err == nil {
-			t.Errorf("%s is passed over", wrong)
+			t.Errorf("%s was ignored, want an error", wrong)
 		}
 	}
 }
@@ -187,7 +187,7 @@ func TestValidate(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		change func(*Config)
-		key    string // of the one fault; empty for none
+		key    string // the key of the only expected problem, or empty for none
 	}{
 		"ready":                {func(*Config) {}, ""},
 		"no data":              {func(c *Config) { c.Data = "" }, "data"},
@@ -279,7 +279,7 @@ func TestValidate(t *testing.T) {
 				return
 			}
 			if len(faults) != 1 || faults[0].Key != tc.key {
-				t.Errorf("faults %v, want one of %s", faults, tc.key)
+				t.Errorf("got the problems %v, want one for %s", faults, tc.key)
 			}
 		})
 	}
@@ -333,7 +333,7 @@ func TestSecretIsNeverShown(t *testing.T) {
 	}
 }
 
-// Every member of a directory is listed, with the place it comes from.
+// Values lists every key of an LDAP directory, with the origin of its value.
 func TestDirectoriesAreListed(t *testing.T) {
 	l, err := Load(Sources{
 		File:     []byte("ldap:\n- realm: /alpha\n  servers: [ldap://a:1, ldap://b:1]\n  plaintext: true\n  writable:\n  - userPassword\n  - inetUserStatus\n"),
@@ -396,8 +396,8 @@ func TestSize(t *testing.T) {
 	}
 }
 
-// FuzzLoad: whatever the file says, it is an error with a text or a
-// configuration that can be judged and listed.
+// FuzzLoad checks that any file results in either an error with a message, or a configuration that can be
+// validated and listed.
 func FuzzLoad(f *testing.F) {
 	f.Add([]byte(Sample()))
 	f.Add([]byte("http: {addr: 1}\nldap: [{realm: /}, null, 3]\n"))
@@ -406,7 +406,7 @@ func FuzzLoad(f *testing.F) {
 		l, err := Load(Sources{File: file, FileName: "f.yaml"})
 		if err != nil {
 			if err.Error() == "" {
-				t.Error("an error without a text")
+				t.Error("the error has no message")
 			}
 			return
 		}
@@ -417,16 +417,16 @@ func FuzzLoad(f *testing.F) {
 	})
 }
 
-// The usual load balancers keep an idle connection for a minute and then close it:
-// a member that closed it first would get a request on it now and then.
+// Common load balancers close an idle connection after a minute. If a member closed the connection first, the load
+// balancer would occasionally send a request on the closed connection.
 func TestIdleConnectionsOutliveLoadBalancers(t *testing.T) {
 	if idle := Default().Limits.IdleTime; idle < 75*time.Second {
-		t.Errorf("%v", idle)
+		t.Errorf("the default idle time is %v, want at least 75s", idle)
 	}
 }
 
-// Env files hand on what stands in them, and words are written as other programs
-// have them.
+// Env files pass on values verbatim, with spaces and quotes, and operators capitalize keywords as other software
+// does. Load ignores the spaces and the case, and rejects the quotes except in the secret.
 func TestValuesOfEnvFiles(t *testing.T) {
 	l, err := Load(Sources{Dev: true, Env: []string{"SOJOURN_COOKIE_SAME_SITE=Lax ", "SOJOURN_LOG_LEVEL=INFO", "SOJOURN_COOKIE_SECURE= true "}})
 	if err != nil || l.Check() != nil || l.Config.Cookie.SameSite != "lax" || l.Config.Log.Level != "info" || !l.Config.Cookie.Secure {
@@ -438,6 +438,6 @@ func TestValuesOfEnvFiles(t *testing.T) {
 		}
 	}
 	if l, err := Load(Sources{Env: []string{`SOJOURN_SECRET="a"`}}); err != nil || l.Config.Secret != `"a"` {
-		t.Errorf("a secret is taken as it is: %v", err)
+		t.Errorf("the secret must be accepted verbatim, with its quotes: %v", err)
 	}
 }

@@ -9,7 +9,7 @@ func TestMigration(t *testing.T) {
 	keys := []string{"a", "b"}
 	for name, tc := range map[string]struct {
 		migration Migration
-		key       string // of the one fault; empty for none
+		key       string // the key of the only expected problem, or empty for none
 	}{
 		"none":                     {Migration{Signing: "HS256", Encryption: "DIRECT"}, ""},
 		"a day":                    {Migration{"2027-01-31", "HS256", "DIRECT", keys, keys, []string{"/customers=/alpha"}}, ""},
@@ -32,7 +32,7 @@ func TestMigration(t *testing.T) {
 			c.Migration = tc.migration
 			faults := c.findProblems()
 			if tc.key == "" && len(faults) > 0 || tc.key != "" && (len(faults) != 1 || faults[0].Key != tc.key) {
-				t.Errorf("faults %v, want %q", faults, tc.key)
+				t.Errorf("got the problems %v, want one for the key %q (none if it is empty)", faults, tc.key)
 			}
 		})
 	}

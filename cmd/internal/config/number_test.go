@@ -9,8 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// A number means the same in the file, in a variable and as a flag, or is refused
-// in all of them.
+// A number has the same value in the file, in an environment variable and in a flag, or is rejected in all three.
 func TestNumbers(t *testing.T) {
 	for text, want := range map[string]int{
 		"20": 20, "250000": 250000, "250_000": 250000, "1e3": 1000, "2.5e+05": 250000, "20.0": 20, "0x10": 16, "0o17": 15, " 7 ": 7, "3\r": 3,
@@ -21,7 +20,7 @@ func TestNumbers(t *testing.T) {
 			"flag": {Flags: map[string]string{"limits.journeys": text}},
 		} {
 			if text == "" && layer == "variable" {
-				continue // as if it were not there
+				continue // an empty variable counts as unset
 			}
 			l, err := Load(s)
 			if want == 0 && err == nil || want != 0 && (err != nil || l.Config.Limits.Journeys != want) {
@@ -31,11 +30,11 @@ func TestNumbers(t *testing.T) {
 	}
 }
 
-// What people write in YAML and YAML takes for something else.
+// Load handles values that YAML interprets differently from what the author meant.
 func TestYAMLSurprises(t *testing.T) {
 	for name, tc := range map[string]struct {
 		file string
-		want string // of the setting or of the error
+		want string // the setting's value, or part of the error
 	}{
 		"octal":                      {"limits: {journeys: 0250}", "octal in YAML 1.1"},
 		"yes":                        {"cookie: {secure: yes}", "true"},
@@ -74,16 +73,17 @@ func TestYAMLSurprises(t *testing.T) {
 	}
 }
 
-// Of a file that is no YAML only that is told: what it lacks nobody knows.
+// If the file is not valid YAML, Check reports only the syntax error, because it cannot know which keys are
+// missing.
 func TestNoYAML(t *testing.T) {
 	l, _ := Load(Sources{File: []byte("data: /d\nhttp:\n  addr: x\n path: /am\n"), FileName: "f.yaml"})
 	err := l.Check()
 	if err == nil || !strings.HasPrefix(err.Error(), "f.yaml:3: ") || strings.Contains(err.Error(), "\n") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want only the syntax error in line 3", err)
 	}
 }
 
-// All that is wrong comes in one report, without what only follows from it.
+// Check reports all problems at once, and omits those that only result from another problem.
 func TestOneReport(t *testing.T) {
 	l, _ := Load(Sources{
 		File:     []byte("data: /d\nsecretFile: s\nhttp: {adr: x}\nlimits: {journeys: 1.000, requests: 1}\nldap: [{realm: x, servers: [ldaps://a], baseDN: dc=x}]\n"),
@@ -106,8 +106,8 @@ func TestOneReport(t *testing.T) {
 	}
 }
 
-// FuzzNumbers: what two readers of YAML agree on, whole reads as they do. YAML reads
-// 1e3 by way of a float, which is no oracle beyond the whole numbers that one can hold.
+// FuzzNumbers checks that parseInt agrees with the YAML library on the numbers that YAML 1.1 and 1.2 read alike.
+// The library parses 1e3 as a float, so it is no oracle for integers that a float64 cannot represent exactly.
 func FuzzNumbers(f *testing.F) {
 	for _, text := range []string{"20", "20.000", "1e3", "0x1F", "1_000", "-5", "0250", "+_010", "72070000000001e3"} {
 		f.Add(text)
@@ -119,7 +119,7 @@ func FuzzNumbers(f *testing.F) {
 			return
 		}
 		if n != theirs {
-			t.Errorf("%q is %d, to YAML %d", text, n, theirs)
+			t.Errorf("%q is parsed as %d, but YAML reads %d", text, n, theirs)
 		}
 	})
 }

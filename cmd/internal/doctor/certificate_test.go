@@ -12,8 +12,7 @@ import (
 	"time"
 )
 
-// signed makes a certificate for 127.0.0.1 and login.example.com that its own key has
-// signed, and a pool that knows it.
+// signed returns a self-signed certificate for 127.0.0.1 and login.example.com, and a pool that trusts it.
 func signed(t *testing.T, end time.Time) ([]byte, *x509.CertPool) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

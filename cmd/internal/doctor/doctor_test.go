@@ -22,8 +22,7 @@ import (
 	"sojourn/http/wire"
 )
 
-// expect holds a finding to its verdict and a part of what it says. Whatever is not well has
-// a remedy.
+// expect checks a finding's severity and part of its text. A finding must have a remedy unless it is OK.
 func expect(t *testing.T, got Finding, verdict Severity, says string) {
 	t.Helper()
 	if got.Severity != verdict || !strings.Contains(got.Message+"; "+got.Remedy, says) || (got.Remedy == "") != (verdict == OK) {
@@ -146,7 +145,7 @@ func TestMembers(t *testing.T) {
 	found = CheckMembers([]wire.ClusterMember{alive, dead})
 	expect(t, found[0], Failure, "no quorum: 1 of 2 voting members are reachable, and 2 are required")
 	if strings.Contains(found[2].Remedy, "remove") {
-		t.Errorf("advises what is refused: %s", found[2].Remedy)
+		t.Errorf("the remedy advises removing a member, which is refused without a quorum: %s", found[2].Remedy)
 	}
 	low := alive
 	low.Disk = wire.DiskLow
@@ -163,7 +162,7 @@ func TestMembers(t *testing.T) {
 	expect(t, CheckVersions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 0.9")
 }
 
-// Which member is slow is told where there are others to compare it with.
+// A member is reported as slow only if there are other members to compare it with.
 func TestSlowMember(t *testing.T) {
 	for name, tt := range map[string]struct {
 		medians []float64 // negative: not known
@@ -209,7 +208,7 @@ func TestDisk(t *testing.T) {
 	dir := t.TempDir()
 	expect(t, CheckDisk(filepath.Join(dir, "not", "there"), 1)[0], OK, dir)
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-		t.Errorf("something is left: %v, %v", left, err)
+		t.Errorf("the check left files behind: %v, %v", left, err)
 	}
 	expect(t, CheckDisk(dir, math.MaxInt64)[0], Failure, "limits.minFreeDisk")
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// What belongs to somebody else is a fault, and named: a file or folder below the member's, or
-// the folder in which that will be created.
+// A path that the member cannot write to is a failure, and the finding names it. This covers files and directories
+// inside the data directory, and the parent in which that directory will be created.
 func TestFiles(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "store", "LOCK")
@@ -32,6 +32,6 @@ func TestFiles(t *testing.T) {
 		expect(t, CheckFilePermissions(filepath.Join(foreign, "not there"), refuse), Failure, "cannot be created: open "+foreign)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
-		t.Errorf("something is left: %v, %v", left, err)
+		t.Errorf("the check left files behind: %v, %v", left, err)
 	}
 }

@@ -23,7 +23,7 @@ const (
 	gateText   = "// Größe\noutcome = 'true';\n"
 )
 
-// sample is a folder of fr-config-manager.
+// sample returns the files of a directory in fr-config-manager's format.
 func sample() map[string]string {
 	return map[string]string{
 		"realms/alpha/journeys/Gate/Gate.json":                  gate,
@@ -45,7 +45,7 @@ func write(t *testing.T, files map[string]string) string {
 	return dir
 }
 
-// checkGate wants the sample's journey with its script.
+// checkGate checks that an export contains the sample's journey with its script.
 func checkGate(t *testing.T, export tree.Export, err error) {
 	t.Helper()
 	if err = errors.Join(err, export.Err()); err != nil || len(export.Journeys) != 1 {
@@ -83,7 +83,8 @@ func TestFolderInAnyEncoding(t *testing.T) {
 	}
 }
 
-// A folder that was copied from a system without case, and one that is given from within.
+// A directory can be read if it was copied from a case-insensitive file system, and if the given path is inside
+// the export.
 func TestFolderInAnyCase(t *testing.T) {
 	folder := fstest.MapFS{}
 	for name, text := range sample() {
@@ -93,18 +94,18 @@ func TestFolderInAnyCase(t *testing.T) {
 	checkGate(t, export, err)
 }
 
-// A file names its scripts by their path from where it lies.
+// A journey file refers to its scripts by paths that are relative to the file.
 func TestFileWithScriptBeside(t *testing.T) {
 	journey := `{"tree":` + gate + `,"nodes":{"` + nodeID + `":` + gateNode + `},"scripts":{"` + scriptID + `":{"script":"file://Gate.js"}}}`
 	dir := write(t, map[string]string{"a/Gate.js": gateText, "Out.js": "secret"})
 	export, err := ReadJourneyFile([]byte(journey), filepath.Join(dir, "a", "gate.json"), JourneyFilter{})
 	checkGate(t, export, err)
 	if _, err := ReadJourneyFile([]byte(journey), "", JourneyFilter{}); err == nil || !strings.Contains(err.Error(), "was not included") {
-		t.Errorf("without a folder: %v", err)
+		t.Errorf("without a directory: %v", err)
 	}
 	out := strings.Replace(journey, "Gate.js", "../Out.js", 1)
 	if _, err := ReadJourneyFile([]byte(out), filepath.Join(dir, "a", "gate.json"), JourneyFilter{}); err == nil || !strings.Contains(err.Error(), "outside the import directory") {
-		t.Errorf("a script above the file's folder: %v", err)
+		t.Errorf("a script outside the file's directory: %v", err)
 	}
 }
 
@@ -114,7 +115,7 @@ func TestFolderLinks(t *testing.T) {
 	for _, tt := range []struct{ link, to, want string }{
 		{content, filepath.Join(outside, "secret.js"), "Größe.js"},
 		{"x.json", filepath.Join(outside, "x.json"), "x.json: "},
-		{"more", outside, ""}, // is passed over
+		{"more", outside, ""}, // is skipped
 	} {
 		folder := sample()
 		delete(folder, tt.link)
@@ -161,17 +162,17 @@ func TestFolderLimits(t *testing.T) {
 		}
 	}
 	many["root/a.json"] = &fstest.MapFile{Data: []byte("{}")}
-	if found, err := readRealmFiles(many); err != nil || len(found) != 1 { // a checkout may hold much beside its realms
-		t.Errorf("a folder of realms with many other files: %d found, %v", len(found), err)
+	if found, err := readRealmFiles(many); err != nil || len(found) != 1 { // a checkout may contain many unrelated files
+		t.Errorf("a realms directory with many unrelated files: %d found, %v", len(found), err)
 	}
 	for i := range maxFiles {
 		many[strconv.Itoa(i)+".json"] = &fstest.MapFile{}
 	}
 	if _, err := readRealmFiles(many); err == nil || !strings.Contains(err.Error(), "more than 20000") {
-		t.Errorf("a folder of realms with too many: %v", err)
+		t.Errorf("a realms directory with too many files: %v", err)
 	}
 	all := fileReader{files: fstest.MapFS{"a.json": {Data: []byte("{}")}}, bytesRead: maxBytes}
 	if _, err := all.read("a.json"); err == nil || !strings.Contains(err.Error(), "larger than 256 MiB in total") {
-		t.Errorf("all together: %v", err)
+		t.Errorf("files that exceed the total size limit: %v", err)
 	}
 }

@@ -17,7 +17,7 @@ const (
 	folderEnd  = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
 )
 
-// folderJourney is a journey file in frodo's form.
+// folderJourney returns a journey file in frodo's export format.
 func folderJourney(name, kind string) string {
 	id := strings.Replace(folderNode, "0001", "00"+string("abcdef"[len(name)%6])+"1", 1)
 	return `{"trees":{"` + name + `":{"tree":{"entryNodeId":"` + id + `","nodes":{
@@ -25,7 +25,7 @@ func folderJourney(name, kind string) string {
  "nodes":{"` + id + `":{"_type":{"_id":"` + kind + `"}}}}}}`
 }
 
-// handwritten is a journey as people write them, with a script beside it.
+// handwritten is a journey in the YAML short form, whose script is in a separate file.
 const handwritten = `journeys:
   Gate:
     nodes:
@@ -124,7 +124,7 @@ func TestReadRealms(t *testing.T) {
 			}
 			for key := range state.defined {
 				if key.kind == realm.KindTree && tt.want == nil {
-					t.Errorf("%v holds", key)
+					t.Errorf("%v is defined, want no journey", key)
 				}
 			}
 			var said strings.Builder
@@ -133,21 +133,21 @@ func TestReadRealms(t *testing.T) {
 			}
 			for _, want := range tt.faults {
 				if !strings.Contains(said.String(), want) {
-					t.Errorf("faults %q, want %q", said.String(), want)
+					t.Errorf("got the errors %q, want %q", said.String(), want)
 				}
 			}
 			if len(tt.faults) == 0 && said.Len() > 0 {
-				t.Errorf("faults %s", said.String())
+				t.Errorf("got the errors %s, want none", said.String())
 			}
 		})
 	}
 	if _, err := readRealmFiles(fstest.MapFS{"README.md": {}}); err == nil {
-		t.Error("a folder without realms is taken for one")
+		t.Error("a directory without realm files was accepted")
 	}
 }
 
-// A volume of Kubernetes has links to files and folders behind another link, which is
-// moved when they change.
+// In a Kubernetes volume, files and directories are symbolic links through another link, ..data, which is replaced
+// when they change.
 func TestFolderOfLinks(t *testing.T) {
 	dir := t.TempDir()
 	for _, version := range []string{"..1", "..2"} {

@@ -7,8 +7,8 @@ import (
 	"sojourn/internal/textfile"
 )
 
-// Secret files pass through textfile.DecodeArmored. It may make one readable that was
-// not, and must never make another key of one that was.
+// Secret files pass through textfile.DecodeArmored. It may make an unreadable file readable, but must never change
+// the key of a readable file.
 func FuzzArmourKeepsKeys(f *testing.F) {
 	_, text := fixed(f)
 	for _, raw := range []string{text, " " + text + "\r\n", "\ufeff" + text, "\u00a0" + text + "\u2028", text[:20] + "\n" + text[20:]} {
@@ -20,7 +20,7 @@ func FuzzArmourKeepsKeys(f *testing.F) {
 			return
 		}
 		if again, err := ParseKey(textfile.DecodeArmored(raw)); err != nil || !bytes.Equal(key, again) {
-			t.Errorf("%q: another key, %v", raw, err)
+			t.Errorf("%q: DecodeArmored changed the key, %v", raw, err)
 		}
 	})
 }

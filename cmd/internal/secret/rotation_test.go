@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Through two changes of the secret, members that are one step apart accept what the other one
-// uses, nobody gets in by an old one at the end, and what was derived first stays.
+// During two rotations of the secret, members that are one step apart accept each other's active secret. After
+// each rotation, the old secret is no longer accepted, and the original secret stays available for derived keys.
 func TestChange(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{7})
 	first, text := fixed(t)
@@ -30,7 +30,7 @@ func TestChange(t *testing.T) {
 			t.Errorf("step %d: members do not accept each other", i)
 		}
 		if now.Original().ID() != first.ID() || now.ByID("").ID() != first.ID() {
-			t.Errorf("step %d: another secret is the first", i)
+			t.Errorf("step %d: the original secret has changed", i)
 		}
 		if step == 2 {
 			all = append(all, now.ID())
@@ -41,12 +41,12 @@ func TestChange(t *testing.T) {
 			}
 		}
 		if step == 3 && len(now.Accepted()) != 1 {
-			t.Error("an old secret lets somebody in")
+			t.Error("an old secret is still accepted after the rotation")
 		}
 		text, before = changed, now
 	}
 	if len(all) != 3 {
-		t.Errorf("%d secrets", len(all))
+		t.Errorf("got %d secrets, want 3", len(all))
 	}
 }
 
@@ -61,7 +61,7 @@ func TestLinesThatDoNotBelongTogether(t *testing.T) {
 	}
 	for _, lines := range []string{"next " + text, text + "\nnext short", text + "\nlast " + text} {
 		if _, err := Parse([]byte(lines)); err == nil {
-			t.Errorf("%d lines are taken", strings.Count(lines, "\n")+1)
+			t.Errorf("an invalid file of %d lines was accepted", strings.Count(lines, "\n")+1)
 		}
 	}
 }

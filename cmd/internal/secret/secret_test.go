@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// fixed is a secret that looks random and is the same in every run.
+// fixed returns a secret that looks random and is the same in every run, and its text.
 func fixed(tb testing.TB) (Secret, string) {
 	tb.Helper()
 	text, err := Generate(rand.NewChaCha8([32]byte{1}))
@@ -81,12 +81,12 @@ func TestRandomSecretsAreNotWeak(t *testing.T) {
 
 func TestGenerateNeedsRandomness(t *testing.T) {
 	if _, err := Generate(bytes.NewReader(make([]byte, Size-1))); err == nil {
-		t.Error("a secret was made of too few random bytes")
+		t.Error("a secret was generated from too few random bytes")
 	}
 }
 
-// The keys of one secret for ever: a member of the next release must derive
-// what this one does, or its data, tokens and journeys are lost.
+// The keys that are derived from a secret must never change. If the next release derived different keys, members
+// would lose their data, tokens and logins.
 func TestDerivedKeysStay(t *testing.T) {
 	s, text := fixed(t)
 	if text != fixedText {
@@ -124,7 +124,7 @@ func TestDerivedKeysDiffer(t *testing.T) {
 func TestDeriveFromNothingPanics(t *testing.T) {
 	defer func() {
 		if recover() == nil {
-			t.Error("the zero Secret gave a key")
+			t.Error("Derive on the zero Secret did not panic")
 		}
 	}()
 	Secret{}.Derive(AuthID)
@@ -184,12 +184,12 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		if len(s.Derive(AuthID)) != Size {
-			t.Error("no key")
+			t.Error("the derived key has the wrong size")
 		}
 	})
 }
 
-// Purposes lists them all.
+// Purposes returns all key purposes.
 func Purposes() []Purpose {
 	return []Purpose{AuthID, TokenSecret, TokenMark, Handle, AnswerDigest, Operator, AtRest, Backup, Gossip, MemberCA, PageAnswers, UserMark}
 }
