@@ -22,14 +22,14 @@ func TestBox(t *testing.T) {
 	plain, place := []byte("who goes there"), []byte("entry 7")
 	sealed := writer.Seal([]byte("head"), plain, place)[4:]
 	if len(sealed) != len(plain)+disk.SealOverhead || bytes.Contains(sealed, plain) {
-		t.Fatalf("sealed = %q", sealed)
+		t.Fatalf("the encrypted record has the wrong length or contains the plaintext: %q", sealed)
 	}
 	got, err := reader.Open(nil, sealed, place)
 	if err != nil || !bytes.Equal(got, plain) {
-		t.Errorf("a later process opens it to %q, %v", got, err)
+		t.Errorf("Open with another cipher instance = %q, %v; want the plaintext", got, err)
 	}
 	if again := writer.Seal(nil, plain, place); bytes.Equal(again, sealed) {
-		t.Error("the same record is sealed twice to the same bytes")
+		t.Error("encrypting the same record twice gave the same bytes")
 	}
 	for name, open := range map[string]func() ([]byte, error){
 		"other secret":  func() ([]byte, error) { return box(t, 2, "log").Open(nil, sealed, place) },
@@ -38,7 +38,7 @@ func TestBox(t *testing.T) {
 		"too short":     func() ([]byte, error) { return reader.Open(nil, sealed[:disk.SealOverhead-1], place) },
 	} {
 		if got, err := open(); !errors.Is(err, disk.ErrDecrypt) {
-			t.Errorf("%s: opened to %q, %v", name, got, err)
+			t.Errorf("%s: Open = %q, %v; want ErrDecrypt", name, got, err)
 		}
 	}
 	for i := range sealed {
@@ -52,6 +52,6 @@ func TestBox(t *testing.T) {
 
 func TestShortSecret(t *testing.T) {
 	if _, err := disk.NewCipher(make([]byte, disk.MinSecretLen-1), "log"); err == nil {
-		t.Error("a short secret is taken")
+		t.Error("NewCipher accepted a secret that is too short")
 	}
 }

@@ -48,7 +48,7 @@ func payload(index uint64) []byte {
 	return []byte(strings.Repeat(fmt.Sprintf("payload of entry %d. ", index), 20))
 }
 
-// write stores entries from first on, in batches of the given sizes.
+// write stores entries from index first onward, in batches of the given sizes.
 func write(t testing.TB, s *disk.Log, first uint64, batches ...int) {
 	t.Helper()
 	for _, size := range batches {
@@ -84,7 +84,7 @@ func readAll(t testing.TB, s *disk.Log) (first, last uint64, err error) {
 			return first, last, err
 		}
 		if l.Index != index || l.Term != 3 || !bytes.Equal(l.Data, payload(index)) {
-			t.Fatalf("entry %d reads as %+v: damage that goes unnoticed", index, l)
+			t.Fatalf("undetected corruption: entry %d reads as %+v", index, l)
 		}
 	}
 	return first, last, nil
@@ -105,14 +105,14 @@ func TestLog(t *testing.T) {
 			s = open(t, options(t, dir, secret))
 			first, last, err := readAll(t, s)
 			if first != 51 || last != 107 || err != nil {
-				t.Errorf("entries %d to %d, %v", first, last, err)
+				t.Errorf("the log has entries %d to %d, %v; want 51 to 107", first, last, err)
 			}
 			if err := s.Verify(51); err != nil {
 				t.Error(err)
 			}
 			var missing *disk.DamagedError
 			if err := s.Verify(50); !errors.As(err, &missing) {
-				t.Errorf("a log that begins too late = %v", err)
+				t.Errorf("Verify from before the first entry = %v, want a DamagedError", err)
 			}
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
@@ -127,7 +127,7 @@ func TestLog(t *testing.T) {
 					t.Fatal(err)
 				}
 				if secret != 0 && bytes.Contains(data, []byte("payload of")) {
-					t.Errorf("%s shows what it holds", file)
+					t.Errorf("%s contains plaintext", file)
 				}
 			}
 		})
@@ -149,14 +149,14 @@ func TestWrongKey(t *testing.T) {
 			defer s.Close()
 			var damaged *disk.DamagedError
 			if err := s.Verify(1); !errors.As(err, &damaged) || !strings.Contains(err.Error(), dir) {
-				t.Errorf("Check = %v", err)
+				t.Errorf("Verify = %v, want a DamagedError that names the directory", err)
 			}
 		})
 	}
 }
 
-// Whatever is done to the files, no entry but those of the last batch is lost
-// without a word: a torn last batch looks the same and was never acknowledged.
+// No corruption of the files silently loses entries, except those of the last batch. A corrupt last batch cannot be
+// distinguished from a torn write, which was never acknowledged.
 func TestDamage(t *testing.T) {
 	const batches, perBatch = 12, 4
 	source := t.TempDir()
@@ -189,19 +189,19 @@ func TestDamage(t *testing.T) {
 		var damaged *disk.DamagedError
 		if err != nil {
 			if !errors.As(err, &damaged) || !strings.Contains(err.Error(), dir) {
-				t.Fatalf("Open = %v; want the file's name", err)
+				t.Fatalf("OpenLog = %v, want a DamagedError that names the file", err)
 			}
 			return
 		}
 		defer s.Close()
 		if err := s.Verify(1); err != nil {
 			if !errors.As(err, &damaged) {
-				t.Fatalf("Check = %v", err)
+				t.Fatalf("Verify = %v, want a DamagedError", err)
 			}
 			return
 		}
 		if _, last, _ := readAll(t, s); last < (batches-1)*perBatch {
-			t.Fatalf("the log ends at %d without a word", last)
+			t.Fatalf("the log silently lost entries: it ends at %d", last)
 		}
 	}
 	for offset := 0; offset < used; offset += 37 {
@@ -231,7 +231,7 @@ func TestDamage(t *testing.T) {
 	})
 	t.Run("first file missing", func(t *testing.T) {
 		if len(segments) < 2 {
-			t.Skip("one file only")
+			t.Skip("the log has only one segment file")
 		}
 		check(t, func(dir string) {
 			if err := os.Remove(filepath.Join(dir, filepath.Base(segments[0]))); err != nil {
@@ -241,8 +241,7 @@ func TestDamage(t *testing.T) {
 	})
 }
 
-// A last batch torn at any byte leaves all earlier ones readable and takes new
-// entries.
+// If the last batch is torn at any byte, all earlier batches stay readable and the log accepts new entries.
 func TestTornLastBatch(t *testing.T) {
 	source := t.TempDir()
 	o := options(t, source, 0)
@@ -288,11 +287,11 @@ func TestTornLastBatch(t *testing.T) {
 				defer s.Close()
 				_, last, err := readAll(t, s)
 				if err != nil || last < 5 || last > 9 {
-					t.Fatalf("last = %d, %v", last, err)
+					t.Fatalf("the last index is %d, %v; want 5 to 9", last, err)
 				}
 				write(t, s, last+1, 2)
 				if _, again, err := readAll(t, s); err != nil || again != last+2 {
-					t.Errorf("after writing on: last = %d, %v", again, err)
+					t.Errorf("after appending two entries, the last index is %d, %v", again, err)
 				}
 			})
 		}

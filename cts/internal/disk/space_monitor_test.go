@@ -51,7 +51,7 @@ func TestLevels(t *testing.T) {
 	}
 }
 
-// A folder that is gone is looked at ten times a second, and told of once.
+// If free space cannot be determined, the monitor logs the error once, although it checks ten times a second.
 func TestUnknownIsToldOnce(t *testing.T) {
 	var said bytes.Buffer
 	gone := errors.New("no such folder")
@@ -65,14 +65,14 @@ func TestUnknownIsToldOnce(t *testing.T) {
 		g.Refresh()
 	}
 	if n := strings.Count(said.String(), "cannot determine free disk space"); n != 1 {
-		t.Errorf("said %d times:\n%s", n, said.String())
+		t.Errorf("the error was logged %d times, want 1:\n%s", n, said.String())
 	}
 	gone = nil
 	g.Refresh()
 	gone = errors.New("gone again")
 	g.Refresh()
 	if n := strings.Count(said.String(), "cannot determine free disk space"); n != 2 {
-		t.Errorf("said %d times after it was known:\n%s", n, said.String())
+		t.Errorf("the error was logged %d times after a recovery and a second failure, want 2:\n%s", n, said.String())
 	}
 }
 
@@ -82,25 +82,25 @@ func TestBallast(t *testing.T) {
 	there := func() bool { _, err := os.Stat(path); return err == nil }
 	g.RestoreBallast()
 	if info, err := os.Stat(path); err != nil || info.Size() != 4096 {
-		t.Fatalf("ballast: %v, %v", info, err)
+		t.Fatalf("the ballast file is %v, %v; want 4096 bytes", info, err)
 	}
 	free = 700
 	if g.Refresh(); !there() {
-		t.Error("ballast went while there was room")
+		t.Error("the ballast file was deleted before the disk was full")
 	}
 	free = 100
 	if g.Refresh(); there() {
-		t.Error("ballast stays on a full disk")
+		t.Error("the ballast file was not deleted on a full disk")
 	}
 	free = 1500
 	g.Refresh()
 	if g.RestoreBallast(); there() {
-		t.Error("ballast came back where there is not twice the room")
+		t.Error("the ballast file was restored with less than twice the minimum free space")
 	}
 	free = 1 << 20
 	g.Refresh()
 	if g.RestoreBallast(); !there() {
-		t.Error("ballast did not come back")
+		t.Error("the ballast file was not restored after space was freed")
 	}
 }
 
@@ -114,13 +114,13 @@ func TestAdmit(t *testing.T) {
 			return 5000, nil
 		})
 		if !g.WaitForSpace(nil) || time.Since(start) < time.Hour {
-			t.Error("let in on a full disk")
+			t.Error("WaitForSpace did not wait until space was freed")
 		}
 		start = time.Now()
 		stop := make(chan struct{})
 		time.AfterFunc(time.Minute, func() { close(stop) })
 		if g.WaitForSpace(stop) {
-			t.Error("let in after stop")
+			t.Error("WaitForSpace returned true after it was stopped")
 		}
 	})
 }

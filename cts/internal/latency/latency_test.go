@@ -102,7 +102,7 @@ func TestBetterLeaderHalvesCommitTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := Delays{Quorum: delay(t, "a"), Flush: delay(t, "a")}, Delays{Quorum: delay(t, "b"), Flush: delay(t, "b")}
 		if IsBetterLeader(a, b) && (a.Quorum == 0 || 2*a.AsLeader() >= b.AsLeader()) {
-			t.Fatalf("%+v replaces %+v", a, b)
+			t.Fatalf("%+v counts as a better leader than %+v without halving the commit time", a, b)
 		}
 	})
 }

@@ -10,20 +10,20 @@ func TestQueriesAroundAnExtension(t *testing.T) {
 	g.BecomeLeader(5, 0)
 	named := g.BeginQuery(0, false)
 	if named != (TermQuery{Term: 5, Leader: "a"}) {
-		t.Errorf("a nearby leader asks %+v", named)
+		t.Errorf("a nearby leader sends %+v, want a query with its name", named)
 	}
 	if q := g.BeginQuery(10*ms, true); q != (TermQuery{Term: 5}) {
-		t.Errorf("while a named query is running, the leader asks %+v", q)
+		t.Errorf("while a named query is running, the leader sends %+v, want no name and no extension", q)
 	}
 	g.EndQuery(named)
 	if q := g.BeginQuery(20*ms, true); q != (TermQuery{Term: 5, Extension: lease}) {
-		t.Errorf("a distant leader asks %+v", q)
+		t.Errorf("a distant leader sends %+v, want a request for an extension", q)
 	}
 	if q := g.BeginQuery(20*ms+lease-1, false); q != (TermQuery{Term: 5}) {
-		t.Errorf("while its extended lease may be valid, the leader asks %+v", q)
+		t.Errorf("while its extended lease may be valid, the leader sends %+v, want no name", q)
 	}
 	if q := g.BeginQuery(20*ms+lease, false); q != named {
-		t.Errorf("after its extended lease, the leader asks %+v", q)
+		t.Errorf("after its extended lease has expired, the leader sends %+v, want a query with its name", q)
 	}
 }
 

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// leader returns a Granter of member a in term 5, elected at 10 s, ready, with
-// voters a, b, c and the non-voter d, configuration 7.
+// leader returns the Granter of member a, which was elected in term 5 at 10 s and is ready. Configuration 7 has the
+// voters a, b and c, and the non-voter d.
 func leader() *Granter {
 	g := NewGranter(timing(), "a")
 	g.SetConfiguration(Configuration{Index: 7, Committed: true, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
@@ -16,7 +16,7 @@ func leader() *Granter {
 	return g
 }
 
-// confirmed has a and b confirm the leader's term at 10 s.
+// confirmed returns the Granter of leader, after a and b have confirmed its term at 10 s.
 func confirmed() *Granter {
 	g := leader()
 	for _, v := range []string{"a", "b"} {
@@ -76,7 +76,7 @@ func TestGrantOnlyWhen(t *testing.T) {
 				t.Fatalf("got %v, want %v", err, c.refuse)
 			}
 			if err == nil && got != (Grant{Term: 5, MinIndex: 40}) {
-				t.Errorf("granted %+v", got)
+				t.Errorf("Grant = %+v, want term 5 and MinIndex 40", got)
 			}
 		})
 	}
@@ -85,11 +85,11 @@ func TestGrantOnlyWhen(t *testing.T) {
 func TestGrantNeedsWhatHoldersWaitFor(t *testing.T) {
 	g := confirmed()
 	if _, ok := g.Holders(10*time.Second, 5, 50); !ok {
-		t.Fatal("no holders in office")
+		t.Fatal("Holders returned false on the leader")
 	}
 	got, err := g.Grant("b", "1", 10*time.Second, 40)
 	if err != nil || got.MinIndex != 50 {
-		t.Fatalf("granted %+v, %v", got, err)
+		t.Fatalf("Grant = %+v, %v; want MinIndex 50", got, err)
 	}
 }
 
@@ -136,7 +136,7 @@ func TestHoldersAfterAnElection(t *testing.T) {
 			c.do(g)
 			got, ok := g.Holders(at, 5, 1)
 			if !ok || len(got) != 3 {
-				t.Fatalf("holders %v, %v", got, ok)
+				t.Fatalf("Holders = %v, %v; want 3 holders", got, ok)
 			}
 			for i, m := range []string{"b", "c", "d"} {
 				if got[i] != (PossibleHolder{m, c.want}) {
@@ -144,13 +144,13 @@ func TestHoldersAfterAnElection(t *testing.T) {
 				}
 			}
 			if got, _ := g.Holders(c.want, 5, 1); len(got) != 0 {
-				t.Errorf("still holders: %v", got)
+				t.Errorf("Holders after all leases have expired = %v, want none", got)
 			}
 		})
 	}
 }
 
-// What members may hold that led before: no more than they gave themselves.
+// A write waits only for the short own lease of a former leader, if a quorum of voters identifies that leader.
 func TestFormerLeaders(t *testing.T) {
 	const at = 10*time.Second + 5*ms
 	wait, own := at+timing().Wait(), at-subtractDrift(50*ms)+addDrift(timing().LeaderLease)
@@ -173,7 +173,7 @@ func TestFormerLeaders(t *testing.T) {
 			g.RecordTermResponse("c", at, at, c.c)
 			held, _ := g.Holders(at, 5, 1)
 			if len(held) != 3 {
-				t.Fatalf("holders %v", held)
+				t.Fatalf("Holders = %v, want 3 holders", held)
 			}
 			for _, h := range held {
 				want, led := c.want[h.Member]
@@ -181,7 +181,7 @@ func TestFormerLeaders(t *testing.T) {
 					t.Errorf("%s may hold a lease until %v, want %v", h.Member, h.Until, want)
 				}
 				if early := (PossibleHolder{h.Member, at}); g.CurrentExpiry(early) != at || g.CurrentExpiry(PossibleHolder{h.Member, time.Hour}) != h.Until {
-					t.Errorf("%s as known by now: %v, %v", h.Member, g.CurrentExpiry(early), g.CurrentExpiry(PossibleHolder{h.Member, time.Hour}))
+					t.Errorf("CurrentExpiry for %s = %v and %v, want the earlier of the given and the known expiry", h.Member, g.CurrentExpiry(early), g.CurrentExpiry(PossibleHolder{h.Member, time.Hour}))
 				}
 				if led && g.Evict(h.Member) != want {
 					t.Errorf("%s may be removed at %v, want %v", h.Member, g.Evict(h.Member), want)
@@ -191,10 +191,10 @@ func TestFormerLeaders(t *testing.T) {
 	}
 }
 
-// What a leader gives itself counts from when a majority confirmed its term.
+// A leader's own lease starts at the time when a quorum confirmed its term.
 func TestOwnLease(t *testing.T) {
 	if since, g, err := confirmed().GrantSelf(40); err != nil || since != 10*time.Second || g != (Grant{Term: 5, MinIndex: 40}) {
-		t.Errorf("since %v %+v, %v", since, g, err)
+		t.Errorf("GrantSelf = %v, %+v, %v; want a lease from 10s with term 5 and MinIndex 40", since, g, err)
 	}
 	changing, outside := confirmed(), confirmed()
 	changing.SetConfiguration(Configuration{Index: 7, Voters: []string{"a", "b", "c", "d"}})
@@ -210,7 +210,7 @@ func TestOwnLease(t *testing.T) {
 	}
 }
 
-// settled is a leader whose older leaders are of no concern any more.
+// settled returns a leader and a time at which all leases of earlier leaders have expired.
 func settled(t *testing.T) (*Granter, time.Duration) {
 	t.Helper()
 	g := confirmed()
@@ -219,7 +219,7 @@ func settled(t *testing.T) (*Granter, time.Duration) {
 		g.RecordTermResponse(v, at, at, TermResponse{Term: 5, ConfigIndex: 7})
 	}
 	if h, ok := g.Holders(at, 5, 1); !ok || len(h) != 0 {
-		t.Fatalf("holders %v, %v", h, ok)
+		t.Fatalf("Holders = %v, %v; want none", h, ok)
 	}
 	return g, at
 }
@@ -240,27 +240,27 @@ func TestHoldersAreThoseGranted(t *testing.T) {
 		t.Errorf("holders %v, %v, want %v", got, ok, want)
 	}
 	if got, ok := g.Holders(at+200*ms, 6, 1); ok {
-		t.Errorf("for an entry of a later term it names %v", got)
+		t.Errorf("Holders for an entry of a later term = %v, want false", got)
 	}
 	g.StepDown()
 	if got, ok := g.Holders(at+200*ms, 5, 1); ok {
-		t.Errorf("out of office it names %v", got)
+		t.Errorf("Holders after StepDown = %v, want false", got)
 	}
 }
 
 func TestEvict(t *testing.T) {
 	g := confirmed()
 	if got, want := g.Evict("d"), 10*time.Second+timing().Wait(); got != want {
-		t.Errorf("an older leader's grant: until %v, want %v", got, want)
+		t.Errorf("with a possible lease from an earlier leader, Evict = %v, want %v", got, want)
 	}
 	g, at := settled(t)
 	grant(t, g, "d", at)
 	if got, want := g.Evict("d"), at+timing().LeaseWithDrift(); got != want {
-		t.Errorf("its own grant: until %v, want %v", got, want)
+		t.Errorf("with a lease from this leader, Evict = %v, want %v", got, want)
 	}
 }
 
-// Nothing waits for a member that has given its leases up, until it gets another.
+// No write waits for a member that has released its leases, until that member gets a new lease.
 func TestParted(t *testing.T) {
 	const at = 10 * time.Second
 	parted := func(g *Granter, run string, term uint64) bool { return g.Release("b", run, at, term) }
@@ -274,33 +274,33 @@ func TestParted(t *testing.T) {
 	g := confirmed()
 	grant(t, g, "b", at)
 	if parted(g, "1", 4) || parted(g, "1", 6) || holders(g) != "bcd" {
-		t.Errorf("a word of another term counts: %s", holders(g))
+		t.Errorf("a release for another term took effect: holders are %s, want bcd", holders(g))
 	}
 	if !parted(g, "1", 5) || holders(g) != "cd" {
-		t.Errorf("a word of its term does not count: %s", holders(g))
+		t.Errorf("a release for the current term had no effect: holders are %s, want cd", holders(g))
 	}
 	if _, err := g.Grant("b", "1", at, 40); !errors.Is(err, ErrReleased) || holders(g) != "cd" {
-		t.Errorf("a question that is later than that word: %v, %s", err, holders(g))
+		t.Errorf("Grant after the release = %v with holders %s, want ErrReleased and cd", err, holders(g))
 	}
 	if _, err := g.Grant("b", "2", at, 40); err != nil {
 		t.Fatal(err)
 	}
 	if !parted(g, "1", 5) || holders(g) != "bcd" {
-		t.Errorf("a late word of the process before ends the next one's lease: %s", holders(g))
+		t.Errorf("a late release from the previous process ended the new process's lease: holders are %s, want bcd", holders(g))
 	}
 	if !parted(g, "2", 5) || holders(g) != "cd" {
-		t.Errorf("its own does not: %s", holders(g))
+		t.Errorf("a release from the new process had no effect: holders are %s, want cd", holders(g))
 	}
 	if until := g.Evict("b"); until != at {
-		t.Errorf("it may be removed at %v, want %v", until, at)
+		t.Errorf("Evict after the release = %v, want %v", until, at)
 	}
 	g.StepDown()
 	if parted(g, "2", 5) {
-		t.Error("a word to a member that does not lead counts")
+		t.Error("Release succeeded on a member that is not the leader")
 	}
 	g.BecomeLeader(7, at)
 	if holders(g) != "bcd" {
-		t.Errorf("in the next office only %s may hold leases", holders(g))
+		t.Errorf("in the next term, holders are %s, want bcd", holders(g))
 	}
 }
 
@@ -320,7 +320,7 @@ func TestRemovedWithoutEvict(t *testing.T) {
 }
 
 func TestFreeze(t *testing.T) {
-	// expire lets a lease of m, granted at the given time, run out.
+	// expire grants m a lease at the given time, and records that a write waited for it to expire.
 	expire := func(t *testing.T, g *Granter, m string, at time.Duration) time.Duration {
 		t.Helper()
 		for _, v := range []string{"a", "b"} {
@@ -344,7 +344,7 @@ func TestFreeze(t *testing.T) {
 		at = expire(t, g, "d", at)
 		at = expire(t, g, "d", at)
 		if err := try(g, "d", at+29*time.Second); !errors.Is(err, ErrFrozen) {
-			t.Errorf("got %v", err)
+			t.Errorf("Grant during the freeze = %v, want ErrFrozen", err)
 		}
 		if err := try(g, "d", at+30*time.Second); err != nil {
 			t.Errorf("after the freeze: %v", err)

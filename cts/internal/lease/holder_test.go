@@ -58,10 +58,10 @@ func TestHolder(t *testing.T) {
 			h := NewHolder(timing())
 			c.do(h)
 			if got := h.ValidUntil(); got != c.want {
-				t.Errorf("may read until %v, want %v", got, c.want)
+				t.Errorf("ValidUntil = %v, want %v", got, c.want)
 			}
 			if len(h.grants) > maxGrants {
-				t.Errorf("%d grants kept", len(h.grants))
+				t.Errorf("the holder stores %d grants, more than maxGrants", len(h.grants))
 			}
 		})
 	}

@@ -7,10 +7,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestNoSessionAfterItsEnd runs clusters whose clocks drift apart as far as is
-// allowed, with lost and late messages, elections at any time, pauses,
-// restarts that forget, partitions, and members that are added, promoted, demoted and
-// removed. No member that may read lacks an acknowledged end of a session; at rest all may read.
+// TestNoSessionAfterItsEnd checks that every member that may serve reads knows all acknowledged logouts, and that
+// all members can serve reads once the faults stop. The simulation has maximum clock drift, lost and delayed
+// messages, elections at any time, pauses, restarts that lose memory, partitions, and members that are added,
+// promoted, demoted and removed.
 func TestNoSessionAfterItsEnd(t *testing.T) {
 	var elections, acked, reads, passed, partings, extended int
 	rapid.Check(t, func(rt *rapid.T) {
@@ -39,14 +39,13 @@ func TestNoSessionAfterItsEnd(t *testing.T) {
 			rt.Fatal(s.err)
 		}
 	})
-	t.Logf("%d elections, %d ends acknowledged, %d of them early as for a former leader, %d looks of members that might read", elections, acked, passed, reads)
+	t.Logf("%d elections, %d logouts acknowledged, %d waits shortened for a former leader, %d checks of members that could read", elections, acked, passed, reads)
 	if elections == 0 || acked == 0 || reads == 0 || passed == 0 || partings == 0 || extended == 0 {
-		t.Error("nothing happened")
+		t.Error("the simulation missed a case: no election, logout, read, shortened wait, lease release or extended lease occurred")
 	}
 }
 
-// TestBrokenVariants leaves out one rule at a time: the simulation must find
-// each out.
+// TestBrokenVariants removes one rule of the protocol at a time, and expects the simulation to find a violation.
 func TestBrokenVariants(t *testing.T) {
 	rough := profile{
 		members: 4, length: 5 * time.Second, delay: 2 * ms, slow: 0.02, loss: 0.02,
@@ -58,8 +57,8 @@ func TestBrokenVariants(t *testing.T) {
 	unaware.notice = time.Second
 	changing.members, changing.length, changing.delay = 6, 3*time.Second, 300*time.Microsecond
 	changing.campaign, changing.fault, changing.change = 100*ms, 400*ms, 10*ms
-	// Leaders die often and members apply late, so that it shows whether a former
-	// leader is passed over too early.
+	// Leaders fail often and members apply late, which exposes writes that stop waiting for a former leader too
+	// early.
 	deadly := rough
 	deadly.delay, deadly.campaign, deadly.change, deadly.logout = 300*time.Microsecond, 150*ms, 0, 5*ms
 	deadly.apply, deadly.notice = 400*ms, 5*ms
@@ -72,7 +71,7 @@ func TestBrokenVariants(t *testing.T) {
 	for name, c := range map[string]struct {
 		broken
 		profile
-		from uint64 // a seed not far before one that finds it out
+		from uint64 // the first seed, shortly before one that finds the violation
 	}{
 		"reads without a lease":                    {broken{leaseless: true}, rough, 0},
 		"logouts that wait for nobody":             {broken{waitless: true}, rough, 0},
@@ -102,7 +101,7 @@ func TestBrokenVariants(t *testing.T) {
 					return
 				}
 			}
-			t.Error("not found out")
+			t.Error("the simulation found no violation in this broken variant")
 		})
 	}
 }

@@ -16,12 +16,12 @@ func TestTimingCoversTheDrift(t *testing.T) {
 		"wait":  {tm.Wait(), tm.Lease + tm.MaxConfirmationAge()},
 	} {
 		if c.got < c.other*105/100 || c.got > c.other*106/100 {
-			t.Errorf("%s is %v for %v of another clock", name, c.got, c.other)
+			t.Errorf("%s is %v, want 5 to 6 percent more than %v", name, c.got, c.other)
 		}
 	}
 	for _, d := range []time.Duration{0, 1, 20, 21, 22, 999, time.Second, 1 << 62} {
 		if q := subtractDrift(d); q < 0 || float64(q)*1.05 > float64(d) {
-			t.Errorf("quicker(%d) = %d", d, q)
+			t.Errorf("subtractDrift(%d) = %d, want at least 5 percent less and not negative", d, q)
 		}
 	}
 }

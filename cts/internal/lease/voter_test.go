@@ -54,7 +54,7 @@ func TestVoter(t *testing.T) {
 			for i, s := range steps {
 				got, ok := v.Respond(s.now, s.term, s.config, s.asks)
 				if ok == s.refused || got != s.want {
-					t.Errorf("answer %d is %+v, %v, want %+v", i+1, got, ok, s.want)
+					t.Errorf("response %d is %+v, %v; want %+v", i+1, got, ok, s.want)
 				}
 			}
 		})

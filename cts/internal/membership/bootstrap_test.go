@@ -18,7 +18,7 @@ func TestDamagedPromiseIsRefused(t *testing.T) {
 		}
 		var damaged *disk.DamagedError
 		if err := membership.New(membership.Options{VoteFile: path}).LoadBootstrapVote(); !errors.As(err, &damaged) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: LoadBootstrapVote = %v, want a DamagedError", name, err)
 		}
 	}
 }

@@ -10,8 +10,7 @@ import (
 	"sojourn/cts/session"
 )
 
-// TestSpaceIsGivenBack: neither sessions that have ended nor forms that were
-// replaced may fill the memory.
+// The arena reclaims the memory of removed sessions and of replaced records.
 func TestSpaceIsGivenBack(t *testing.T) {
 	m, start := NewSessionCache(singleShardLimit, func(session.ID, time.Time) {}), time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	one := func(n int, value string) session.Session {
@@ -32,13 +31,13 @@ func TestSpaceIsGivenBack(t *testing.T) {
 		live += s.ring[i].record.size()
 	}
 	if s.arena.liveBytes != live || cap(s.arena.block) > 2*live {
-		t.Errorf("%d bytes live in %d, want %d and at most twice as many", s.arena.liveBytes, cap(s.arena.block), live)
+		t.Errorf("%d live bytes in an arena of %d, want %d in at most twice as many", s.arena.liveBytes, cap(s.arena.block), live)
 	}
 	for n := 10; n < singleShardLimit; n++ {
 		m.Remove(one(n, "").ID)
 	}
 	if s.arena.liveBytes > live/50 || cap(s.arena.block) > 2*minArenaSize {
-		t.Errorf("%d bytes live in %d, were %d", s.arena.liveBytes, cap(s.arena.block), live)
+		t.Errorf("after removing most sessions, %d live bytes remain in an arena of %d; before, %d were live", s.arena.liveBytes, cap(s.arena.block), live)
 	}
 	for n := range 10 {
 		if got, ok := m.Get(one(n, "").ID); !ok || got.Properties["p"] != "0" {
@@ -47,8 +46,7 @@ func TestSpaceIsGivenBack(t *testing.T) {
 	}
 }
 
-// TestRecordsStandStill: who has a record reads it without the lock, while
-// others are added and moved.
+// A record's bytes never change, because readers use them without the lock while other records are added and moved.
 func TestRecordsStandStill(t *testing.T) {
 	r := newArena(0)
 	held := r.get(r.add([]byte("first")))
@@ -56,6 +54,6 @@ func TestRecordsStandStill(t *testing.T) {
 		r.add([]byte("second"))
 	}
 	if !bytes.Equal(held, []byte("first")) || cap(held) != len(held) {
-		t.Errorf("the record became %q with room for %d bytes", held, cap(held))
+		t.Errorf("the record is %q with capacity %d, want it unchanged and without spare capacity", held, cap(held))
 	}
 }

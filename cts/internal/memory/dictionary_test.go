@@ -12,7 +12,7 @@ import (
 	"sojourn/cts/session"
 )
 
-// What was packed is read as it was, also when much has been learned since.
+// Every compressed record decompresses correctly, even after the dictionary has grown.
 func TestPackedIsRead(t *testing.T) {
 	parts := []string{"", "/alpha", "id=", ",ou=user,o=alpha,ou=services,ou=am-config", "DataStoreDecisionNode|", "\x00\x01\x02", "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -28,7 +28,7 @@ func TestPackedIsRead(t *testing.T) {
 		}
 		for i, record := range records {
 			if got := p.decompress([]byte("before"), packed[i]); string(got) != "before"+string(record) {
-				rt.Fatalf("record %d is %q, was %q", i, got, record)
+				rt.Fatalf("record %d decompresses to %q, want %q", i, got, record)
 			}
 		}
 	})
@@ -40,12 +40,12 @@ func FuzzPack(f *testing.F) {
 		d := newDictionary(nil).learn(one, other)
 		packed, _ := d.compress(nil, record)
 		if got := d.decompress(nil, packed); !bytes.Equal(got, record) {
-			t.Errorf("%q became %q", record, got)
+			t.Errorf("after compression and decompression, %q became %q", record, got)
 		}
 	})
 }
 
-// A dictionary stays small, whatever comes, and goes on learning.
+// The dictionary stays within its size limit for any input.
 func TestDictionaryStaysSmall(t *testing.T) {
 	p := newCompressor()
 	for i := range 100_000 {
@@ -53,11 +53,11 @@ func TestDictionaryStaysSmall(t *testing.T) {
 		p.compress(nil, bytes.Repeat([]byte(text), 3))
 	}
 	if n := len(p.dictionary.Load().data); n > maxDictionaryBytes {
-		t.Errorf("%d bytes, at most %d", n, maxDictionaryBytes)
+		t.Errorf("the dictionary has %d bytes, want at most %d", n, maxDictionaryBytes)
 	}
 }
 
-// A session takes little memory, all that finds it included, in a model that is full.
+// In a full cache, a session uses at most BytesPerSession, including its index entry.
 func TestBytesOfSession(t *testing.T) {
 	const sessions = 20_000
 	now := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
@@ -73,13 +73,13 @@ func TestBytesOfSession(t *testing.T) {
 		m.Put(s, record.AppendSession(nil, s))
 	}
 	each := int(m.Bytes()) / m.Len()
-	t.Logf("%d sessions of %d bytes", m.Len(), each)
+	t.Logf("%d sessions, %d bytes each", m.Len(), each)
 	if each > BytesPerSession {
-		t.Errorf("%d bytes for each session, at most %d", each, BytesPerSession)
+		t.Errorf("%d bytes per session, want at most %d", each, BytesPerSession)
 	}
 }
 
-// random is an id that nothing else is like.
+// random returns a pseudorandom, incompressible ID for n.
 func random(n uint64) (id session.ID) {
 	for i := range id {
 		n = (n ^ n>>31) * 0xD1342543DE82EF95

@@ -11,16 +11,15 @@ func TestIdentitiesForgetWhatChanged(t *testing.T) {
 	m, key := NewReadCache[identity.Identity](10), []byte("demo")
 	m.Fill(key, identity.Identity{Name: "demo", LoginCount: 1}, m.Generation())
 	if who, ok := m.Get(key); !ok || who.LoginCount != 1 {
-		t.Fatalf("filled in, but read %+v %v", who, ok)
+		t.Fatalf("Get after Fill = %+v, %v; want the user", who, ok)
 	}
 	m.Invalidate(key)
 	if _, ok := m.Get(key); ok {
-		t.Error("known after a change")
+		t.Error("the user is still cached after Invalidate")
 	}
 }
 
-// TestIdentitiesRefuseWhatIsOld: a reader that was overtaken by a change must
-// not bring the old value back.
+// A read that overlapped with a change must not put the old value back into the cache.
 func TestIdentitiesRefuseWhatIsOld(t *testing.T) {
 	for name, change := range map[string]func(*ReadCache[identity.Identity]){
 		"changed": func(m *ReadCache[identity.Identity]) { m.Invalidate([]byte("demo")) },
@@ -31,7 +30,7 @@ func TestIdentitiesRefuseWhatIsOld(t *testing.T) {
 		change(m)
 		m.Fill([]byte("demo"), identity.Identity{Name: "old"}, generation)
 		if _, ok := m.Get([]byte("demo")); ok {
-			t.Errorf("%s: what was read before was filled in", name)
+			t.Errorf("%s: Fill cached a value that was read before the change", name)
 		}
 	}
 }
@@ -42,6 +41,6 @@ func TestIdentitiesAreBounded(t *testing.T) {
 		m.Fill(fmt.Append(nil, i), identity.Identity{}, m.Generation())
 	}
 	if len(m.byKey) != 3 {
-		t.Errorf("%d identities kept, want 3", len(m.byKey))
+		t.Errorf("%d users are cached, want 3", len(m.byKey))
 	}
 }

@@ -59,7 +59,7 @@ func TestIndexNeverRulesOutAStoredKey(t *testing.T) {
 			"": func(t *rapid.T) {
 				for n := range reported {
 					if x.IsEmpty() || !x.MayContain(numberedKey(n)) {
-						t.Fatalf("key %d is ruled out", n)
+						t.Fatalf("the index rules out the stored key %d", n)
 					}
 				}
 			},
@@ -75,7 +75,7 @@ func TestFilterRebuildRule(t *testing.T) {
 		capacity := words * keysPerWord
 		switch {
 		case words > maxWords:
-			t.Fatalf("the filter has %d words", words)
+			t.Fatalf("the filter has %d words, more than the maximum", words)
 		case words < maxWords && stored > capacity:
 			t.Fatalf("a new filter has room for only %d keys", capacity)
 		case shouldRebuildFilter(words, stored+stored/5, stored, maxWords):

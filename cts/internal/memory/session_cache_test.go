@@ -29,8 +29,8 @@ func aSession(n int) session.Session {
 	}
 }
 
-// Against a plain map: the model may have forgotten, but what it has is right,
-// and it never has more than its limit.
+// The cache is compared with a plain map. It may evict sessions, but what it returns is correct, and it never
+// exceeds its limit.
 func TestSessionsAgainstMap(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		limit := rapid.IntRange(1, 8).Draw(rt, "limit")
@@ -43,7 +43,7 @@ func TestSessionsAgainstMap(t *testing.T) {
 			case 0:
 				s := aSession(n)
 				if alive {
-					long := rapid.IntRange(0, 3000).Draw(rt, "length") // records are packed now and then
+					long := rapid.IntRange(0, 3000).Draw(rt, "length") // long enough that the arena is sometimes compacted
 					s = was.WithProperties(map[string]string{"p": at.String() + strings.Repeat("x", long)})
 				}
 				stored(m, s)
@@ -72,11 +72,11 @@ func TestSessionsAgainstMap(t *testing.T) {
 			case 5:
 				got, ok := m.Get(id(n))
 				if ok && (!alive || got.LastAccess != was.LastAccess || got.Properties["p"] != was.Properties["p"]) {
-					rt.Fatalf("model has %+v, truth is %+v (%v)", got, was, alive)
+					rt.Fatalf("the cache has %+v, but the map has %+v (present: %v)", got, was, alive)
 				}
 			}
 			if m.Len() > limit {
-				rt.Fatalf("%d sessions, at most %d", m.Len(), limit)
+				rt.Fatalf("the cache has %d sessions, want at most %d", m.Len(), limit)
 			}
 		}
 	})
@@ -85,7 +85,7 @@ func TestSessionsAgainstMap(t *testing.T) {
 func TestTouchIsDueOncePerInterval(t *testing.T) {
 	m := memory.NewSessionCache(10, nobody)
 	if _, found := m.Touch(id(1), start); found {
-		t.Error("found in an empty model")
+		t.Error("Touch found a session in an empty cache")
 	}
 	stored(m, aSession(1))
 	for _, step := range []struct {
@@ -94,10 +94,10 @@ func TestTouchIsDueOncePerInterval(t *testing.T) {
 	}{{30 * time.Second, false}, {59 * time.Second, false}, {60 * time.Second, true}, {61 * time.Second, false}, {2 * time.Minute, true}} {
 		due, found := m.Touch(id(1), start.Add(step.after))
 		if due != step.due || !found {
-			t.Errorf("after %v: due %v, found %v", step.after, due, found)
+			t.Errorf("Touch after %v returned the wrong result: due %v, found %v", step.after, due, found)
 		}
 		if got, _ := m.Get(id(1)); !got.LastAccess.Equal(start.Add(step.after)) {
-			t.Errorf("after %v: latest access %v", step.after, got.LastAccess)
+			t.Errorf("after a Touch at %v, the last access is %v", step.after, got.LastAccess)
 		}
 	}
 }
@@ -121,7 +121,7 @@ func TestUsedSessionsStay(t *testing.T) {
 	}
 }
 
-// login is a session as a login of two nodes leaves it.
+// login returns a session like the one that a journey with two nodes creates.
 func login(n int) session.Session {
 	s := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
@@ -155,7 +155,7 @@ func BenchmarkGet(b *testing.B) {
 	})
 }
 
-// BenchmarkCollect is what 100,000 sessions add to each collection of garbage.
+// BenchmarkCollect measures how much 100,000 cached sessions add to each garbage collection.
 func BenchmarkCollect(b *testing.B) {
 	heap := func() uint64 {
 		var stats runtime.MemStats
@@ -172,7 +172,7 @@ func BenchmarkCollect(b *testing.B) {
 	runtime.KeepAlive(m)
 }
 
-// stored reports a session as the applier does.
+// stored puts a session into the cache, as the state machine does.
 func stored(m *memory.SessionCache, s session.Session) { m.Put(s, record.AppendSession(nil, s)) }
 
 func nobody(session.ID, time.Time) {}

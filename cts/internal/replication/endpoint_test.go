@@ -14,7 +14,7 @@ import (
 	"sojourn/cts/record"
 )
 
-// network keeps who answers calls.
+// network is a fake network that records the handler for calls.
 type network struct {
 	replication.StandaloneNetwork
 	handler func(ctx context.Context, from string, body []byte) ([]byte, error)
@@ -36,13 +36,13 @@ func members(ids ...string) (c raft.Configuration) {
 
 func clock() time.Duration { return time.Minute }
 
-// A request that is not understood is answered, and does nothing; after the end none is
-// taken any more.
+// A malformed request gets a protocol error and does not reach the handler. After Shutdown, all requests are
+// rejected.
 func TestStrangeRequest(t *testing.T) {
 	n := &network{}
 	e := replication.NewEndpoint(t.Context(), n, "A", 1, clock)
 	e.Serve(func(context.Context, string, record.Message) (record.Message, error) {
-		t.Error("it was taken for a request")
+		t.Error("a malformed request reached the handler")
 		return nil, errors.New("none")
 	})
 	code := func(body []byte) record.Code {
@@ -54,34 +54,34 @@ func TestStrangeRequest(t *testing.T) {
 		answer, err := record.DecodeMessage(b)
 		f, ok := answer.(*record.Failure)
 		if err != nil || !ok {
-			t.Fatalf("%x is answered by %+v, %v", body, answer, err)
+			t.Fatalf("the response to %x is %+v, %v; want a Failure", body, answer, err)
 		}
 		return f.Code
 	}
 	for _, body := range [][]byte{nil, {9}, {1, 77}, {1, 1, 99}} {
 		if got := code(body); got != record.CodeProtocol {
-			t.Errorf("%x is answered by %v", body, got)
+			t.Errorf("the response to %x has code %v, want CodeProtocol", body, got)
 		}
 	}
 	e.Shutdown()
 	if got := code(nil); got != record.CodeNotLeader {
-		t.Errorf("after the end: %v", got)
+		t.Errorf("after Shutdown, the response has code %v, want CodeNotLeader", got)
 	}
 }
 
-// A store that is away speaks what it spoke when it was last seen; one that was never seen
-// speaks what this release does.
+// A store that is down counts with the protocol version that it last announced. A store that was never seen counts
+// with this release's version.
 func TestAllSpeak(t *testing.T) {
 	const before = placement.Protocol - 1
 	n := &network{peers: []placement.Member{{Store: "B", Protocol: before}, {Store: "C", Protocol: placement.Protocol}, {Store: "D", Protocol: placement.Protocol + 1}}}
 	e := replication.NewEndpoint(t.Context(), n, "A", 1, clock)
 	if e.RefreshPeers(members("A", "C", "D", "E"), registry{}.find); !e.AllSupport(placement.Protocol) {
-		t.Error("who does not apply the log counts")
+		t.Error("AllSupport is false although the only older member is not in the raft configuration")
 	}
 	e.RefreshPeers(members("A", "B"), registry{}.find)
 	n.peers = nil
 	if e.RefreshPeers(members("A", "B"), registry{}.find); e.AllSupport(placement.Protocol) || !e.AllSupport(before) {
-		t.Error("a member of the release before, which is away, does not count")
+		t.Error("AllSupport ignores the protocol version of an older member that is down")
 	}
 }
 
@@ -92,8 +92,8 @@ func (r registry) find(store string) (incarnation.Entry, bool) {
 	return entry, ok
 }
 
-// The registry of runs has the protocol of a store that this process has never seen, and shows which of
-// the processes that gossip lists are dead.
+// The process registry has the protocol version of a store that this process has never seen, and shows which of the
+// processes that gossip lists are dead.
 func TestAllSpeakUsesRegistry(t *testing.T) {
 	oldProcess := placement.Member{ID: "old", Store: "B", Protocol: placement.ProtocolOAuthGrants}
 	newProcess := placement.Member{ID: "new", Store: "B", Protocol: placement.Protocol}

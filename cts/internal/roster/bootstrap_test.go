@@ -55,12 +55,12 @@ func TestBootstrap(t *testing.T) {
 			if c.wait != "" {
 				var w WaitingError
 				if !errors.As(err, &w) || !strings.Contains(err.Error(), c.wait) {
-					t.Fatalf("got %v, want to wait: %s", err, c.wait)
+					t.Fatalf("got %v, want a WaitingError that contains: %s", err, c.wait)
 				}
 				return
 			}
 			if err != nil || strings.Join(got.Electors, " ") != c.ask || got.VotesNeeded != c.need {
-				t.Errorf("got %+v, %v", got, err)
+				t.Errorf("PlanBootstrap returned the wrong ballot: %+v, %v", got, err)
 			}
 		})
 	}
@@ -94,12 +94,12 @@ func TestPromise(t *testing.T) {
 			if c.held != "" {
 				var h *VoteDeniedError
 				if !errors.As(err, &h) || !strings.Contains(err.Error(), c.held) || got != c.p {
-					t.Fatalf("got %v, %v, want held: %s", got, err, c.held)
+					t.Fatalf("Vote = %v, %v; want no change and a denial that contains: %s", got, err, c.held)
 				}
 				return
 			}
 			if err != nil || got.To != c.r.Candidate {
-				t.Errorf("got %v, %v", got, err)
+				t.Errorf("Vote = %v, %v; want a vote for the candidate", got, err)
 			}
 		})
 	}
@@ -121,20 +121,20 @@ func TestWon(t *testing.T) {
 		"in a cluster":              {Promise{"a"}, BootstrapMember{Store: "a", Expect: 3, InCluster: true}, "b c", false},
 	} {
 		if got := c.p.HasWon(c.self, strings.Fields(c.have)); got != c.want {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: HasWon = %v, want the opposite", name, got)
 		}
 	}
 }
 
-// newborn is a member before there is a cluster: its disk, and what it runs.
+// newborn is a member that does not belong to a cluster yet.
 type newborn struct {
 	BootstrapMember
-	promise Promise         // on disk
-	have    map[string]bool // in memory
+	promise Promise         // its own vote, on disk
+	have    map[string]bool // the votes that it has received, in memory
 }
 
-// TestOneCluster lets members that see one another in any order, lose messages
-// and restart look for the first member. Never two begin, and once all see all, one does.
+// TestOneCluster runs the bootstrap vote with members that discover each other in any order, lose messages and
+// restart. Two members never both bootstrap, and one does once all members see each other.
 func TestOneCluster(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := rapid.IntRange(2, 7).Draw(rt, "members")
@@ -176,16 +176,16 @@ func TestOneCluster(t *testing.T) {
 			}
 			ask(m, some.Draw(rt, "sees"), some.Draw(rt, "reaches"))
 			if begun > 1 {
-				rt.Fatal("two clusters")
+				rt.Fatal("two members bootstrapped a cluster")
 			}
 		}
-		for range 2 { // the first round lets candidates give way, the second collects what they held
+		for range 2 { // in round one the candidates withdraw; in round two the winner collects their votes
 			for _, m := range members {
 				ask(m, members, members)
 			}
 		}
 		if begun != 1 {
-			rt.Fatalf("%d clusters", begun)
+			rt.Fatalf("%d clusters were bootstrapped, want 1", begun)
 		}
 	})
 }
@@ -205,7 +205,7 @@ func TestCheckSeeds(t *testing.T) {
 	} {
 		ballot := Ballot{Electors: make([]string, c.electors), VotesNeeded: 3}
 		if err := ballot.CheckSeeds(make([]string, c.unanswered), c.waited); (err != nil) != c.wait {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: CheckSeeds returned the wrong result: %v", name, err)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// applied makes a change as raft would.
+// applied returns the servers after a change, as raft would apply it.
 func applied(servers []Server, c Change) []Server {
 	servers = slices.Clone(servers)
 	at := func(id string) int { return slices.IndexFunc(servers, func(s Server) bool { return s.ID == id }) }
@@ -37,18 +37,18 @@ type world struct {
 	now     time.Duration
 	servers []Server
 	alive   map[string]string // address by id
-	hidden  map[string]bool   // alive, but gossip does not say so
-	disks   []string          // all ids there ever were
-	ever    int               // ids and addresses given out
+	hidden  map[string]bool   // alive, but not listed in gossip
+	disks   []string          // all IDs that ever existed
+	ever    int               // the number of IDs and addresses assigned
 	lag     map[string]uint64
 	leader  string
 	elected time.Duration
-	seen    map[string]time.Duration // the leader's
+	seen    map[string]time.Duration // when the leader last saw each member
 }
 
 func (w *world) fresh(prefix string) string {
 	w.ever++
-	return fmt.Sprintf("%s%03d", prefix, (w.ever*37)%1000) // not in order
+	return fmt.Sprintf("%s%03d", prefix, (w.ever*37)%1000) // deliberately not in ascending order
 }
 
 func (w *world) start(address string) {
@@ -57,7 +57,7 @@ func (w *world) start(address string) {
 	w.alive[id], w.lag[id] = address, 1000
 }
 
-// hasQuorum says whether of the voters a majority is as is wanted.
+// hasQuorum reports whether a majority of the voters satisfy the predicate.
 func hasQuorum(servers []Server, is func(id string) bool) bool {
 	voters, yes := 0, 0
 	for _, s := range servers {
@@ -75,7 +75,7 @@ func (w *world) lives(id string) bool { return w.alive[id] != "" }
 
 func (w *world) seems(id string) bool { return w.lives(id) && (!w.hidden[id] || id == w.leader) }
 
-// lead elects the first living voter when the leader is gone.
+// lead elects the first live voter if the leader is gone. It returns false if there is no quorum.
 func (w *world) lead() bool {
 	if !hasQuorum(w.servers, w.lives) {
 		return false
@@ -103,7 +103,7 @@ func (w *world) state() State {
 	return s
 }
 
-// look lets the leader make what changes it may, and checks each. It returns how many it made.
+// look lets the leader make all changes that are due, and checks each one. It returns the number of changes.
 func (w *world) look() (changes int, err error) {
 	for {
 		if !w.lead() {
@@ -124,7 +124,7 @@ func (w *world) look() (changes int, err error) {
 	}
 }
 
-// check says what is wrong with a change, by the obvious rules.
+// check returns an error if a change violates a basic safety rule.
 func (w *world) check(s State, c Change) error {
 	known := func(id string) (Server, bool) {
 		i := slices.IndexFunc(w.servers, func(s Server) bool { return s.ID == id })
@@ -182,7 +182,7 @@ func (w *world) check(s State, c Change) error {
 	return nil
 }
 
-// living are the voters that are alive, but for one.
+// living returns the voters that gossip lists as alive, except the given one.
 func (w *world) living(but string) (ids []string) {
 	for _, e := range w.servers {
 		if e.Voter && w.seems(e.ID) && e.ID != but {
@@ -192,9 +192,9 @@ func (w *world) living(but string) (ids []string) {
 	return ids
 }
 
-// TestChurn starts, kills, replaces and moves members, lets time pass and has
-// gossip not see some. No change breaks a rule; when it is quiet, all that live are in, nobody else is, and an
-// even number of voters has no non-voter left to make it odd.
+// TestChurn starts, kills, replaces and moves members, advances time, and hides some members from gossip. No change
+// may violate a rule. Once the cluster has settled, the configuration has exactly the live members, and the number
+// of voters is even only if no non-voter could be promoted.
 func TestChurn(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := &world{
@@ -235,7 +235,7 @@ func TestChurn(t *testing.T) {
 					delete(w.alive, id)
 					w.start(address)
 				}
-			case "move": // perhaps to where a server that is away was
+			case "move": // possibly to the address of a server that is down
 				to := rapid.SampledFrom(w.servers).Draw(rt, "to").Address
 				if rapid.Bool().Draw(rt, "new") {
 					to = w.fresh("at")
@@ -257,13 +257,13 @@ func TestChurn(t *testing.T) {
 			look()
 		}
 		if !w.lead() {
-			return // only an operator can help
+			return // the quorum is lost; only an operator can fix that
 		}
 		for id := range w.alive {
 			w.lag[id] = 0
 			delete(w.hidden, id)
 		}
-		look() // what is dead is dead since now at the latest
+		look() // the leader notices all dead members now at the latest
 		w.now += 73 * time.Hour
 		look()
 		w.quiet(rt)
@@ -287,14 +287,14 @@ func (w *world) quiet(rt *rapid.T) {
 	}
 	for id := range w.alive {
 		if !in[id] {
-			rt.Errorf("%s is alive and not in", id)
+			rt.Errorf("%s is alive but not in the configuration", id)
 		}
 	}
 	if dead > 0 {
-		rt.Errorf("%d dead are in", dead)
+		rt.Errorf("%d dead members are still in the configuration", dead)
 	}
 	if voters > 1 && voters%2 == 0 && spare > 0 || voters < 5 && spare > 1 || voters == 1 && spare > 0 {
-		rt.Errorf("%d voters, %d non-voters", voters, spare)
+		rt.Errorf("%d voters and %d non-voters, want more members promoted", voters, spare)
 	}
 	if rt.Failed() {
 		rt.Fatalf("servers %+v alive %v", w.servers, w.alive)

@@ -26,10 +26,10 @@ func TestSigns(t *testing.T) {
 		"refused, heard before": {roster.LeaderHealth{Gone: true, SilentFor: 50 * ms}, true, true},
 	} {
 		if got := timing().SuspectsLeader(c.sign); got != c.suspicious {
-			t.Errorf("%s: suspicious %t", name, got)
+			t.Errorf("%s: SuspectsLeader = %t, want the opposite", name, got)
 		}
 		if got := timing().ConfirmsLoss(c.sign); got != c.lost {
-			t.Errorf("%s: lost %t", name, got)
+			t.Errorf("%s: ConfirmsLoss = %t, want the opposite", name, got)
 		}
 	}
 }
@@ -44,7 +44,7 @@ func TestSurvey(t *testing.T) {
 		voters int
 		all    []roster.VoterReport
 		agreed bool
-		ahead  int // of the others, in the first survey
+		ahead  int // how many other voters are better candidates in the first survey
 	}{
 		"nobody answers":                   {3, nil, false, 0},
 		"the other has not lost it":        {3, []roster.VoterReport{no}, false, 0},
@@ -62,11 +62,11 @@ func TestSurvey(t *testing.T) {
 	} {
 		s := roster.Survey{Leader: "leader", Voters: c.voters, Self: "b", LogEnd: end}
 		if agreed := s.QuorumLostLeader(c.all); agreed != c.agreed {
-			t.Errorf("%s: agreed %t", name, agreed)
+			t.Errorf("%s: QuorumLostLeader = %t, want the opposite", name, agreed)
 		}
 		candidacy, turn := roster.NewCandidacy(timing(), 0), time.Duration(c.ahead)*100*ms
 		if c.agreed && (c.ahead > 0 && candidacy.Next(turn-ms, s, c.all).StartElection || !candidacy.Next(turn, s, c.all).StartElection) {
-			t.Errorf("%s: does not stand after %v", name, turn)
+			t.Errorf("%s: the member must start an election after %v, and not before", name, turn)
 		}
 	}
 }
@@ -74,7 +74,7 @@ func TestSurvey(t *testing.T) {
 func TestCandidacy(t *testing.T) {
 	type step struct {
 		at   time.Duration
-		end  uint64 // of this member's log
+		end  uint64 // the last index of this member's log
 		all  []roster.VoterReport
 		want roster.Decision
 	}

@@ -12,10 +12,10 @@ import (
 	"sojourn/cluster/placement"
 )
 
-const started = time.Hour // when the leader a of the tables was elected
+const started = time.Hour // when the leader a of the test tables was elected
 
-// cluster writes a State: servers as "a+" (voter), "b-" (non-voter); alive ids
-// as "a b", or "b@there" at another address than "at-b". The leader is a.
+// cluster builds a State whose leader is a. servers lists voters as "a+" and non-voters as "b-". alive lists IDs
+// such as "a b", or "b@there" for a member whose address is not the default "at-b".
 func cluster(servers, alive string) State {
 	s := State{Self: "a", Committed: true, Now: started, ElectedAt: started, LastSeen: map[string]time.Duration{}, Lag: map[string]uint64{}}
 	for f := range strings.FieldsSeq(servers) {
@@ -79,7 +79,7 @@ func TestIsFormed(t *testing.T) {
 		"a single copy":                   {cluster("a+ b-", "a b").with(func(m *placement.Member) { m.ClockSkewed = true }, "b"), 2, false},
 	} {
 		if got := DefaultPolicy().IsFormed(c.s, c.expect); got != c.want {
-			t.Errorf("%s: formed is %v", name, got)
+			t.Errorf("%s: IsFormed = %v, want the opposite", name, got)
 		}
 	}
 }

@@ -92,7 +92,7 @@ func (m *model) step() bool {
 		m.elect()
 	case AddVoter:
 		if p := m.members[c.ID]; !m.up[c.ID] || p.Draining || p.Standby || p.ClockSkewed {
-			m.t.Fatalf("promoted %+v", p)
+			m.t.Fatalf("promoted an ineligible member: %+v", p)
 		}
 		m.changes++
 	case Demote:

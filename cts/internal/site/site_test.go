@@ -19,7 +19,7 @@ func TestNextEpochIsHigherAndUnique(t *testing.T) {
 		ranks := rapid.SliceOfNDistinct(rapid.IntRange(0, 63), 2, 2, rapid.ID).Draw(t, "ranks")
 		a, b := NextEpoch(current, now, ranks[0]), NextEpoch(current, now, ranks[1])
 		if a <= current || a == b || EpochOf(FirstTerm(a)+1) != a || TermInEpoch(FirstTerm(a)+1) != 1 {
-			t.Fatalf("after epoch %d: %d and %d", current, a, b)
+			t.Fatalf("the epochs after %d are %d and %d, want distinct higher epochs that survive encoding in a term", current, a, b)
 		}
 	})
 }
@@ -27,7 +27,7 @@ func TestNextEpochIsHigherAndUnique(t *testing.T) {
 func TestLaterPromotionPrevails(t *testing.T) {
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	if first, second := NextEpoch(0, now, 63), NextEpoch(0, now.Add(time.Second), 0); second <= first {
-		t.Errorf("epoch %d does not follow %d", second, first)
+		t.Errorf("the later promotion has epoch %d, want more than %d", second, first)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A member whose folder somebody has deleted can still be stopped.
+// Close returns even if the data directory was deleted.
 func TestCloseWithoutFolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -21,14 +21,14 @@ func TestCloseWithoutFolder(t *testing.T) {
 		}
 		begun := time.Now()
 		if err := m.Close(); err == nil || !strings.Contains(err.Error(), state) {
-			t.Errorf("closed with %v", err)
+			t.Errorf("Close = %v, want an error that names the directory", err)
 		}
 		if took := time.Since(begun); took > time.Minute {
-			t.Errorf("it took %s", took)
+			t.Errorf("Close took %s, want at most a minute", took)
 		}
 		if err := os.Mkdir(state, 0o700); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Minute) // Badger tries until it can
+		time.Sleep(time.Minute) // Badger retries until the directory exists again
 	})
 }

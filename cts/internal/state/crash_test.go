@@ -20,7 +20,7 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// copyTree copies a folder; table says what becomes of a table in memory.
+// copyTree copies a directory. The table function returns the content to write for each memtable file.
 func copyTree(t testing.TB, from, to string, table func(name string, now []byte) []byte) {
 	t.Helper()
 	err := filepath.WalkDir(from, func(path string, d os.DirEntry, err error) error {
@@ -48,13 +48,13 @@ func copyTree(t testing.TB, from, to string, table func(name string, now []byte)
 	}
 }
 
-// copyFile leaves the bytes to the kernel: Badger's value log is 32 MiB of nothing.
+// copyFile lets the kernel copy the bytes, because Badger's value log is 32 MiB of zeros.
 func copyFile(from, to string) error {
-	in, err := os.Open(from) //nolint:gosec // a test's
+	in, err := os.Open(from) //nolint:gosec // a path of this test
 	if err != nil {
 		return err
 	}
-	out, err := os.Create(to) //nolint:gosec // a test's
+	out, err := os.Create(to) //nolint:gosec // a path of this test
 	if err != nil {
 		return errors.Join(err, in.Close())
 	}
@@ -62,16 +62,15 @@ func copyFile(from, to string) error {
 	return errors.Join(err, in.Close(), out.Close())
 }
 
-// A power cut keeps what was flushed at the checkpoint and any of the pages
-// written since. Whatever it keeps, applying the log from the checkpoint on
-// leads to the same store; and where the newest state is tried first, as after
-// a crash of the process alone, it is taken only if it is whole.
+// A power failure preserves the data flushed at the checkpoint, and any subset of the pages written since.
+// Replaying the log from the checkpoint must give the same store for every subset. If recovery first tries the
+// newest state, as it does after a process crash, it may use that state only if it is complete.
 func TestPowerCut(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, page = 600, 4096
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			r := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // a test's
+			r := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // test randomness
 			logs := history(t, seed, entries)
 			dir := t.TempDir()
 			m := mustOpen(t, dir, false)
@@ -91,7 +90,7 @@ func TestPowerCut(t *testing.T) {
 			copyTree(t, dir, cut, func(name string, now []byte) []byte {
 				mixed := make([]byte, len(now))
 				copy(mixed, flushed[name])
-				kept := r.IntN(101) // of 100 pages
+				kept := r.IntN(101) // the percentage of pages that survive
 				for offset := 0; offset < len(now); offset += page {
 					end := min(len(now), offset+page)
 					if r.IntN(100) < kept {
@@ -106,24 +105,23 @@ func TestPowerCut(t *testing.T) {
 			after := mustOpen(t, cut, trust)
 			applied := after.Applied()
 			if applied < uint64(at) {
-				t.Fatalf("applied %d, the checkpoint is at %d", applied, at)
+				t.Fatalf("recovered at index %d, before the checkpoint at %d", applied, at)
 			}
 			after.apply(t, r, logs[after.points.Last().Index:])
 			if got := after.content(t); !maps.Equal(got, want) {
-				t.Errorf("another store than before the cut: %d keys, want %d", len(got), len(want))
+				t.Errorf("the store differs from the one before the power failure: %d keys, want %d", len(got), len(want))
 			}
 			t.Logf("checkpoint %d, %d pages lost, recovered at %d of %d (trust %v)", at, lost, applied, entries, trust)
 		})
 	}
 }
 
-// The kernel may write a later table before an earlier one. What is left then
-// is the checkpoint, a hole, and the newest entries with the record that says
-// that all is applied.
+// The kernel may write a later memtable file before an earlier one. The disk then has the checkpoint, a gap, and
+// the newest entries with metadata that claims that everything is applied. Recovery must return to the checkpoint.
 func TestHole(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, at = 150, 20
-	r := rand.New(rand.NewPCG(5, 5)) //nolint:gosec // a test's
+	r := rand.New(rand.NewPCG(5, 5)) //nolint:gosec // test randomness
 	var logs []*raft.Log
 	for i := range entries {
 		body := fmt.Appendf(nil, "%q", strings.Repeat("x", 300_000+i))
@@ -158,7 +156,7 @@ func TestHole(t *testing.T) {
 		later++
 	}
 	if later == 0 {
-		t.Fatal("there is no later table: nothing is tested")
+		t.Fatal("there is no later memtable file, so the test proves nothing")
 	}
 	for _, trust := range []bool{true, false} {
 		after, err := open(t, cut)
@@ -166,7 +164,7 @@ func TestHole(t *testing.T) {
 			t.Fatal(err)
 		}
 		if newest, err := after.HighestAppliedIndex(); err != nil || newest != entries {
-			t.Fatalf("newest = %d, %v: there is no hole", newest, err)
+			t.Fatalf("HighestAppliedIndex = %d, %v; want the last entry, or there is no gap to test", newest, err)
 		}
 		if err := after.Recover(trust); err != nil {
 			t.Fatal(err)
@@ -177,7 +175,7 @@ func TestHole(t *testing.T) {
 		if !trust {
 			after.apply(t, r, logs[at:])
 			if got := after.content(t); !maps.Equal(got, want) {
-				t.Error("another store than before the cut")
+				t.Error("the store differs from the one before the power failure")
 			}
 		}
 		if err := after.Close(); err != nil {
@@ -186,12 +184,11 @@ func TestHole(t *testing.T) {
 	}
 }
 
-// However often keys are overwritten and tables compacted after a checkpoint,
-// the store can be read as it was then.
+// The state at a checkpoint stays readable, however often keys are overwritten and tables are compacted afterward.
 func TestCompactionKeepsTheCheckpoint(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, at = 200, 20
-	r := rand.New(rand.NewPCG(6, 6)) //nolint:gosec // a test's
+	r := rand.New(rand.NewPCG(6, 6)) //nolint:gosec // test randomness
 	var logs []*raft.Log
 	for i := range entries {
 		body := fmt.Appendf(nil, "%q", strings.Repeat("y", 300_000+i))
@@ -211,19 +208,19 @@ func TestCompactionKeepsTheCheckpoint(t *testing.T) {
 	}
 	m = mustOpen(t, dir, false)
 	if got := m.content(t); !maps.Equal(got, then) {
-		t.Error("another store than at the checkpoint")
+		t.Error("the store differs from the one at the checkpoint")
 	}
 	m.apply(t, r, logs[at:])
 	if got := m.content(t); !maps.Equal(got, want) {
-		t.Error("another store than before the restart")
+		t.Error("the store differs from the one before the restart")
 	}
 }
 
-// A view that is open for long sees what was there when it was opened, whatever
-// is overwritten, made durable and compacted meanwhile.
+// A long-lived view still sees the data from when it was opened, despite later overwrites, checkpoints and
+// compactions.
 func TestLongView(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
-	r := rand.New(rand.NewPCG(8, 8)) //nolint:gosec // a test's
+	r := rand.New(rand.NewPCG(8, 8)) //nolint:gosec // test randomness
 	document := func(i int) *raft.Log {
 		body := fmt.Appendf(nil, "%q", strings.Repeat("z", 300_000+i))
 		return entry(t, uint64(i), record.PutDocument{Document: realm.Document{
@@ -250,7 +247,7 @@ func TestLongView(t *testing.T) {
 				t.Fatalf("document %d: %v, %v", i, ok, err)
 			}
 			if d, err := record.DecodeDocument(value); err != nil || d.Rev != fmt.Sprint(i) {
-				t.Errorf("document %d has revision %s, %v", i, d.Rev, err)
+				t.Errorf("document %d has revision %s, %v; want the revision from when the view was opened", i, d.Rev, err)
 			}
 		}
 		return nil

@@ -2,15 +2,15 @@ package state
 
 import "testing"
 
-// While it is read beside its service, a store has no new checkpoint: that could lack
-// what the last one has.
+// A store takes no checkpoint during background verification, because the new checkpoint could lack data that the
+// previous one has.
 func TestNoCheckpointBeforeProof(t *testing.T) {
 	f := &Machine{integrity: integrityCheck{done: make(chan struct{})}}
 	if _, err := f.Snapshot(); err == nil || f.IntegrityVerified() {
-		t.Errorf("a checkpoint before the proof: %v", err)
+		t.Errorf("before verification has finished: Snapshot = %v, want an error and IntegrityVerified false", err)
 	}
 	f.integrity.markPassed()
 	if !f.IntegrityVerified() {
-		t.Error("the proof has ended, and the store is not proven")
+		t.Error("IntegrityVerified is false after verification has passed")
 	}
 }

@@ -20,8 +20,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// crowd is a log in which many sessions come, and go in few entries: each change
-// of 16 bytes there is one of five keys.
+// crowd returns log entries that create many sessions, and a few entries that delete them. Each 16-byte ID in a
+// deletion changes five keys.
 func crowd(t testing.TB, sessions, each, together int) (come, leave []*raft.Log) {
 	t.Helper()
 	index := uint64(0)
@@ -33,7 +33,7 @@ func crowd(t testing.TB, sessions, each, together int) (come, leave []*raft.Log)
 	var puts []record.Command
 	for i := range sessions {
 		var id session.ID
-		binary.BigEndian.PutUint32(id[:], uint32(i)*0x9E3779B1) //nolint:gosec // a number
+		binary.BigEndian.PutUint32(id[:], uint32(i)*0x9E3779B1) //nolint:gosec // a small number
 		ids = append(ids, id)
 		puts = append(puts, record.PutSession{Session: session.Session{
 			ID: id, Journey: [16]byte(id), Created: start, LastAccess: start,
@@ -47,7 +47,7 @@ func crowd(t testing.TB, sessions, each, together int) (come, leave []*raft.Log)
 	var ends []record.Command
 	for part := range slices.Chunk(ids, each) {
 		end := record.DeleteSessions{IDs: part, At: start.Add(time.Second)}
-		ends = append(ends, end, end) // the second finds nothing any more
+		ends = append(ends, end, end) // the repeated deletion finds nothing
 	}
 	for part := range slices.Chunk(ends, together) {
 		leave = append(leave, next(part...))
@@ -55,8 +55,7 @@ func crowd(t testing.TB, sessions, each, together int) (come, leave []*raft.Log)
 	return come, leave
 }
 
-// The largest document fits, beside as much else as comes with it, and is there
-// after a restart.
+// A document of the maximum size can be applied in a batch with many other entries, and survives a restart.
 func TestLargestDocument(t *testing.T) {
 	dir := t.TempDir()
 	m := mustOpen(t, dir, false)
@@ -85,8 +84,8 @@ func TestLargestDocument(t *testing.T) {
 	}
 }
 
-// However many keys entries change, one by one or handed over together, all of
-// them are applied, and lead to one store.
+// Entries are applied completely however many keys they change. Applying them one by one or in a batch gives the
+// same store.
 func TestManyChangesAtOnce(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	for _, together := range []int{1, 24} {
@@ -106,21 +105,21 @@ func TestManyChangesAtOnce(t *testing.T) {
 				}
 			}
 			if one.effects != all.effects || !maps.Equal(one.content(t), all.content(t)) {
-				t.Errorf("two stores: %d keys and %d effects one by one, %d and %d together",
+				t.Errorf("the stores differ: %d keys and %d effects one by one, but %d and %d in a batch",
 					len(one.content(t)), one.effects, len(all.content(t)), all.effects)
 			}
 		})
 	}
 }
 
-// A stop between the Badger transactions of one leaves the store as it was before
-// all of them, and the log leads on from there, in whatever batches it comes.
+// If the store stops between the Badger transactions of one large entry, none of the entry's changes are visible.
+// Replaying the log from there works with any batch size.
 func TestStopBetweenParts(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	come, leave := crowd(t, 6_000, record.MaxDelete, 8)
 	reference := mustOpen(t, t.TempDir(), false)
 	reference.ApplyBatch(come)
-	states := map[uint64]map[string]string{reference.Applied(): reference.content(t)} // by index
+	states := map[uint64]map[string]string{reference.Applied(): reference.content(t)} // the expected content at each index
 	for _, l := range leave {
 		reference.Apply(l)
 		states[l.Index] = reference.content(t)
@@ -133,7 +132,7 @@ func TestStopBetweenParts(t *testing.T) {
 		m.admits = stop + 1
 		m.ApplyBatch(leave)
 		if m.admits > 0 {
-			break // nothing was stopped
+			break // the batch finished before the stop
 		}
 		if m.failure != nil {
 			t.Fatal(m.failure)
@@ -157,16 +156,15 @@ func TestStopBetweenParts(t *testing.T) {
 			t.Fatal(m.failure)
 		}
 		if got, want := m.content(t), states[m.Applied()]; !maps.Equal(got, want) {
-			t.Errorf("stop %d, then the rest: %d keys, want %d", stop, len(got), len(want))
+			t.Errorf("stop %d, after applying the remaining entries: %d keys, want %d", stop, len(got), len(want))
 		}
 	}
 	if between == 0 {
-		t.Error("nothing was stopped between two parts")
+		t.Error("no stop fell between two transactions of an entry, so the test proves nothing")
 	}
 }
 
-// leftover reports whether there are changes later than what is applied. It
-// closes the member.
+// leftover reports whether Badger has changes beyond the applied index. It closes the member.
 func (m *member) leftover(t testing.TB, state string) bool {
 	t.Helper()
 	applied := m.Applied()

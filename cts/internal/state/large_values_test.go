@@ -18,14 +18,13 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// putLarge stores a document of a size, another one each time.
+// putLarge returns a command that stores a document of the given size, whose content depends on i.
 func putLarge(size, i int) record.Command {
 	body := fmt.Appendf(nil, "%q", strings.Repeat(string(rune('a'+i%26)), size-2))
 	return record.PutDocument{Document: realm.Document{Kind: realm.KindTree, Realm: "/", ID: "big", Rev: fmt.Sprint(i), Body: body}}
 }
 
-// stored is how long the files of a folder are, those that Badger makes longer
-// than what is in them after Close.
+// stored returns the total size of Badger's files. Call it after Close, because open files are preallocated.
 func stored(t testing.TB, dir string) (total int64) {
 	t.Helper()
 	err := filepath.WalkDir(filepath.Join(dir, "state"), func(_ string, d fs.DirEntry, err error) error {
@@ -44,7 +43,7 @@ func stored(t testing.TB, dir string) (total int64) {
 	return total
 }
 
-// A document that is replaced gives its room back, however large it is.
+// The disk space of a replaced document is reclaimed, however large the document is.
 func TestReplacedDocumentsGiveTheirRoomBack(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	dir := t.TempDir()
@@ -61,10 +60,10 @@ func TestReplacedDocumentsGiveTheirRoomBack(t *testing.T) {
 		t.Fatal(err, m.failure)
 	}
 	if size := stored(t, dir); size > 90<<20 {
-		t.Errorf("one document of a mebibyte takes %d MiB", size>>20)
+		t.Errorf("one document of 1 MiB uses %d MiB on disk, want at most 90", size>>20)
 	}
 	if logs, err := filepath.Glob(filepath.Join(dir, "state", "*.vlog")); err != nil || len(logs) != 1 {
-		t.Errorf("%v, %v", logs, err)
+		t.Errorf("the value log files are %v, %v; want exactly one", logs, err)
 	}
 	m = mustOpen(t, dir, true)
 	if got := m.content(t); !maps.Equal(got, want) {
@@ -72,8 +71,8 @@ func TestReplacedDocumentsGiveTheirRoomBack(t *testing.T) {
 	}
 }
 
-// A folder of an earlier release, in which each version of a large document has kept
-// its room, gets it back when it is opened, if there is room for a copy.
+// Earlier releases never reclaimed the space of old versions of a large document. Opening such a data directory
+// rewrites it, if there is enough free space for a copy.
 func TestRewrite(t *testing.T) {
 	dir := t.TempDir()
 	m := mustOpen(t, dir, false)
@@ -86,7 +85,7 @@ func TestRewrite(t *testing.T) {
 	const versions = 80
 	fillValueLog(t, filepath.Join(dir, "state"), record.DocumentKey(realm.KindTree, "/", "big"), want, versions)
 	if size := stored(t, dir); size < versions<<20 {
-		t.Fatalf("%d MiB are no waste", size>>20)
+		t.Fatalf("the test wasted only %d MiB, too little to need a rewrite", size>>20)
 	}
 	for _, room := range []bool{false, true} {
 		m = mustOpen(t, dir, true)
@@ -100,13 +99,13 @@ func TestRewrite(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := m.content(t); !maps.Equal(got, want) {
-			t.Errorf("room %t: %d keys, want %d", room, len(got), len(want))
+			t.Errorf("with free space %t: %d keys, want %d", room, len(got), len(want))
 		}
 		if err := m.Close(); err != nil || m.failure != nil {
 			t.Fatal(err, m.failure)
 		}
 		if size := stored(t, dir); (size < 10<<20) != room {
-			t.Errorf("room %t: %d MiB", room, size>>20)
+			t.Errorf("with free space %t, the store uses %d MiB; want a rewrite if and only if there is space", room, size>>20)
 		}
 	}
 	for _, trust := range []bool{true, false} {
@@ -120,8 +119,7 @@ func TestRewrite(t *testing.T) {
 	}
 }
 
-// fillValueLog stores a document as an earlier release did, in one piece, again and
-// again.
+// fillValueLog repeatedly stores a document as an earlier release did, without splitting it.
 func fillValueLog(t *testing.T, dir string, key []byte, all map[string]string, times int) {
 	t.Helper()
 	db, err := badger.OpenManaged(badger.DefaultOptions(dir).WithLogger(nil).WithMemTableSize(8 << 20).WithCompression(options.None))
@@ -139,8 +137,8 @@ func fillValueLog(t *testing.T, dir string, key []byte, all map[string]string, t
 	}
 }
 
-// Long, short, long again, gone: there is nothing left of what was before, in one
-// entry or in several.
+// A document that shrinks, grows or is deleted leaves nothing of its earlier versions, whether the changes are in
+// one log entry or in several.
 func TestDocumentsChangeTheirLength(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const long, short = realm.MaxDocumentBytes, 100
@@ -172,18 +170,18 @@ func TestDocumentsChangeTheirLength(t *testing.T) {
 				if together {
 					m.Apply(entry(t, 1, changes...))
 				}
-				got := m.content(t) // and its sum is right
+				got := m.content(t) // also verifies the checksum
 				delete(got, string(record.MetaKey()))
 				size := 0
 				for _, value := range got {
 					size += len(value)
 				}
 				if last := tt.sizes[len(tt.sizes)-1]; size < last || size > last+200 || m.failure != nil {
-					t.Errorf("%d keys of %d bytes, want %d, %v", len(got), size, last, m.failure)
+					t.Errorf("%d keys hold %d bytes, want about %d bytes; failure: %v", len(got), size, last, m.failure)
 				}
 				m.Apply(entry(t, 100, record.Wipe{RestoreID: [16]byte{1}}))
 				if n := m.Meta().Totals.Count; n != 0 || m.failure != nil {
-					t.Errorf("%d keys are left, %v", n, m.failure)
+					t.Errorf("%d keys are left after the wipe; failure: %v", n, m.failure)
 				}
 			})
 		}

@@ -34,13 +34,13 @@ func TestMain(m *testing.M) {
 
 var start = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 
-// member is a state machine with its checkpoints in one folder.
+// member is a state machine and its checkpoints, in one directory.
 type member struct {
 	*state.Machine
 	points  *state.Checkpoints
 	failure error
 	effects int
-	admits  int // which of them finds the store closing; zero for none
+	admits  int // which call of WaitForSpace reports that the store is closing; 0 for none
 }
 
 func open(t testing.TB, dir string) (*member, error) {
@@ -114,7 +114,7 @@ func (m *member) checkpoint(t testing.TB, index uint64) {
 	snapshot.Release()
 }
 
-// content is all that can be read. It has the count and sum that it should.
+// content returns all keys and values, and verifies the key count and checksum.
 func (m *member) content(t testing.TB) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -155,10 +155,10 @@ func entry(t testing.TB, index uint64, commands ...record.Command) *raft.Log {
 	return &raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: record.AppendEntry(nil, e)}
 }
 
-// history is a log in which later entries undo and redo what earlier ones did.
+// history returns a random log in which later entries undo and redo earlier ones.
 func history(t testing.TB, seed uint64, n int) []*raft.Log {
 	t.Helper()
-	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a test's
+	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // test randomness
 	logs := make([]*raft.Log, n)
 	for i := range logs {
 		id := session.ID{byte(r.IntN(40)), 1}
@@ -192,7 +192,7 @@ func history(t testing.TB, seed uint64, n int) []*raft.Log {
 	return logs
 }
 
-// apply hands logs over in batches of random sizes.
+// apply applies log entries in batches of random sizes.
 func (m *member) apply(t testing.TB, r *rand.Rand, logs []*raft.Log) {
 	t.Helper()
 	for len(logs) > 0 {
@@ -205,11 +205,11 @@ func (m *member) apply(t testing.TB, r *rand.Rand, logs []*raft.Log) {
 	}
 }
 
-// A restart applies nothing twice and nothing never.
+// After a restart, every entry is applied exactly once.
 func TestRestart(t *testing.T) {
 	for name, trust := range map[string]bool{"clean": true, "from the checkpoint": false} {
 		t.Run(name, func(t *testing.T) {
-			r := rand.New(rand.NewPCG(7, 7)) //nolint:gosec // a test's
+			r := rand.New(rand.NewPCG(7, 7)) //nolint:gosec // test randomness
 			logs := history(t, 7, 300)
 			dir := t.TempDir()
 			m := mustOpen(t, dir, false)
@@ -222,14 +222,14 @@ func TestRestart(t *testing.T) {
 			}
 			m = mustOpen(t, dir, trust)
 			if _, err := m.Snapshot(); trust && err == nil {
-				t.Error("a snapshot is taken before raft has caught up with the store")
+				t.Error("Snapshot succeeded before raft had caught up with the store")
 			}
 			m.apply(t, r, logs[100:])
 			if trust && m.effects > 0 {
-				t.Errorf("%d effects of entries that were applied before", m.effects)
+				t.Errorf("entries that were already applied caused %d effects again", m.effects)
 			}
 			if got := m.content(t); !maps.Equal(got, want) {
-				t.Error("another store than before")
+				t.Error("the store differs from the one before the restart")
 			}
 			m.checkpoint(t, 300)
 		})
@@ -242,12 +242,11 @@ func TestStaleTermChangesNothing(t *testing.T) {
 	l.Term = 2
 	results, ok := m.Apply(l).(state.Results)
 	if !ok || !errors.Is(results.Each[0].Err, record.ErrStaleTerm) || m.Meta().Totals.Count != 0 || m.Applied() != 1 {
-		t.Errorf("results %+v, %v", results, m.Meta())
+		t.Errorf("got results %+v and metadata %v, want ErrStaleTerm and an empty store at index 1", results, m.Meta())
 	}
 }
 
-// An entry that this release does not know stops the member: it must not be
-// skipped, and nothing after it applied.
+// An unknown command stops the member. It must not be skipped, and no later entry may be applied.
 func TestUnknownCommandStops(t *testing.T) {
 	m := mustOpen(t, t.TempDir(), false)
 	bad := &raft.Log{Index: 2, Term: 1, Type: raft.LogCommand, Data: record.AppendEntry(nil, record.Entry{Term: 1, Commands: [][]byte{{200, 1}}})}
@@ -256,17 +255,16 @@ func TestUnknownCommandStops(t *testing.T) {
 	m.Apply(entry(t, 4, put))
 	var version *record.VersionError
 	if !errors.As(m.failure, &version) || m.Err() == nil || m.Applied() != 0 || m.Meta().Totals.Count != 0 {
-		t.Errorf("failure %v, %v", m.failure, m.Meta())
+		t.Errorf("got failure %v and metadata %v, want a VersionError and nothing applied", m.failure, m.Meta())
 	}
 	if _, err := m.Snapshot(); err == nil {
-		t.Error("a snapshot of a member that has stopped")
+		t.Error("Snapshot succeeded on a failed member")
 	}
 }
 
-// A snapshot taken from one member makes another the same, and what it had
-// before is gone.
+// Installing a snapshot replaces all of a member's data with the data of the source.
 func TestInstall(t *testing.T) {
-	r := rand.New(rand.NewPCG(3, 3)) //nolint:gosec // a test's
+	r := rand.New(rand.NewPCG(3, 3)) //nolint:gosec // test randomness
 	from := mustOpen(t, t.TempDir(), false)
 	logs := history(t, 3, 400)
 	servers := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "b"}}}
@@ -281,7 +279,7 @@ func TestInstall(t *testing.T) {
 		t.Fatal(err)
 	}
 	if meta.Index != 400 || meta.ConfigurationIndex != 1 || len(meta.Configuration.Servers) != 1 {
-		t.Fatalf("snapshot %+v", meta)
+		t.Fatalf("the snapshot's metadata is %+v, want index 400 and the configuration of entry 1", meta)
 	}
 	toDir := t.TempDir()
 	to := mustOpen(t, toDir, false)
@@ -339,8 +337,8 @@ func TestInstall(t *testing.T) {
 	}
 }
 
-// resumed checks that an installation that was interrupted is done again: the
-// folder is copied and made to look as after a kill in the middle of it.
+// resumed checks that an interrupted snapshot installation is repeated. It copies the directory, and adds the files
+// that a kill during the installation leaves.
 func resumed(t *testing.T, from string, spool []byte, id string, want map[string]string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -364,7 +362,7 @@ func resumed(t *testing.T, from string, spool []byte, id string, want map[string
 	}
 	for _, pattern := range []string{"snapshot-*", "INSTALLING"} {
 		if left, err := filepath.Glob(filepath.Join(dir, pattern)); err != nil || len(left) > 0 {
-			t.Errorf("left behind: %v, %v", left, err)
+			t.Errorf("temporary files were left behind: %v, %v", left, err)
 		}
 	}
 }
@@ -381,19 +379,19 @@ func TestInterruptedInstallIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := m.Restore(io.NopCloser(&half)); err == nil || m.failure == nil {
-		t.Fatalf("Restore = %v, failure %v", err, m.failure)
+		t.Fatalf("Restore of an incomplete snapshot = %v with failure %v, want both to be errors", err, m.failure)
 	}
 	if err := m.Close(); err != nil {
 		t.Fatal(err)
 	}
 	var damaged *disk.DamagedError
 	if _, err := open(t, dir); !errors.As(err, &damaged) {
-		t.Errorf("open = %v", err)
+		t.Errorf("open after the failed installation = %v, want a DamagedError", err)
 	}
 }
 
-// Wipe takes more transactions than one. What follows it sees an empty store, and
-// what came before it is gone, in the same batch and in the same entry.
+// A Wipe that needs several transactions deletes everything before it and nothing after it, even within the same
+// batch and the same entry.
 func TestWipe(t *testing.T) {
 	m := mustOpen(t, t.TempDir(), false)
 	put := func(name string) record.Command {
@@ -404,7 +402,7 @@ func TestWipe(t *testing.T) {
 	for i := range 20_000 {
 		logs = append(logs, entry(t, uint64(i+1), put(name(i))))
 	}
-	r := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // a test's
+	r := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // test randomness
 	m.apply(t, r, logs)
 	m.ApplyBatch([]*raft.Log{
 		entry(t, 20_001, put("before")),
@@ -421,6 +419,6 @@ func TestWipe(t *testing.T) {
 		}
 	}
 	if count != 3 || m.Applied() != 20_003 {
-		t.Errorf("%d keys, applied %d", count, m.Applied())
+		t.Errorf("got %d keys at index %d, want 3 at 20003", count, m.Applied())
 	}
 }

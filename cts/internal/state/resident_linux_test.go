@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// resident is how much of files whose path contains a text is in the process's resident
-// memory, as the kernel writes it: "1234 kB".
+// resident returns the resident size of each mapped file whose path contains the given text, in the kernel's
+// format: "1234 kB".
 func resident(t *testing.T, path string) (found []string) {
 	t.Helper()
 	data, err := os.ReadFile("/proc/self/smaps")
@@ -28,7 +28,7 @@ func resident(t *testing.T, path string) (found []string) {
 	return found
 }
 
-// Tables that were read leave the resident memory, and are read again as before.
+// Releasing table pages removes them from resident memory, and the tables can still be read.
 func TestRelease(t *testing.T) {
 	dir := t.TempDir() + "/a folder"
 	writeTables(t, dir, 1, 2, 3)
@@ -54,13 +54,13 @@ func TestRelease(t *testing.T) {
 		t.Fatalf("%d keys, want 3", len(got))
 	}
 	if was := resident(t, "a folder/000001.sst"); len(was) != 1 || was[0] == "0 kB" {
-		t.Fatalf("resident of the table: %q, so nothing is tested", was)
+		t.Fatalf("the table's resident size is %q before the release, so the test proves nothing", was)
 	}
 	if err := f.releaseTablePages(); err != nil {
 		t.Fatal(err)
 	}
 	if is := resident(t, "a folder/000001.sst"); len(is) != 1 || is[0] != "0 kB" {
-		t.Errorf("resident of the table: %q", is)
+		t.Errorf("the table's resident size is %q after the release, want 0 kB", is)
 	}
 	if got := read(); len(got) != 3 {
 		t.Errorf("%d keys, want 3", len(got))
@@ -70,7 +70,7 @@ func TestRelease(t *testing.T) {
 	}
 }
 
-// Only shared files are ever released.
+// parseMapping accepts only shared file mappings, so no other memory is ever released.
 func TestParseMapping(t *testing.T) {
 	for line, want := range map[string]mapping{
 		"7f0a1c000000-7f0a1c7a0000 rw-s 00000000 fe:00 1311    /var/lib/a b/000600.sst\n": {0x7f0a1c000000, 0x7f0a1c7a0000, "/var/lib/a b/000600.sst"},
@@ -80,7 +80,7 @@ func TestParseMapping(t *testing.T) {
 		"": {},
 	} {
 		if got, ok := parseMapping(line); got != want || ok != (want != mapping{}) {
-			t.Errorf("%q: %+v, %v", line, got, ok)
+			t.Errorf("parseMapping(%q) returned the wrong result: %+v, %v", line, got, ok)
 		}
 	}
 }

@@ -66,10 +66,10 @@ func TestStream(t *testing.T) {
 				h, totals, got, err := read(data, box(t, secret))
 				if err != nil || h.Index != 7 || h.Term != 2 || string(h.Config) != "conf" ||
 					totals != (record.Totals{Count: uint64(n), Sum: 99}) || !reflect.DeepEqual(got, want) {
-					t.Errorf("read %+v, %+v, %d pairs, %v", h, totals, len(got), err)
+					t.Errorf("the stream was read back incorrectly: header %+v, totals %+v, %d pairs, %v", h, totals, len(got), err)
 				}
 				if shows := bytes.Contains(data, []byte("s00000000")); n > 0 && shows != (secret == 0) {
-					t.Errorf("keys can be read: %v", shows)
+					t.Errorf("the stream contains plaintext keys: %v; want plaintext if and only if there is no secret", shows)
 				}
 			})
 		}
@@ -82,7 +82,7 @@ func TestReadRefuses(t *testing.T) {
 		t.Run(name+" cut", func(t *testing.T) {
 			for n := range data {
 				if _, _, _, err := read(data[:n], box(t, secret)); !errors.Is(err, state.ErrFormat) {
-					t.Fatalf("%d of %d bytes: %v", n, len(data), err)
+					t.Fatalf("reading only %d of %d bytes = %v, want ErrFormat", n, len(data), err)
 				}
 			}
 		})
@@ -92,7 +92,7 @@ func TestReadRefuses(t *testing.T) {
 				changed[i] ^= 1
 				var version *record.VersionError
 				if _, _, _, err := read(changed, box(t, secret)); !errors.Is(err, state.ErrFormat) && !errors.As(err, &version) {
-					t.Fatalf("byte %d: %v", i, err)
+					t.Fatalf("with byte %d changed: got %v, want ErrFormat or a VersionError", i, err)
 				}
 			}
 		})
@@ -104,18 +104,18 @@ func TestReadRefuses(t *testing.T) {
 		t.Run(name+" other key", func(t *testing.T) {
 			for _, other := range []byte{0, 1, 2} {
 				if _, _, _, err := read(data, box(t, other)); other != secret && !errors.Is(err, state.ErrFormat) {
-					t.Errorf("key %d: %v", other, err)
+					t.Errorf("reading with the wrong key %d = %v, want ErrFormat", other, err)
 				}
 			}
 		})
 	}
 }
 
-// While the secret of a cluster is changed, a backup may be sealed under any of several.
+// During a rotation of the cluster secret, a backup may be encrypted with any of several keys.
 func TestReadByOneOfSeveralKeys(t *testing.T) {
 	data, want := write(t, 2, 5000)
 	if _, _, got, err := read(data, box(t, 1), box(t, 2), box(t, 3)); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%d pairs, %v", len(got), err)
+		t.Errorf("read %d pairs, %v; want all that were written", len(got), err)
 	}
 	if _, _, _, err := read(data, box(t, 1), box(t, 3)); !errors.Is(err, state.ErrWrongKey) {
 		t.Error(err)

@@ -12,9 +12,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// Tables in memory of earlier releases, which were larger, are read when they
-// were left as they are, and when Badger had begun to. The next time the folder
-// has tables of this release's size.
+// Earlier releases used larger memtables. Their files are read completely, both untouched and after Badger has
+// begun to replay and truncate them. The next start uses this release's memtable size.
 func TestLargerTables(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const size, keys = 16 << 20, 200_000
@@ -54,7 +53,7 @@ func TestLargerTables(t *testing.T) {
 		t.Fatal(err)
 	}
 	if content < size/2 {
-		t.Fatalf("a table of %d bytes: nothing is tested", content)
+		t.Fatalf("the memtable has only %d bytes, so the test proves nothing", content)
 	}
 	for name, dir := range map[string]string{"left": left, "begun": begun} {
 		for _, want := range []int64{size, size / 2} {
@@ -64,10 +63,10 @@ func TestLargerTables(t *testing.T) {
 			}
 			found, err := filepath.Glob(filepath.Join(dir, "state", "*.mem"))
 			if err != nil || len(found) == 0 {
-				t.Fatalf("%s: no table in memory, %v", name, err)
+				t.Fatalf("%s: no memtable file found, %v", name, err)
 			}
 			if info, err := os.Stat(slices.Max(found)); err != nil || info.Size() != 2*want {
-				t.Errorf("%s: %v, %v, want a file twice as large as a table of %d bytes", name, info.Size(), err, want)
+				t.Errorf("%s: the file has %v bytes, %v; want twice the memtable size of %d bytes", name, info.Size(), err, want)
 			}
 			if err := m.Close(); err != nil {
 				t.Fatal(err)

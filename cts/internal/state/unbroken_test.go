@@ -33,10 +33,10 @@ func writeTables(t *testing.T, dir string, versions ...uint64) {
 	}
 }
 
-// Files that can have a hole are told from those that end early at worst.
+// CheckTables distinguishes files that may have a gap from files that can at worst lack the latest writes.
 func TestUnbroken(t *testing.T) {
 	read := func(path string) []byte {
-		data, err := os.ReadFile(path) //nolint:gosec // of the test's own folder
+		data, err := os.ReadFile(path) //nolint:gosec // a path in the test's own directory
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +82,7 @@ func TestUnbroken(t *testing.T) {
 			test.change(dir, list, before)
 			got, err := CheckTables(dir, nil)
 			if err != nil || got != test.want {
-				t.Errorf("unbroken = %v, %v, want %v", got, err, test.want)
+				t.Errorf("CheckTables = %v, %v; want %v", got, err, test.want)
 			}
 		})
 	}

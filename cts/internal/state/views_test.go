@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// before calls a function once, before the first byte goes on.
+// before is a writer that calls a function once, before it passes on the first byte.
 type before struct {
 	io.Writer
 	call func()
@@ -27,7 +27,7 @@ func (w *before) Write(p []byte) (int, error) {
 	return w.Writer.Write(p)
 }
 
-// wide is a store of some pages, and the index of its last entry.
+// wide returns a store of about 4 MB, and the index of its last entry.
 func wide(t *testing.T) (m *member, last uint64) {
 	t.Helper()
 	m = mustOpen(t, t.TempDir(), false)
@@ -38,8 +38,8 @@ func wide(t *testing.T) (m *member, last uint64) {
 	return m, last - 1
 }
 
-// Who reads the whole store has it as it was at one instant, however long that
-// takes and whatever becomes of it meanwhile, and nobody waits for them.
+// A snapshot contains the store as of one instant, however long it takes and whatever changes meanwhile. It does
+// not block writes or checkpoints.
 func TestStreamIsOfOneInstant(t *testing.T) {
 	m, last := wide(t)
 	want := m.content(t)
@@ -66,7 +66,7 @@ func TestStreamIsOfOneInstant(t *testing.T) {
 	}
 }
 
-// A snapshot of another member takes the store's place while it is read.
+// Writing a snapshot fails if the store is replaced by another snapshot meanwhile, or is closed.
 func TestStreamOfWhatIsGone(t *testing.T) {
 	m, _ := wide(t)
 	var other bytes.Buffer
@@ -79,12 +79,12 @@ func TestStreamOfWhatIsGone(t *testing.T) {
 		}
 	}})
 	if !errors.Is(err, state.ErrReplaced) {
-		t.Errorf("%v", err)
+		t.Errorf("WriteSnapshot during a Restore = %v, want ErrReplaced", err)
 	}
 	if err := m.Close(); err != nil {
 		t.Error(err)
 	}
 	if _, err := m.WriteSnapshot(io.Discard); !errors.Is(err, state.ErrClosed) {
-		t.Errorf("%v", err)
+		t.Errorf("WriteSnapshot after Close = %v, want ErrClosed", err)
 	}
 }
