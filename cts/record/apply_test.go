@@ -22,8 +22,7 @@ import (
 
 var start = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 
-// A table is the slow, obvious store. It refuses a caller that is wrong about
-// what was there before.
+// table is a simple in-memory store. It panics if a caller is wrong about a key's previous value.
 type table struct{ rows map[string]string }
 
 func newTable() *table { return &table{rows: map[string]string{}} }
@@ -90,7 +89,7 @@ func apply(t testing.TB, tx record.Tx, index uint64, c record.Command) (record.R
 			encoded, err := record.ReadSession(e.Encoded)
 			encoded.LastAccess = e.Session.LastAccess
 			if err != nil || !reflect.DeepEqual(encoded, e.Session) {
-				t.Errorf("%T stored %+v, encoded %+v, %v", c, e.Session, encoded, err)
+				t.Errorf("%T stored %+v, but its encoded form is %+v, %v", c, e.Session, encoded, err)
 			}
 		}
 	}
@@ -118,12 +117,12 @@ func TestOneSessionFromOneJourney(t *testing.T) {
 	again.AuthLevel = 99
 	result, effects = apply(t, tx, 11, record.PutSession{Session: again})
 	if !result.Existed || result.Index != 10 || result.Session.AuthLevel != 3 || len(effects) != 0 {
-		t.Errorf("second put = %+v, effects %v; want the first one's session", result, effects)
+		t.Errorf("second put = %+v, effects %v; want the session of the first put", result, effects)
 	}
 	apply(t, tx, 12, record.DeleteSessions{IDs: []session.ID{first.ID}, At: start})
 	result, effects = apply(t, tx, 13, record.PutSession{Session: first})
 	if !errors.Is(result.Err, record.ErrSessionEnded) || len(effects) != 0 {
-		t.Errorf("put after logout = %+v, effects %v; a session must not rise again", result, effects)
+		t.Errorf("put after logout = %+v, effects %v; want ErrSessionEnded and no effects", result, effects)
 	}
 }
 
@@ -134,7 +133,7 @@ func TestReplacedSessionEndsWithThePut(t *testing.T) {
 	_, effects := apply(t, tx, 2, record.PutSession{Session: aSession(2), Replaces: &old})
 	gone, _ := effects[len(effects)-1].(record.SessionDeleted)
 	if len(effects) != 2 || gone.Session.ID != old || gone.Reason != session.Upgraded {
-		t.Errorf("effects = %+v", effects)
+		t.Errorf("effects = %+v, want the new session and the deletion of the replaced one", effects)
 	}
 	if _, ok := tx.Get(record.SessionKey(old)); ok {
 		t.Error("the replaced session is still there")
@@ -150,8 +149,8 @@ func dues(t *table, at time.Time) (found []record.ExpiryEntry) {
 	return found
 }
 
-// A change is made once for as long as its key is remembered, and a sweep
-// forgets that when its minute has come.
+// A user change is applied only once while its idempotency key is stored. A sweep deletes the key in its expiry
+// minute.
 func TestAChangeIsMadeOnce(t *testing.T) {
 	tx := newTable()
 	name := func(count int) record.ChangeIdentity {
@@ -170,28 +169,28 @@ func TestAChangeIsMadeOnce(t *testing.T) {
 	}
 	result, effects := apply(t, tx, 1, name(1))
 	if result.Existed || len(effects) != 2 || count() != 1 { // a new user changes the record and the search terms
-		t.Fatalf("first = %+v, effects %v, count %d", result, effects, count())
+		t.Fatalf("first change = %+v, effects %v, login count %d; want it applied", result, effects, count())
 	}
 	result, effects = apply(t, tx, 2, name(2))
 	if !result.Existed || len(effects) != 0 || count() != 1 {
-		t.Errorf("again = %+v, effects %v, count %d", result, effects, count())
+		t.Errorf("repeated change = %+v, effects %v, login count %d; want no effect", result, effects, count())
 	}
 	value, _ := tx.Get(record.ChangeKey(record.UnixMinute(start)+5, [16]byte{1}))
 	if kept, err := record.DecodeChangeResult(value); err != nil || string(kept) != "kept" {
-		t.Errorf("kept = %q, %v", kept, err)
+		t.Errorf("the saved result is %q, %v; want the one from the command", kept, err)
 	}
 	if found := dues(tx, start.Add(4*time.Minute)); len(found) != 0 {
-		t.Errorf("due too early: %v", found)
+		t.Errorf("expiry entries are due too early: %v", found)
 	}
 	after := start.Add(5 * time.Minute)
 	apply(t, tx, 3, record.Expire{At: after, Entries: dues(tx, after)})
 	if len(tx.rows) != 1 {
-		t.Errorf("left behind: %q", tx.rows)
+		t.Errorf("keys after the sweep: %q, want only the user", tx.rows)
 	}
 }
 
-// However often sessions are touched and swept, a live one is never deleted and
-// a dead one leaves nothing behind.
+// However often a session is touched and swept, it is never deleted while valid, and leaves no keys once it has
+// expired.
 func TestSweepingLeavesNothing(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		tx := newTable()
@@ -211,11 +210,11 @@ func TestSweepingLeavesNothing(t *testing.T) {
 			if found := dues(tx, now); len(found) > 0 {
 				apply(t, tx, index, record.Expire{At: now, Entries: found})
 				if left := dues(tx, now); len(left) > 0 {
-					rt.Fatalf("a sweep leaves %v: it would go on for ever", left)
+					rt.Fatalf("entries %v are still due after a sweep, so the sweeper would never finish", left)
 				}
 			}
 			if _, ok = tx.Get(record.SessionKey(s.ID)); !ok && s.Valid(now) {
-				rt.Fatalf("deleted at %v though valid: %+v", now, s)
+				rt.Fatalf("a valid session was deleted at %v: %+v", now, s)
 			}
 		}
 		for range 5 {
@@ -223,7 +222,7 @@ func TestSweepingLeavesNothing(t *testing.T) {
 			apply(t, tx, 100, record.Expire{At: now, Entries: dues(tx, now)})
 		}
 		if len(tx.rows) != 0 {
-			rt.Fatalf("left behind: %q", tx.rows)
+			rt.Fatalf("keys remain after the session has expired: %q", tx.rows)
 		}
 	})
 }
@@ -292,7 +291,7 @@ func genCommand(rt *rapid.T) record.Command {
 	}
 }
 
-// Each command applied twice leaves what it leaves applied once.
+// Every command is idempotent: applying it twice gives the same store as applying it once.
 func TestEachCommandTwiceIsOnce(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		once, twice := newTable(), newTable()
@@ -308,7 +307,7 @@ func TestEachCommandTwiceIsOnce(t *testing.T) {
 	})
 }
 
-// The index keys are exactly those that the records call for.
+// The indexes contain exactly the keys that the stored records require.
 func TestIndexesFollowRecords(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		tx := newTable()
@@ -352,14 +351,14 @@ func TestIndexesFollowRecords(t *testing.T) {
 		}
 		for key, n := range filed {
 			if n != 0 && len(key) > 16 {
-				rt.Errorf("%q is filed in the expiry index %d times", key, 1-n)
+				rt.Errorf("%q is in the expiry index %d times, want 1", key, 1-n)
 			}
 		}
 	})
 }
 
-// A backup put back chunk by chunk is the store it was taken from; before its
-// last step, and with a chunk missing, the store says that it is incomplete.
+// Restoring a backup chunk by chunk reproduces the original store. While any chunk is missing, RestoreDone fails
+// with ErrRestoreIncomplete.
 func TestRestore(t *testing.T) {
 	from := newTable()
 	apply(t, from, 1, record.PutSession{Session: aSession(1)})
@@ -380,19 +379,19 @@ func TestRestore(t *testing.T) {
 	apply(t, tx, 2, record.Wipe{RestoreID: restore})
 	for i, p := range pairs {
 		if result, _ := apply(t, tx, 3, done); !errors.Is(result.Err, record.ErrRestoreIncomplete) {
-			t.Fatalf("done after %d of %d pairs = %v", i, len(pairs), result.Err)
+			t.Fatalf("RestoreDone after %d of %d pairs = %v, want ErrRestoreIncomplete", i, len(pairs), result.Err)
 		}
 		if result, _ := apply(t, tx, 4, record.RestoreChunk{RestoreID: [16]byte{8}, Pairs: pairs}); result.Err == nil {
-			t.Fatal("a chunk of another restore is taken")
+			t.Fatal("a chunk of another restore was accepted")
 		}
 		apply(t, tx, 5, record.RestoreChunk{RestoreID: restore, Pairs: []record.KeyValue{p}})
 	}
 	result, effects := apply(t, tx, 6, done)
 	if result.Err != nil || len(effects) != 1 || !maps.Equal(tx.rows, from.rows) {
-		t.Errorf("restored = %v, %v, %q", result.Err, effects, tx.rows)
+		t.Errorf("RestoreDone = %v with effects %v and keys %q, want the original store", result.Err, effects, tx.rows)
 	}
 	if result, _ = apply(t, tx, 6, done); result.Err != nil {
-		t.Errorf("done again = %v", result.Err)
+		t.Errorf("repeated RestoreDone: %v", result.Err)
 	}
 }
 
@@ -414,7 +413,7 @@ func TestUserKeysDoNotRunTogether(t *testing.T) {
 			key := string(record.UserSessionsPrefix(r, user))
 			for other, name := range keys {
 				if bytes.HasPrefix([]byte(key), []byte(other)) || bytes.HasPrefix([]byte(other), []byte(key)) {
-					t.Errorf("%s %q begins as %s", r, user, name)
+					t.Errorf("the key prefix of %s %q overlaps with that of %s", r, user, name)
 				}
 			}
 			keys[key] = fmt.Sprintf("%s %q", r, user)

@@ -17,7 +17,7 @@ func TestNote(t *testing.T) {
 	later[0]++
 	for _, says := range [][]byte{nil, later, append(want.Encode(), 0), want.Encode()[:9]} {
 		if got := record.DecodeBackupInfo(says); got != (record.BackupInfo{}) {
-			t.Errorf("%x is read as %+v", says, got)
+			t.Errorf("the invalid encoding %x decodes to %+v, want the zero value", says, got)
 		}
 	}
 }
@@ -26,7 +26,7 @@ func FuzzNote(f *testing.F) {
 	f.Add(record.BackupInfo{Created: time.Unix(1, 2), Release: "v1"}.Encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if n := record.DecodeBackupInfo(data); n != (record.BackupInfo{}) && !bytes.Equal(n.Encode(), data) {
-			t.Errorf("%x is written as %x", data, n.Encode())
+			t.Errorf("after decoding and encoding, %x became %x", data, n.Encode())
 		}
 	})
 }

@@ -17,8 +17,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// The bytes of every command of this release. A change here is a new version
-// byte, not an edit of the old bytes: logs and backups hold them.
+// golden holds the encoding of every command of this release. Logs and backups contain these bytes, so never edit
+// them. To change an encoding, add a new version byte.
 var golden = map[string]struct {
 	command record.Command
 	bytes   string
@@ -131,7 +131,7 @@ func TestGolden(t *testing.T) {
 			}
 			for n := range data {
 				if got, err := record.DecodeCommand(data[:n]); err == nil && len(data) > 2 {
-					t.Errorf("the first %d bytes decode to %+v", n, got)
+					t.Errorf("the first %d bytes decode to %+v, want an error", n, got)
 				}
 			}
 		})
@@ -150,11 +150,11 @@ func TestEntry(t *testing.T) {
 	}
 	var version *record.VersionError
 	if _, err := record.DecodeEntry(append([]byte{2}, data[1:]...)); !errors.As(err, &version) {
-		t.Errorf("an entry of version 2 = %v", err)
+		t.Errorf("DecodeEntry of version 2 = %v, want a VersionError", err)
 	}
 	for _, n := range []int{0, 1, 8, len(data) - 1} {
 		if _, err := record.DecodeEntry(data[:n]); !errors.Is(err, record.ErrMalformed) {
-			t.Errorf("the first %d bytes = %v", n, err)
+			t.Errorf("DecodeEntry of the first %d bytes = %v, want ErrMalformed", n, err)
 		}
 	}
 }
@@ -198,7 +198,7 @@ func TestDecodeRefuses(t *testing.T) {
 			c, err := record.DecodeCommand(data)
 			var version *record.VersionError
 			if err == nil || errors.As(err, &version) != test.version || (!test.version && !errors.Is(err, record.ErrMalformed)) {
-				t.Errorf("Decode = %+v, %v", c, err)
+				t.Errorf("DecodeCommand = %+v, %v; want a VersionError for an unknown command or version, else ErrMalformed", c, err)
 			}
 		})
 	}
@@ -230,7 +230,7 @@ func TestAppendRefuses(t *testing.T) {
 			prefix := []byte("kept")
 			got, err := record.AppendCommand(prefix, c)
 			if err == nil || !bytes.Equal(got, prefix) {
-				t.Errorf("Append = %d bytes, %v", len(got), err)
+				t.Errorf("AppendCommand = %d bytes, %v; want an error and the unchanged prefix", len(got), err)
 			}
 		})
 	}
@@ -248,11 +248,11 @@ func TestTimes(t *testing.T) {
 	}
 	data, _ = record.AppendCommand(nil, record.DeleteSessions{})
 	if got, _ = record.DecodeCommand(data); !got.(record.DeleteSessions).At.IsZero() {
-		t.Errorf("zero time = %v", got)
+		t.Errorf("the zero time was decoded as %v", got)
 	}
 }
 
-// Whatever decodes has one encoding, and applies without a panic.
+// Every command that decodes has exactly one encoding, and can be applied without a panic.
 func FuzzDecode(f *testing.F) {
 	for _, test := range golden {
 		data, err := hex.DecodeString(test.bytes)
@@ -286,12 +286,12 @@ func FuzzDecodeEntry(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		entry, err := record.DecodeEntry(data)
 		if err == nil && !bytes.Equal(record.AppendEntry(nil, entry), data) {
-			t.Errorf("%x decodes to %+v", data, entry)
+			t.Errorf("%x decodes to %+v, which encodes to different bytes", data, entry)
 		}
 	})
 }
 
-// Records come from disks and backups: no bytes may make a reader panic.
+// Records come from disks and backups, so no input may make a decoder panic.
 func FuzzRecords(f *testing.F) {
 	f.Add([]byte{1})
 	f.Add(append([]byte{1, 0, 0, 0, 0, 0, 0, 0, 9}, record.AppendSession(nil, aSession(1))...))

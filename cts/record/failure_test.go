@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// across sends an error to another member.
+// across encodes and decodes an error, as if it were sent to another member.
 func across(t *testing.T, err error) error {
 	t.Helper()
 	b, encodeErr := record.AppendMessage(nil, record.ErrorToFailure(err))
@@ -28,20 +28,20 @@ func across(t *testing.T, err error) error {
 	return record.FailureToError(answer.(*record.Failure))
 }
 
-// Errors mean the same at the member that was asked as where they arose.
+// An error keeps its meaning when it is sent to another member.
 func TestErrorsAcrossMembers(t *testing.T) {
 	for _, sentinel := range []error{
 		session.ErrNotFound, identity.ErrNotFound, realm.ErrNoDocument, realm.ErrConflict, record.ErrExists, record.ErrTooLarge, record.ErrNoMember, record.ErrRefused,
 	} {
 		for _, err := range []error{sentinel, fmt.Errorf("more: %w", sentinel)} {
 			if got := across(t, err); !errors.Is(got, sentinel) || got.Error() != err.Error() {
-				t.Errorf("%v becomes %v", err, got)
+				t.Errorf("after encoding and decoding, %v became %v", err, got)
 			}
 		}
 	}
 	limit := record.NewTooLargeError("a document", 2, 1)
 	if got := across(t, limit); !errors.Is(got, record.ErrTooLarge) || got.Error() != limit.Error() {
-		t.Errorf("%v becomes %v", limit, got)
+		t.Errorf("after encoding and decoding, %v became %v", limit, got)
 	}
 	for name, test := range map[string]struct {
 		err                  error
@@ -55,7 +55,7 @@ func TestErrorsAcrossMembers(t *testing.T) {
 	} {
 		got := across(t, test.err)
 		if record.IsNotLeader(got) != test.elsewhere || record.IsUnknownOutcome(got) != test.uncertain {
-			t.Errorf("%s becomes %v", name, got)
+			t.Errorf("%s: the decoded error %v has the wrong classification", name, got)
 		}
 		var was, is *unavailable.Error
 		if errors.As(test.err, &was) && (!errors.As(got, &is) || !reflect.DeepEqual(was, is)) {

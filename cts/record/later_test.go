@@ -10,8 +10,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// TestLaterFields: what a later release has stored in an identity outlives every
-// change by this one.
+// Fields that a later release has stored in a user survive every change by this release.
 func TestLaterFields(t *testing.T) {
 	const later = `"devices":[{"id":1}],"zone":"x<y"`
 	key := record.IdentityKey("/", "demo")
@@ -30,13 +29,13 @@ func TestLaterFields(t *testing.T) {
 	value, _ := tx.Get(key)
 	for _, want := range []string{`"devices":[{"id":1}]`, `"zone":"x`, `"hash":"$new"`, `"loginCount":1`, `"mail":["a"]`} {
 		if strings.Count(string(value), want) != 1 {
-			t.Errorf("%s is not once in %s", want, value)
+			t.Errorf("want %s exactly once in %s", want, value)
 		}
 	}
 }
 
-// TestFieldsInOrder: members of the release before know a new field of an identity as a later
-// one, and store it behind all others, by its name. Those of this one store the same bytes.
+// An earlier release treats new fields of a user as unknown, and stores them after all others, sorted by name. This
+// release must store the same bytes, so new fields must be declared in that order.
 func TestFieldsInOrder(t *testing.T) {
 	before := strings.Fields("realm name attributes hash status admin loginCount failures permits retries")
 	var names []string
@@ -46,6 +45,6 @@ func TestFieldsInOrder(t *testing.T) {
 		}
 	}
 	if now := names[min(len(before), len(names)):]; !slices.Equal(names[:len(names)-len(now)], before) || !slices.IsSorted(now) {
-		t.Errorf("an identity is stored as %v, and by the release before with %v first", names, before)
+		t.Errorf("the stored fields of a user are %v, want %v followed by the others in sorted order", names, before)
 	}
 }

@@ -26,7 +26,7 @@ func sentSession() session.Session {
 	}
 }
 
-// requests has one of each kind, with the bytes that every release reads.
+// requests returns one request of each kind, with the encoding that every release must read.
 func requests() []struct {
 	name    string
 	request record.Message
@@ -356,15 +356,15 @@ func TestRequests(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := hex.EncodeToString(b); got != test.golden {
-				t.Errorf("is written as\n%s, want\n%s", got, test.golden)
+				t.Errorf("encoded as\n%s, want\n%s", got, test.golden)
 			}
 			got, err := record.DecodeMessage(b)
 			if err != nil || !reflect.DeepEqual(got, test.request) {
-				t.Errorf("read as %+v, %v", got, err)
+				t.Errorf("DecodeMessage = %+v, %v; want the original request", got, err)
 			}
 			for n := range b {
 				if _, err := record.DecodeMessage(b[:n]); err == nil {
-					t.Errorf("cut to %d bytes it is read", n)
+					t.Errorf("DecodeMessage accepted a message truncated to %d bytes", n)
 				}
 			}
 		})
@@ -379,14 +379,14 @@ func TestAnswers(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := hex.EncodeToString(b); got != test.golden {
-				t.Errorf("is written as\n%s, want\n%s", got, test.golden)
+				t.Errorf("encoded as\n%s, want\n%s", got, test.golden)
 			}
 			got, err := record.DecodeMessage(b)
 			if err != nil || !reflect.DeepEqual(got, test.answer) {
-				t.Errorf("read as %+v, %v", got, err)
+				t.Errorf("DecodeMessage = %+v, %v; want the original response", got, err)
 			}
 			if _, err := record.DecodeMessage(append(b, 0)); err == nil {
-				t.Error("with a byte behind it, it is read")
+				t.Error("DecodeMessage accepted a trailing byte")
 			}
 		})
 	}
@@ -403,7 +403,7 @@ func TestMalformed(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err = record.DecodeMessage(b); !errors.Is(err, record.ErrMalformed) || strings.Contains(err.Error(), "secret") {
-				t.Errorf("read: %v", err)
+				t.Errorf("DecodeMessage = %v, want ErrMalformed without the secret in its text", err)
 			}
 		})
 	}
@@ -412,7 +412,7 @@ func TestMalformed(t *testing.T) {
 func TestTooLargeIsRefusedBeforeItIsSent(t *testing.T) {
 	d := realm.Document{Kind: "tree", Realm: "/", ID: "L", Body: make([]byte, realm.MaxDocumentBytes+1)}
 	if _, err := record.AppendMessage(nil, record.WriteRequest{Operation: record.StoreDocument{Document: d}}); !errors.Is(err, record.ErrTooLarge) {
-		t.Errorf("written: %v", err)
+		t.Errorf("AppendMessage = %v, want ErrTooLarge", err)
 	}
 }
 
@@ -432,13 +432,13 @@ func TestIdempotent(t *testing.T) {
 		"put with a condition": {record.StoreDocument{}, false},
 	} {
 		if got := record.IsIdempotent(test.operation); got != test.want {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: IsIdempotent = %v, want the opposite", name, got)
 		}
 	}
 }
 
-// FuzzMessage: what is read is written as the same bytes, but for JSON, whose
-// second writing is the first.
+// FuzzMessage checks that re-encoding a decoded message is stable. JSON has many encodings, so the test compares
+// the first re-encoding with the second, not with the input.
 func FuzzMessage(f *testing.F) {
 	add := func(m record.Message) {
 		b, err := record.AppendMessage(nil, m)
@@ -460,14 +460,14 @@ func FuzzMessage(f *testing.F) {
 		}
 		once, err := record.AppendMessage(nil, m)
 		if err != nil {
-			return // larger than the store takes
+			return // too large for the store
 		}
 		again, err := record.DecodeMessage(once)
 		if err != nil {
-			t.Fatalf("%x is read, and what is written then, %x, is not: %v", data, once, err)
+			t.Fatalf("%x decodes, but its re-encoding %x does not: %v", data, once, err)
 		}
 		if twice, err := record.AppendMessage(nil, again); err != nil || !bytes.Equal(once, twice) {
-			t.Fatalf("%x is written as %x, and then as %x", data, once, twice)
+			t.Fatalf("%x is re-encoded as %x, and then as %x", data, once, twice)
 		}
 	})
 }

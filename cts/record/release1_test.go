@@ -10,8 +10,8 @@ import (
 	"sojourn/cts/record"
 )
 
-// The commands that the first release wrote are read, and what is read is written as the same
-// bytes: its logs and folders open.
+// Commands that the first release wrote still decode, and encode to the same bytes, so its logs and data
+// directories can be opened.
 func TestFirstRelease(t *testing.T) {
 	f, err := os.Open("testdata/commands_release1.txt")
 	if err != nil {
@@ -31,10 +31,10 @@ func TestFirstRelease(t *testing.T) {
 			continue
 		}
 		if again, err := record.AppendCommand(nil, c); err != nil || string(again) != string(data) {
-			t.Errorf("%s is written as %x, %v, and was %x", name, again, err, data)
+			t.Errorf("%s is encoded as %x, %v; want %x", name, again, err, data)
 		}
 	}
 	if n < 20 {
-		t.Errorf("only %d commands", n)
+		t.Errorf("the test data has only %d commands, want at least 20", n)
 	}
 }

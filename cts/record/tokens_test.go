@@ -13,14 +13,14 @@ import (
 	"sojourn/cts/token"
 )
 
-// kept is a token as the slow twin keeps it.
+// kept is a token in the reference model.
 type kept struct {
 	seq, index uint64
 	expires    time.Time
 	body       []byte
 }
 
-// putSlowly is PutToken as its documentation says it.
+// putSlowly is the reference model of PutToken, written from its documentation.
 func putSlowly(all map[token.ID]kept, index uint64, c record.PutToken) (now kept, won, none bool) {
 	was, there := all[c.Put.ID]
 	if there && !was.expires.After(c.At) {
@@ -40,8 +40,7 @@ func putSlowly(all map[token.ID]kept, index uint64, c record.PutToken) (now kept
 	return now, true, false
 }
 
-// Tokens are what a map would have, whenever the sweeper comes, and nothing is left
-// of them when all have ended.
+// Tokens behave like the reference model whenever the sweeper runs, and leave no keys once all have expired.
 func TestTokensAgainstAMap(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		tx, all, now := newTable(), map[token.ID]kept{}, start
@@ -50,7 +49,7 @@ func TestTokensAgainstAMap(t *testing.T) {
 			if rapid.IntRange(0, 3).Draw(rt, "sweep") == 0 {
 				apply(t, tx, index, record.Expire{At: now, Entries: dues(tx, now)})
 				if left := dues(tx, now); len(left) > 0 {
-					rt.Fatalf("a sweep leaves %v: it would go on for ever", left)
+					rt.Fatalf("entries %v are still due after a sweep, so the sweeper would never finish", left)
 				}
 				continue
 			}
@@ -79,13 +78,12 @@ func TestTokensAgainstAMap(t *testing.T) {
 			apply(t, tx, 100, record.Expire{At: now, Entries: dues(tx, now)})
 		}
 		if len(tx.rows) != 0 {
-			rt.Fatalf("left behind: %q", tx.rows)
+			rt.Fatalf("keys remain after all tokens have expired: %q", tx.rows)
 		}
 	})
 }
 
-// A token that is written often is filed in the expiry index once, and no token
-// is given up before its end.
+// A token has one entry in the expiry index however often it is written, and is never deleted before it expires.
 func TestATokensEndMoves(t *testing.T) {
 	tx := newTable()
 	p := token.Put{Kind: token.Suspended, ID: token.ID{1}, Expires: start.Add(time.Minute)}
@@ -93,27 +91,27 @@ func TestATokensEndMoves(t *testing.T) {
 		p.Seq, p.Expires = index, p.Expires.Add(time.Minute)
 		apply(t, tx, index+1, record.PutToken{At: start, Put: p})
 		if len(tx.rows) != 2 {
-			t.Fatalf("after %d writes: %q", index+1, tx.rows)
+			t.Fatalf("keys after %d writes: %q, want the token and one expiry entry", index+1, tx.rows)
 		}
 	}
 	almost := p.Expires.Add(-1)
-	for range 2 { // the entry comes early, and is filed anew
+	for range 2 { // the expiry entry is due early, and is rescheduled
 		apply(t, tx, 10, record.Expire{At: almost, Entries: dues(tx, almost)})
 	}
 	if _, ok := tx.Get(record.TokenKey(p.Kind, p.ID)); !ok {
-		t.Fatal("given up before its end")
+		t.Fatal("the token was deleted before it expired")
 	}
-	p.Seq, p.Expires = 5, start.Add(time.Second) // to end a token is to let it end soon
+	p.Seq, p.Expires = 5, start.Add(time.Second) // a token is ended by giving it an early expiry
 	apply(t, tx, 11, record.PutToken{At: start, Put: p})
 	soon := start.Add(time.Minute)
 	apply(t, tx, 12, record.Expire{At: soon, Entries: dues(tx, soon)})
 	if len(tx.rows) != 0 {
-		t.Errorf("left behind: %q", tx.rows)
+		t.Errorf("keys remain after the token has expired: %q", tx.rows)
 	}
 }
 
-// A denial is there until its end and for a minute, however often it is asked for,
-// and nothing is left of it then.
+// A revocation is stored once however often it is repeated. It is retained until shortly after its expiry, and then
+// leaves no keys.
 func TestDenialsEnd(t *testing.T) {
 	tx := newTable()
 	one := session.Revocation{ID: session.ID{1}, Until: start.Add(5 * time.Minute)}
@@ -146,9 +144,9 @@ func TestDenialsEnd(t *testing.T) {
 	whole := record.RevokeBefore{Key: session.UserKey("/a", "Demo"), Before: start, Until: start.Add(time.Minute)}
 	count(whole, record.CutoffStored{ID: user, Before: start})
 	whole.Before, whole.Until = start.Add(-time.Hour), start.Add(2*time.Minute)
-	count(whole, record.CutoffStored{ID: user, Before: start, Replaced: true}) // the later instant includes the earlier
+	count(whole, record.CutoffStored{ID: user, Before: start, Replaced: true}) // the later cutoff includes the earlier one
 	if len(tx.rows) != 4 {
-		t.Errorf("stored: %q", tx.rows)
+		t.Errorf("keys = %q, want two records and their expiry entries", tx.rows)
 	}
 	sweep := func(at time.Time) record.Expire { return record.Expire{At: at, Entries: dues(tx, at)} }
 	count(sweep(start.Add(4*time.Minute - 1)))
@@ -156,12 +154,11 @@ func TestDenialsEnd(t *testing.T) {
 	count(sweep(start.Add(8*time.Minute - 1)))
 	count(sweep(start.Add(8*time.Minute)), record.RevocationExpired{ID: one.ID})
 	if len(tx.rows) != 0 {
-		t.Errorf("left behind: %q", tx.rows)
+		t.Errorf("keys remain after all revocations have expired: %q", tx.rows)
 	}
 }
 
-// A CreateSession ends what it names, for its reason, but not when the session
-// was there before.
+// CreateSession ends the sessions that it lists, each for the given reason, unless the new session already exists.
 func TestCreateSessionEndsOthersOnce(t *testing.T) {
 	tx := newTable()
 	for n := byte(1); n <= 3; n++ {
@@ -173,7 +170,7 @@ func TestCreateSessionEndsOthersOnce(t *testing.T) {
 	}
 	result, effects := apply(t, tx, 4, c)
 	if result.Existed || len(result.Found) != 3 || !result.Found[0] || result.Found[1] || result.Found[2] {
-		t.Errorf("result = %+v", result)
+		t.Errorf("result = %+v, want only the first eviction to be found", result)
 	}
 	var reasons []session.EndReason
 	for _, e := range effects {
@@ -182,13 +179,13 @@ func TestCreateSessionEndsOthersOnce(t *testing.T) {
 		}
 	}
 	if len(reasons) != 2 || reasons[0] != session.Upgraded || reasons[1] != session.Destroyed {
-		t.Errorf("ended for %v", reasons)
+		t.Errorf("the end reasons are %v, want Upgraded and Destroyed", reasons)
 	}
 	c.Evictions[0].ID = session.ID{3}
 	if result, effects = apply(t, tx, 5, c); !result.Existed || result.Found != nil || len(effects) != 0 {
-		t.Errorf("again = %+v, %+v", result, effects)
+		t.Errorf("repeated CreateSession = %+v, %+v; want the existing session and no effects", result, effects)
 	}
 	if _, ok := tx.Get(record.SessionKey(session.ID{3})); !ok {
-		t.Error("asked for again it ended another session")
+		t.Error("the repeated CreateSession evicted another session")
 	}
 }
