@@ -38,12 +38,12 @@ func TestOpen(t *testing.T) {
 						if x.Principal != (session.Principal{Realm: "/alpha/eu", Username: "demo", UniversalID: "id=demo,ou=user,o=eu,ou=services,o=alpha,ou=services,ou=here"}) ||
 							x.AuthLevel != 5 || !slices.Equal(x.Trees, []string{"Login"}) || x.Properties["AMCtxId"] != "7a-12" || x.Admin || !x.ClientSide ||
 							!x.Created.Equal(now.Add(-time.Hour)) || !x.Expires().Equal(now.Add(time.Hour)) {
-							t.Errorf("opened %+v", x)
+							t.Errorf("Open returned the wrong session: %+v", x)
 						}
 					}
 				}
 				if _, err := newAM(t, signing, encryption).reader().Open(a.token(demo(), false), now); !errors.Is(err, clientside.ErrInvalidAMToken) {
-					t.Errorf("opened with the keys of another AM: %v", err)
+					t.Errorf("Open with the keys of another AM = %v, want ErrInvalidAMToken", err)
 				}
 			})
 		}
@@ -68,7 +68,7 @@ func TestClaims(t *testing.T) {
 	const root, customers = "dc=am,dc=example,dc=com", "o=customers,ou=services,dc=am,dc=example,dc=com"
 	for name, tc := range map[string]struct {
 		claims map[string]any
-		want   realm.Name // empty: refused
+		want   realm.Name // empty if the token must be rejected
 		level  int
 	}{
 		"the top level":             {with(map[string]any{"sub": "id=demo,ou=user," + root, "iss": root}), "/", 5},
@@ -105,7 +105,7 @@ func TestClaims(t *testing.T) {
 			x, err := r.Open(a.token(tc.claims, false), now)
 			switch {
 			case tc.want == "" && !errors.Is(err, clientside.ErrInvalidAMToken):
-				t.Errorf("opened %+v, %v", x, err)
+				t.Errorf("Open = %+v, %v; want ErrInvalidAMToken", x, err)
 			case tc.want != "" && (err != nil || x.Principal.Realm != tc.want || x.AuthLevel != tc.level):
 				t.Errorf("opened %+v, %v; want realm %s, level %d", x, err, tc.want, tc.level)
 			}
@@ -113,8 +113,8 @@ func TestClaims(t *testing.T) {
 	}
 }
 
-// TestSecrets signs with what AM takes a setting for: the text itself or what it is
-// base64 of, as short as 128 bits.
+// TestSecrets signs with each key that AM can derive from a secret setting: the text itself or its base64 decoding,
+// down to 128 bits.
 func TestSecrets(t *testing.T) {
 	hashes := map[realm.Signing]func() hash.Hash{realm.HS256: sha256.New, realm.HS384: sha512.New384, realm.HS512: sha512.New}
 	for _, size := range []int{16, 24, 31, 32, 48, 64, 65, 128, 200} {
@@ -144,20 +144,20 @@ func TestSecrets(t *testing.T) {
 					t.Errorf("%s with %d bytes: opened %+v, %v", signing, size, x.Principal, err)
 				}
 				if _, err := r.Open(sign(append([]byte{1}, key...)), now); !errors.Is(err, clientside.ErrInvalidAMToken) {
-					t.Errorf("%s with %d bytes: opened with another secret: %v", signing, size, err)
+					t.Errorf("%s with %d bytes: Open with another secret = %v, want ErrInvalidAMToken", signing, size, err)
 				}
 			}
 		}
 	}
 }
 
-// AM escapes in a universal id what has a meaning there.
+// AM escapes special characters in a universal ID, and the reader unescapes them.
 func TestNamesWithSigns(t *testing.T) {
 	a := newAM(t, realm.HS256, realm.Direct)
 	r := a.reader()
 	for universal, want := range map[string]string{
 		`probe\+tag@example.com`: "probe+tag@example.com",
-		`probe+tag@example.com`:  "probe+tag@example.com", // of an AM that does not
+		`probe+tag@example.com`:  "probe+tag@example.com", // from an AM that does not escape
 		`\#probe`:                "#probe",
 		`smith\, jo`:             "smith, jo",
 		`smith\2c jo`:            "smith, jo",
@@ -173,9 +173,9 @@ func TestNamesWithSigns(t *testing.T) {
 	}
 }
 
-// A session of AM ends when its token says, when the configured date comes, and
-// after the longest life of such a session. It began when maxtime says; where that
-// is not said, or still to come, it counts as made long ago.
+// An AM session expires at the earliest of its exp claim, the configured date, and the maximum lifetime of
+// client-side sessions. Its creation time follows from maxtime. If maxtime is missing or gives a time in the
+// future, the session counts as created long ago.
 func TestEnds(t *testing.T) {
 	a := newAM(t, realm.HS256, realm.Direct)
 	a.config.Until = now.Add(time.Hour)
@@ -203,21 +203,21 @@ func TestEnds(t *testing.T) {
 			}
 			x, err := r.Open(a.token(c, false), now)
 			if err != nil || !x.Created.Equal(tc.created) || !x.Expires().Equal(tc.ends) || x.Valid(now) != now.Before(tc.ends) {
-				t.Errorf("from %s to %s, %v; want %s to %s", x.Created, x.Expires(), err, tc.created, tc.ends)
+				t.Errorf("the session lasts from %s to %s, %v; want %s to %s", x.Created, x.Expires(), err, tc.created, tc.ends)
 			}
 		})
 	}
 	late := demo()
 	late["exp"] = now.Add(40 * day).Unix()
 	if x, err := r.Open(a.token(late, false), now); !errors.Is(err, clientside.ErrInvalidAMToken) {
-		t.Errorf("made in the future: %+v, %v", x, err)
+		t.Errorf("Open of a session created in the future = %+v, %v; want ErrInvalidAMToken", x, err)
 	}
 	text := a.token(demo(), false)
 	if _, err := r.Open(text, a.config.Until.Add(-time.Second)); err != nil {
-		t.Errorf("just before the date: %v", err)
+		t.Errorf("Open just before the configured date: %v", err)
 	}
 	if _, err := r.Open(text, a.config.Until); !errors.Is(err, clientside.ErrInvalidAMToken) {
-		t.Errorf("at the date: %v", err)
+		t.Errorf("Open at the configured date = %v, want ErrInvalidAMToken", err)
 	}
 	one, two := demo(), demo()
 	two["jti"] = "another"
@@ -225,16 +225,16 @@ func TestEnds(t *testing.T) {
 	again, _ := r.Open(a.token(one, true), now)
 	y, _ := r.Open(a.token(two, false), now)
 	if x.ID != again.ID || x.ID == y.ID {
-		t.Error("the ids of sessions do not follow from their jti")
+		t.Error("session IDs must be equal if and only if the jti claims are")
 	}
 }
 
-// Whoever knows a public key, or has a token of another form, opens nothing: the
-// algorithms are those of the configuration.
+// The reader accepts only the configured algorithms and token form. Knowing a public key is not enough to forge a
+// token.
 func TestOnlyWhatIsConfigured(t *testing.T) {
 	signed := newAM(t, realm.RS256, realm.EncryptionNone)
 	r := signed.reader()
-	// The public key as the secret of an HMAC.
+	// Use the public key as an HMAC secret.
 	forged := newAM(t, realm.HS256, realm.EncryptionNone)
 	forged.signs = signed.config.SigningKeys[0]
 	both := newAM(t, realm.HS256, realm.Direct)
@@ -270,13 +270,13 @@ func TestOnlyWhatIsConfigured(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if x, err := tc.r.Open(tc.text, now); !errors.Is(err, clientside.ErrInvalidAMToken) {
-				t.Errorf("opened %+v, %v", x, err)
+				t.Errorf("Open = %+v, %v; want ErrInvalidAMToken", x, err)
 			}
 		})
 	}
 }
 
-// What AM says of a session that is derived here does not stand beside it.
+// Properties that Sojourn derives from the session, such as UserId, are not copied from an AM token.
 func TestProperties(t *testing.T) {
 	a := newAM(t, realm.HS256, realm.Direct)
 	c := demo()
@@ -286,10 +286,10 @@ func TestProperties(t *testing.T) {
 	}
 	x, err := a.reader().Open(a.token(c, false), now)
 	if want := map[string]string{"AMCtxId": "7a-12", "am.protected.webhooks": "hook|", "plan": "gold"}; err != nil || !maps.Equal(x.Properties, want) {
-		t.Errorf("properties %v, %v", x.Properties, err)
+		t.Errorf("properties = %v, %v; want no derived ones", x.Properties, err)
 	}
 	if x.Property("UserId") != "demo" || x.AuthLevel != 5 {
-		t.Errorf("UserId %s, level %d", x.Property("UserId"), x.AuthLevel)
+		t.Errorf("UserId is %s and the level is %d, want demo and 5", x.Property("UserId"), x.AuthLevel)
 	}
 }
 
@@ -347,7 +347,7 @@ func TestNewRefuses(t *testing.T) {
 			_, err := clientside.NewAMReader(c)
 			var wrong *clientside.AMSettingError
 			if !errors.As(err, &wrong) || wrong.Setting != tc.setting {
-				t.Errorf("got %v, want a fault of %s", err, tc.setting)
+				t.Errorf("got %v, want an error for the setting %s", err, tc.setting)
 			}
 		})
 	}
@@ -364,10 +364,10 @@ func FuzzOpen(f *testing.F) {
 		for _, r := range readers {
 			x, err := r.Open(text, now)
 			if err != nil && !errors.Is(err, clientside.ErrInvalidAMToken) {
-				t.Fatalf("error %v", err)
+				t.Fatalf("got %v, want ErrInvalidAMToken", err)
 			}
 			if err == nil && (x.Principal.Username != "demo" || x.Principal.Realm != "/alpha/eu") {
-				t.Fatalf("opened %+v", x)
+				t.Fatalf("Open returned a session that no seed contains: %+v", x)
 			}
 		}
 	})

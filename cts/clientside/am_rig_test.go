@@ -23,8 +23,7 @@ import (
 
 var now = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC) //nolint:gochecknoglobals // never changed
 
-// am is an AM with keys of its own. It makes tokens as AM does, and knows
-// nothing of how they are read.
+// am is a fake AM with its own keys. It creates tokens as AM does, independently of the code that reads them.
 type am struct {
 	t          *testing.T
 	config     clientside.AMConfig
@@ -33,7 +32,7 @@ type am struct {
 	encryption jose.KeyAlgorithm
 }
 
-// prefix is that of AM's client-side sessions: SI 01, type JWT.
+// prefix is the prefix of AM's client-side session tokens: SI 01, type JWT.
 const prefix = "*AAJTSQACMDEABHR5cGUAA0pXVAACUzEAAA..*"
 
 func encoded(secret []byte) []byte {
@@ -49,7 +48,7 @@ func random(t *testing.T, size int) []byte {
 	return out
 }
 
-// newAM sets up an AM and the configuration that takes its tokens.
+// newAM creates a fake AM and the reader configuration that accepts its tokens.
 func newAM(t *testing.T, signing realm.Signing, encryption realm.Encryption) *am {
 	t.Helper()
 	a := &am{t: t, config: clientside.AMConfig{
@@ -101,7 +100,7 @@ func newAM(t *testing.T, signing realm.Signing, encryption realm.Encryption) *am
 	return a
 }
 
-// token makes a JWT of claims.
+// token returns a JWT with the given claims, compressed if packed is set.
 func (a *am) token(claims map[string]any, packed bool) string {
 	a.t.Helper()
 	payload, err := json.Marshal(claims)
@@ -172,7 +171,7 @@ func (a *am) reader() *clientside.AMReader {
 	return r
 }
 
-// demo is a session of AM's as its token says it.
+// demo returns the claims of an AM session token.
 func demo() map[string]any {
 	return map[string]any{
 		"jti": "0d0ac8c0-6b9f-4f6b-8d3c-4bd1ce9f7d3a", "sub": "id=demo,ou=user,o=eu,o=alpha,ou=services,dc=am,dc=example,dc=com",

@@ -6,7 +6,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// What a token costs, for each pair of algorithms.
+// BenchmarkToken measures Seal and Open for each pair of algorithms.
 //
 //	go test ./cts/clientside -run '^$' -bench .
 func BenchmarkToken(b *testing.B) {

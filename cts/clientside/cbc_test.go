@@ -11,8 +11,8 @@ import (
 	"sojourn/internal/hmacpool"
 )
 
-// FuzzContent compares the encryption of contents with that of go-jose: what one
-// makes the other reads, and what the one refuses the other refuses too.
+// FuzzContent compares our content encryption with go-jose's. Both must produce the same ciphertext, and reject the
+// same modified input.
 func FuzzContent(f *testing.F) {
 	f.Add([]byte("key"), "header", []byte("nonce"), []byte("claims"), uint16(3))
 	f.Add([]byte{1}, "", []byte{2}, bytes.Repeat([]byte{3}, 64), uint16(70))
@@ -31,7 +31,7 @@ func FuzzContent(f *testing.F) {
 		ciphertext, tag := ours.seal(header, nonce, claims)
 		sealed := theirs.Seal(nil, nonce, claims, []byte(header))
 		if got := append(bytes.Clone(ciphertext), tag[:tagSize]...); !bytes.Equal(got, sealed) {
-			t.Fatalf("sealed %x, go-jose %x", got, sealed)
+			t.Fatalf("our ciphertext is %x, go-jose's is %x", got, sealed)
 		}
 		open := func(sealed []byte) ([]byte, bool) {
 			size := len(sealed) - tagSize
@@ -42,19 +42,19 @@ func FuzzContent(f *testing.F) {
 			})
 		}
 		if got, ok := open(sealed); !ok || !bytes.Equal(got, claims) {
-			t.Fatalf("opened %x, %v; sealed %x", got, ok, claims)
+			t.Fatalf("open = %x, %v; want %x", got, ok, claims)
 		}
 		sealed[int(at)%len(sealed)] ^= byte(1 + at>>8)
 		got, ok := open(sealed)
 		want, err := theirs.Open(nil, nonce, sealed, []byte(header))
 		if ok != (err == nil) || !bytes.Equal(got, want) {
-			t.Fatalf("changed: opened %x, %v; go-jose %x, %v", got, ok, want, err)
+			t.Fatalf("for modified input, open = %x, %v, but go-jose returns %x, %v", got, ok, want, err)
 		}
 	})
 }
 
-// What has the right tag and the wrong padding is refused: its maker holds the
-// key, but is not us.
+// A ciphertext with a valid tag and invalid padding is rejected. Only other software with the same key could create
+// one.
 func TestWrongPadding(t *testing.T) {
 	c, err := newContentCipher(secretOf("padding", contentKeySize), hmacpool.NewKey)
 	if err != nil {
@@ -82,7 +82,7 @@ func TestWrongPadding(t *testing.T) {
 	}
 	for _, size := range []int{0, 1, aes.BlockSize - 1, aes.BlockSize + 1} {
 		if _, ok := c.open("h", size, make([]byte, tagSize), func(_, _ []byte) bool { return true }); ok {
-			t.Errorf("opened %d bytes", size)
+			t.Errorf("open accepted a ciphertext of %d bytes", size)
 		}
 	}
 }

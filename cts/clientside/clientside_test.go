@@ -55,25 +55,25 @@ func TestSealOpen(t *testing.T) {
 				}
 				for _, other := range Purposes() {
 					if other.HasTokenPrefix(text) != (other == p) {
-						t.Errorf("it begins as one for %s: %t", other, other != p)
+						t.Errorf("HasTokenPrefix for purpose %s is %t, want the opposite", other, other != p)
 					}
 					if other == p {
 						continue
 					}
 					if _, err := c.Open(other, text); !errors.Is(err, ErrInvalidToken) {
-						t.Errorf("opened as %s: %v", other, err)
+						t.Errorf("Open for the other purpose %s = %v, want ErrInvalidToken", other, err)
 					}
 				}
 				secret := how.Encryption != realm.EncryptionNone || p != Session
 				if open := strings.Contains(readable(t, text), "demo"); open == secret && !how.Compression {
-					t.Errorf("readable: %v", open)
+					t.Errorf("the claims are readable without a key: %v, want the opposite", open)
 				}
 			})
 		}
 	}
 }
 
-// readable is the text with all that is plain base64 decoded.
+// readable returns what anyone can read in a token by decoding its base64 parts.
 func readable(t *testing.T, text string) string {
 	t.Helper()
 	var out strings.Builder
@@ -91,8 +91,7 @@ func readable(t *testing.T, text string) string {
 	return out.String()
 }
 
-// A change in any place makes a text that is no token, also one that would
-// leave the meaning alone.
+// A change at any position makes a token invalid, even a change that does not alter its meaning.
 func TestEveryChangeIsRefused(t *testing.T) {
 	c := codec(t, allKeys(t))
 	for _, how := range settings() {
@@ -106,7 +105,7 @@ func TestEveryChangeIsRefused(t *testing.T) {
 				step = 11
 			}
 			if _, slow := privateSignatures()[how.Signing]; slow {
-				step = 97 // all of what they have in common is changed in the others
+				step = 97 // the faster algorithms cover the shared parts in full
 			}
 			for i := 0; i < len(text); i += step {
 				for _, by := range []byte{text[i] ^ 1, '.', 'A', '\n', '=', 0x80} {
@@ -134,7 +133,7 @@ func refused(t *testing.T, c *Codec, text string) {
 	_, err := c.Open(Session, text)
 	var newer *NewerKeyError
 	if !errors.Is(err, ErrInvalidToken) && !errors.As(err, &newer) {
-		t.Errorf("%q: %v", text, err)
+		t.Errorf("Open of the modified token %q = %v, want a rejection", text, err)
 	}
 }
 
@@ -190,8 +189,7 @@ func TestSealRefuses(t *testing.T) {
 	}
 }
 
-// A packed token that would unfold to more than MaxClaimsBytes is refused, however
-// small it is.
+// A compressed token that would expand to more than MaxClaimsBytes is rejected, however small it is.
 func TestBombIsRefused(t *testing.T) {
 	c := codec(t, allKeys(t))
 	how := realm.ClientSide{Signing: realm.HS256, Encryption: realm.Direct, Compression: true}
@@ -215,7 +213,7 @@ func TestBombIsRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := c.Open(Session, string(text)); !errors.Is(err, want) {
-			t.Errorf("%d bytes in a token of %d: %v, want %v", size, len(text), err, want)
+			t.Errorf("%d bytes of claims in a token of %d bytes: got %v, want %v", size, len(text), err, want)
 		}
 	}
 }

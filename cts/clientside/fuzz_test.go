@@ -10,13 +10,12 @@ import (
 	"sojourn/internal/realm"
 )
 
-// fixed reads zeroes: what is sealed with it is the same in every run.
+// fixed is a source of randomness that returns zeros, so that tokens are the same in every run.
 type fixed struct{}
 
 func (fixed) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 
-// golden are tokens as the first release has made them, with keys that are the
-// same in every run: a later one must read them.
+// golden returns tokens that the first release created with fixed keys. Every later release must read them.
 func golden(tb testing.TB) map[string]string {
 	tb.Helper()
 	raw, err := os.ReadFile("testdata/tokens.txt")
@@ -46,8 +45,8 @@ func TestTokensStay(t *testing.T) {
 		}
 		delete(kept, label(how))
 		text, err := c.Seal(Session, how, sample(Session))
-		if err != nil || text != want && !how.Compression { // what is packed may be packed better
-			t.Errorf("%s is now %s, %v", label(how), text, err)
+		if err != nil || text != want && !how.Compression { // the output of compression may change
+			t.Errorf("%s: the token differs from the golden one: %s, %v", label(how), text, err)
 		}
 		got, err := c.Open(Session, want)
 		if err != nil || got.Subject != sample(Session).Subject || !bytes.Equal(got.Body, sample(Session).Body) {
@@ -55,12 +54,12 @@ func TestTokensStay(t *testing.T) {
 		}
 	}
 	if len(kept) > 0 {
-		t.Errorf("nothing makes %v", kept)
+		t.Errorf("no settings produce the golden tokens %v", kept)
 	}
 }
 
-// fuzzed has a seed of every form, for a purpose. What opens must seal again to
-// what opens to the same.
+// fuzzed fuzzes Open for one purpose, with a seed of every token form. Content that Open accepts must survive
+// another Seal and Open unchanged.
 func fuzzed(f *testing.F, p Purpose) {
 	c := codec(f, allKeys(f))
 	for _, how := range settings() {
@@ -78,7 +77,7 @@ func fuzzed(f *testing.F, p Purpose) {
 		var newer *NewerKeyError
 		if err != nil {
 			if !errors.Is(err, ErrInvalidToken) && !errors.As(err, &newer) {
-				t.Fatalf("error %v", err)
+				t.Fatalf("got %v, want ErrInvalidToken or NewerKeyError", err)
 			}
 			return
 		}
@@ -96,7 +95,7 @@ func FuzzOpenSession(f *testing.F)          { fuzzed(f, Session) }
 func FuzzOpenJourney(f *testing.F)          { fuzzed(f, Journey) }
 func FuzzOpenPersistentCookie(f *testing.F) { fuzzed(f, PersistentCookie) }
 
-// FuzzClaims reads claims that a holder of the keys has made badly.
+// FuzzClaims parses malformed claims, which only a holder of the keys could produce.
 func FuzzClaims(f *testing.F) {
 	for _, p := range Purposes() {
 		claims, err := encodeClaims(p, sample(p))
@@ -108,18 +107,18 @@ func FuzzClaims(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, purpose byte, claims []byte) {
 		if unpacked, err := decompress(claims); err == nil && len(unpacked) > MaxClaimsBytes {
-			t.Fatalf("unpacked %d bytes", len(unpacked))
+			t.Fatalf("decompressed %d bytes, more than MaxClaimsBytes", len(unpacked))
 		}
 		p := Purpose(purpose)
 		c, err := parseClaims(p, bytes.Clone(claims))
 		if err != nil {
 			if !errors.Is(err, ErrInvalidToken) {
-				t.Fatalf("error %v", err)
+				t.Fatalf("got %v, want ErrInvalidToken", err)
 			}
 			return
 		}
 		if len(c.Body) > len(claims) {
-			t.Fatalf("a body of %d bytes in claims of %d", len(c.Body), len(claims))
+			t.Fatalf("parsed a body of %d bytes from only %d bytes of claims", len(c.Body), len(claims))
 		}
 	})
 }

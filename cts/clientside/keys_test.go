@@ -50,13 +50,13 @@ func TestNewKeysRefuses(t *testing.T) {
 		"PS256, which AM has not": {{Purpose: Session, Algorithm: "PS256", Generation: 1, Private: privates()["one"]}},
 	} {
 		if _, err := NewKeys(keys); err == nil {
-			t.Errorf("%s: taken", name)
+			t.Errorf("%s: NewKeys accepted the keys", name)
 		}
 	}
 }
 
-// A key that is gone opens nothing, one that is not active seals nothing, and
-// one that is still to come is told from one that never was.
+// A removed key opens no token, and an inactive key seals none. A token from a future key generation gets a
+// different error than an invalid token.
 func TestGenerations(t *testing.T) {
 	both := func(generation uint32, active bool) []Key {
 		return []Key{keyFor(t, Session, HS256, generation, active), keyFor(t, Session, Direct, generation, active)}
@@ -75,7 +75,7 @@ func TestGenerations(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again, err := during.Seal(Session, how, sample(Session)); err != nil || strings.Split(again, ".")[0] != strings.Split(one, ".")[0] {
-		t.Errorf("sealed with a key that is not active: %v", err)
+		t.Errorf("Seal failed or used an inactive key: %v", err)
 	}
 	var newer *NewerKeyError
 	for name, tc := range map[string]struct {
@@ -97,21 +97,20 @@ func TestGenerations(t *testing.T) {
 		}
 	}
 	if _, err := before.Open(Journey, two); !errors.Is(err, ErrInvalidToken) {
-		t.Errorf("a newer key of another purpose: %v", err)
+		t.Errorf("Open with a newer key of another purpose = %v, want ErrInvalidToken", err)
 	}
 	var missing *MissingKeyError
 	for _, how := range []realm.ClientSide{{Signing: realm.ES256, Encryption: realm.Direct}, {Signing: realm.HS256, Encryption: realm.RSAEncryption}} {
 		if _, err := before.Seal(Session, how, sample(Session)); !errors.As(err, &missing) || missing.Purpose != Session || missing.Algorithm.Symmetric() {
-			t.Errorf("%s without a key: %v", label(how), err)
+			t.Errorf("Seal with %s and no key = %v, want a MissingKeyError", label(how), err)
 		}
 	}
 	if _, err := before.Seal(Journey, how, sample(Journey)); !errors.As(err, &missing) || missing.Purpose != Journey {
-		t.Errorf("a journey without a key: %v", err)
+		t.Errorf("Seal of a journey without a key = %v, want a MissingKeyError", err)
 	}
 }
 
-// A token that is put together from parts of others, or of layers in another
-// order, is none.
+// A token that is assembled from parts of other tokens, or whose layers are in another order, is invalid.
 func TestLayersCannotBeMoved(t *testing.T) {
 	c := codec(t, allKeys(t))
 	k := c.keys()
@@ -156,16 +155,16 @@ func TestLayersCannotBeMoved(t *testing.T) {
 		"text after the claims":             signWith(Session, payloadClaims, inner(plain)+" "),
 	} {
 		if got, err := c.Open(Session, text); !errors.Is(err, ErrInvalidToken) {
-			t.Errorf("%s: opened %+v, %v", name, got, err)
+			t.Errorf("%s: Open = %+v, %v; want ErrInvalidToken", name, got, err)
 		}
 	}
 	if _, err := c.Open(Session, signWith(Session, payloadNestedJWE, direct)); err != nil {
-		t.Errorf("what is put together as it should be: %v", err)
+		t.Errorf("Open of a correctly assembled token: %v", err)
 	}
 }
 
-// An ECDSA signature has a twin with another s that verifies as well: a second
-// spelling of the same token, which is none.
+// ECDSA signatures are malleable: negating s gives a second valid signature for the same token. Open must reject
+// it.
 func TestSignaturesHaveNoTwin(t *testing.T) {
 	all := allKeys(t)
 	c := codec(t, all)
@@ -185,10 +184,10 @@ func TestSignaturesHaveNoTwin(t *testing.T) {
 			s.FillBytes(raw[half:])
 			twin := text[:at+1] + b64.EncodeToString(raw)
 			if _, err := c.Open(Session, twin); !errors.Is(err, ErrInvalidToken) {
-				t.Errorf("%s: the twin is taken: %v", how, err)
+				t.Errorf("%s: Open with the negated signature = %v, want ErrInvalidToken", how, err)
 			}
 			if payload, _ := joseVerify(t, all, Session, signingAlgorithms()[how], twin); len(payload) == 0 {
-				t.Errorf("%s: the twin is no signature at all", how)
+				t.Errorf("%s: go-jose does not accept the negated signature, so the test proves nothing", how)
 			}
 		}
 	}
@@ -209,7 +208,7 @@ func TestKeysPrintNothing(t *testing.T) {
 		out.Write(raw)
 		for _, hidden := range []string{string(k.Secret), hex.EncodeToString(k.Secret), base64.StdEncoding.EncodeToString(k.Secret), strings.Trim(fmt.Sprintf("%d", k.Secret), "[]")} {
 			if hidden != "" && strings.Contains(out.String(), hidden) {
-				t.Fatalf("%s: %q is shown", k.ID(), hidden)
+				t.Fatalf("%s: the output reveals the secret %q", k.ID(), hidden)
 			}
 		}
 		if k.Private != nil && !strings.Contains(out.String(), k.ID()+" [redacted]") {
@@ -219,7 +218,7 @@ func TestKeysPrintNothing(t *testing.T) {
 	}
 }
 
-// Any content comes back as it was, whatever it is sealed with.
+// Any content survives Seal and Open unchanged, with any settings.
 func TestAnyContent(t *testing.T) {
 	c := codec(t, allKeys(t))
 	ways := settings()

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// What we put together by hand, go-jose reads: it is the oracle of all forms.
+// We assemble tokens by hand, so go-jose serves as the oracle: it must read every token form.
 func TestGoJoseReadsOurs(t *testing.T) {
 	all := allKeys(t)
 	c := codec(t, all)
@@ -53,7 +53,7 @@ func TestGoJoseReadsOurs(t *testing.T) {
 	}
 }
 
-// find returns the key that go-jose works with.
+// find returns the key for a purpose and algorithm, in the form that go-jose expects.
 func find(t *testing.T, all []Key, p Purpose, a Algorithm, public bool) any {
 	t.Helper()
 	for _, k := range all {

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// privates are made once for all tests: RSA keys take their time.
+// privates returns RSA keys that all tests share, because generating them is slow.
 var privates = sync.OnceValue(func() map[string]crypto.Signer { //nolint:gochecknoglobals // never changed
 	made := map[string]crypto.Signer{}
 	for _, name := range []string{"one", "two"} {
@@ -27,7 +27,7 @@ var privates = sync.OnceValue(func() map[string]crypto.Signer { //nolint:gocheck
 	return made
 })
 
-// secretOf is a key that is the same in every run.
+// secretOf returns a secret that is the same in every run.
 func secretOf(label string, size int) []byte {
 	var out []byte
 	for i := 0; len(out) < size; i++ {
@@ -37,7 +37,7 @@ func secretOf(label string, size int) []byte {
 	return out[:size]
 }
 
-// keyFor makes the key of a purpose, an algorithm and a generation.
+// keyFor creates a key for a purpose, an algorithm and a generation.
 func keyFor(tb testing.TB, p Purpose, a Algorithm, generation uint32, active bool) Key {
 	tb.Helper()
 	k := Key{Purpose: p, Algorithm: a, Generation: generation, Active: active}
@@ -58,7 +58,7 @@ func keyFor(tb testing.TB, p Purpose, a Algorithm, generation uint32, active boo
 	return k
 }
 
-// allKeys has an active key for everything.
+// allKeys returns an active key for every purpose and algorithm.
 func allKeys(tb testing.TB) []Key {
 	tb.Helper()
 	var all []Key
@@ -79,7 +79,7 @@ func codec(tb testing.TB, all []Key) *Codec {
 	return New(func() *Keys { return keys }, rand.Reader)
 }
 
-// settings lists every way to seal that Check takes.
+// settings returns every combination of settings that ValidateSettings accepts.
 func settings() []realm.ClientSide {
 	var all []realm.ClientSide
 	for _, s := range []realm.Signing{realm.SigningNone, realm.HS256, realm.HS384, realm.HS512, realm.RS256, realm.ES256, realm.ES384, realm.ES512} {
@@ -115,5 +115,5 @@ func sample(p Purpose) Content {
 	return c
 }
 
-// Purposes lists them all.
+// Purposes returns all token purposes.
 func Purposes() []Purpose { return []Purpose{Session, Journey, PersistentCookie} }

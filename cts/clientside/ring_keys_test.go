@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// derive is HKDF of a secret that is the same in every run.
+// derive derives a key with HKDF from a fixed secret.
 func derive(_, label string, size int) []byte {
 	key, err := hkdf.Expand(sha256.New, bytes.Repeat([]byte{7}, 32), label, size)
 	if err != nil {
@@ -25,8 +25,7 @@ func derive(_, label string, size int) []byte {
 	return key
 }
 
-// Derived keys for ever: a member of the next release must derive what this one
-// does.
+// Key derivation must never change, because members of different releases must derive the same keys.
 func TestDerivedKeysStay(t *testing.T) {
 	r := rotated(t, InitialRing(), noon, time.Hour)
 	got := map[string]string{}
@@ -42,7 +41,7 @@ func TestDerivedKeysStay(t *testing.T) {
 		}
 		for _, k := range all {
 			if _, twice := got[k.ID()]; twice || len(k.Secret) != k.Algorithm.SecretSize() || k.Active != (k.Generation == 2) {
-				t.Errorf("%s: %d bytes, active %v, twice %v", k.ID(), len(k.Secret), k.Active, twice)
+				t.Errorf("%s is wrong: %d bytes, active %v, duplicate ID %v", k.ID(), len(k.Secret), k.Active, twice)
 			}
 			got[k.ID()] = hex.EncodeToString(k.Secret)
 		}
@@ -50,12 +49,12 @@ func TestDerivedKeysStay(t *testing.T) {
 	seen := map[string]string{}
 	for id, key := range got {
 		if other, twice := seen[key]; twice {
-			t.Errorf("%s and %s have one key", id, other)
+			t.Errorf("%s and %s have the same key", id, other)
 		}
 		seen[key] = id
 	}
 	if len(got) != 6+3*2*5 {
-		t.Errorf("%d keys", len(got))
+		t.Errorf("got %d keys, want 36", len(got))
 	}
 	for id, want := range map[string]string{
 		"authid 1":            hex.EncodeToString(derive("", "sojourn/1/authid-signing", 32)),
@@ -74,7 +73,7 @@ func TestDerivedKeysStay(t *testing.T) {
 	}
 }
 
-// sealedByFirst is a key as the first release has sealed it.
+// sealedByFirst is a private key that the first release encrypted.
 const sealedByFirst = "AfocRTcCYz7hdzBbqn8Xm7j9DoQUs2Osffm3s50KM7Dgu8zgLVIuYXB0/JSourR0XDnNCDoch/elmXwvjsmK5H6dezeREcUIDX5nImRSx7M+VtKLrJik9v7BIxSjkRNi0iM7OM7svyWvfL88qFm14468uq6+8Ck7jin44A5B9p4ge9DiHVD5rxALDoGL/4VcWr1loZJ0U3ZX+tNvfd6rhxRBnCnaRco="
 
 func TestSealedKeysStay(t *testing.T) {
@@ -119,11 +118,11 @@ func TestPrivateKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r.HasPrivateKey(algorithms[0]) {
-			t.Error("a ring has keys that are announced only")
+			t.Error("HasPrivateKey is true for a key that is announced but not active")
 		}
 		r = r.Activate(noon, time.Hour)
 		if got := r.PrivateKeyAlgorithms(); len(got) != len(algorithms) {
-			t.Errorf("the ring has %v", got)
+			t.Errorf("PrivateKeyAlgorithms = %v, want one for each generated key", got)
 		}
 		all, err := r.ClientSideKeys(p, derive, noon)
 		if err != nil {
@@ -132,25 +131,25 @@ func TestPrivateKeys(t *testing.T) {
 		if _, err := NewKeys(all); err != nil {
 			t.Error(err)
 		}
-		// In another place a sealed key is none: it names its own.
+		// An encrypted key is bound to its key ID, so it cannot be moved to another generation.
 		moved := InitialRing()
 		moved.Generations[0].Private = private
 		if _, err := moved.ClientSideKeys(p, derive, noon); !errors.Is(err, errCannotDecryptKey) {
-			t.Errorf("a key of generation 2 as generation 1: %v", err)
+			t.Errorf("using a key of generation 2 as generation 1 = %v, want errCannotDecryptKey", err)
 		}
 		if kept := r.WithoutUnreadableKeys(p, derive).PrivateKeyAlgorithms(); len(kept) != len(algorithms) {
-			t.Errorf("of keys that open %v are kept", kept)
+			t.Errorf("WithoutUnreadableKeys dropped readable keys: only %v remain", kept)
 		}
 		other := func(_, label string, size int) []byte { return derive("", "other"+label, size) }
 		if _, err := r.ClientSideKeys(p, other, noon); !errors.Is(err, errCannotDecryptKey) {
-			t.Errorf("a key of another cluster: %v", err)
+			t.Errorf("using a key of another cluster = %v, want errCannotDecryptKey", err)
 		}
 		if kept := r.WithoutUnreadableKeys(p, other).PrivateKeyAlgorithms(); len(kept) > 0 {
-			t.Errorf("of another cluster's keys %v are kept", kept)
+			t.Errorf("WithoutUnreadableKeys retained another cluster's keys: %v", kept)
 		}
 	}
 	if _, err := InitialRing().GeneratePrivateKey(SessionSigning, HS256, "", derive, rand.Reader); err == nil {
-		t.Error("made a private key for HS256")
+		t.Error("GeneratePrivateKey accepted the symmetric algorithm HS256")
 	}
 }
 
@@ -164,11 +163,11 @@ func TestEveryBitOfASealedKeyCounts(t *testing.T) {
 			changed := bytes.Clone(sealed)
 			changed[i] ^= 1 << bit
 			if _, err := openPrivateKey(DeriveFunc(derive).forSecret(""), "session.ES256.1", changed); !errors.Is(err, errCannotDecryptKey) {
-				t.Fatalf("bit %d of byte %d: %v", bit, i, err)
+				t.Fatalf("with bit %d of byte %d flipped: got %v, want errCannotDecryptKey", bit, i, err)
 			}
 		}
 		if _, err := openPrivateKey(DeriveFunc(derive).forSecret(""), "session.ES256.1", sealed[:i]); !errors.Is(err, errCannotDecryptKey) {
-			t.Fatalf("cut to %d bytes: %v", i, err)
+			t.Fatalf("truncated to %d bytes: got %v, want errCannotDecryptKey", i, err)
 		}
 	}
 }
@@ -182,7 +181,7 @@ func TestSecretsPrintNothing(t *testing.T) {
 	slog.New(slog.NewJSONHandler(&out, nil)).Info("x", "keys", s)
 	for _, hidden := range []string{hex.EncodeToString(s.Active), string(s.Active), strings.Trim(fmt.Sprintf("%d", s.Active[:5]), "[]"), base64.StdEncoding.EncodeToString(s.Active)} {
 		if strings.Contains(out.String(), hidden) {
-			t.Errorf("%q is shown in %s", hidden, out.String())
+			t.Errorf("the secret %q appears in the output %s", hidden, out.String())
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// made is a ring's next generation with a key for ES256.
+// made rotates a ring to a new generation that has an ES256 key.
 func made(t *testing.T, r Ring, at time.Time, keep time.Duration) Ring {
 	t.Helper()
 	sealed, err := r.GeneratePrivateKey(GrantSigning, ES256, "", derive, rand.Reader)
@@ -22,8 +22,8 @@ func made(t *testing.T, r Ring, at time.Time, keep time.Duration) Ring {
 	return next.Activate(at, keep)
 }
 
-// An application that has read the keys a moment before a rotation can check what is signed until
-// it reads them again.
+// A new key is published before it signs. An application that fetched the keys just before a rotation can therefore
+// verify all signatures until its next fetch.
 func TestKeysArePublicBeforeTheySign(t *testing.T) {
 	const day = 24 * time.Hour
 	first := made(t, InitialRing(), noon, day)
@@ -52,16 +52,16 @@ func TestKeysArePublicBeforeTheySign(t *testing.T) {
 		}
 	}
 	if at := second.NextChange(noon.Add(day)); !at.Equal(noon.Add(day + PublicationDelay)) {
-		t.Errorf("the keys change at %s", at)
+		t.Errorf("NextChange = %s, want the end of the publication delay", at)
 	}
 	announced, err := first.Announce(noon.Add(day), "", first.Generations[1].Private)
 	if err != nil || announced.SigningGeneration(ES256, noon.Add(3*day)) != 2 {
-		t.Errorf("what is announced signs, and nobody knows whether all members have it: %v", err)
+		t.Errorf("an announced key must not sign, because some members may not have it yet: %v", err)
 	}
 }
 
-// Who rotates often loses the oldest keys and no rotation, as long as nothing is shown that they
-// have signed.
+// Frequent rotations drop the oldest keys instead of failing, but only if ID tokens signed with those keys are no
+// longer in use.
 func TestRoomForKeysThatSign(t *testing.T) {
 	r := InitialRing()
 	at := noon
@@ -70,7 +70,7 @@ func TestRoomForKeysThatSign(t *testing.T) {
 		at = at.Add(time.Hour)
 	}
 	if n := len(r.Accepted(at)); n != MaxGenerations {
-		t.Errorf("%d generations are accepted", n)
+		t.Errorf("%d generations are accepted, want MaxGenerations", n)
 	}
 	for range MaxGenerations {
 		full, err := r.DropOldestIfFull(at, 24*time.Hour).Announce(at, "", nil)
@@ -79,5 +79,5 @@ func TestRoomForKeysThatSign(t *testing.T) {
 		}
 		r = full.Activate(at, 1000*time.Hour)
 	}
-	t.Error("keys are given up whose ID tokens are still shown")
+	t.Error("the ring dropped keys whose ID tokens may still be in use")
 }

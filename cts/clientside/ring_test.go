@@ -34,44 +34,44 @@ func TestRotation(t *testing.T) {
 	first := InitialRing()
 	announced, err := first.Announce(noon, "", nil)
 	if err != nil || announced.Active != 1 || announced.NextGeneration() != 2 || first.NextGeneration() != 2 {
-		t.Fatalf("announced %+v, %v", announced, err)
+		t.Fatalf("Announce = %+v, %v; want generation 1 active and 2 next", announced, err)
 	}
 	if again, err := announced.Announce(noon.Add(time.Hour), "", nil); err != nil || !reflect.DeepEqual(again, announced) {
-		t.Errorf("announced again: %+v, %v", again, err)
+		t.Errorf("a second Announce = %+v, %v; want no change", again, err)
 	}
 	if !reflect.DeepEqual(first.Activate(noon, time.Hour), first) {
-		t.Error("used what is not announced")
+		t.Error("Activate changed a ring that has no announced generation")
 	}
 	used := announced.Activate(noon, time.Hour)
 	if _, there := used.Announced(); used.Active != 2 || there {
-		t.Errorf("used %+v", used)
+		t.Errorf("after Activate the ring is %+v, want generation 2 active and none announced", used)
 	}
 	for at, want := range map[time.Duration][]uint32{0: {1, 2}, time.Hour - 1: {1, 2}, time.Hour: {2}} {
 		if got := numbers(used.Accepted(noon.Add(at))); !slices.Equal(got, want) {
-			t.Errorf("after %s %v are accepted, want %v", at, got, want)
+			t.Errorf("after %s, generations %v are accepted, want %v", at, got, want)
 		}
 	}
 	if got := used.NextChange(noon); !got.Equal(noon.Add(time.Hour)) {
-		t.Errorf("changes at %s", got)
+		t.Errorf("NextChange = %s, want one hour after the rotation", got)
 	}
 	if got := used.NextChange(noon.Add(time.Hour)); !got.IsZero() {
-		t.Errorf("changes again at %s", got)
+		t.Errorf("NextChange after the old generation expired = %s, want zero", got)
 	}
 	if len(first.Generations) != 1 || announced.Generations[0].Until != (time.Time{}) {
-		t.Error("a ring was changed")
+		t.Error("Announce or Activate modified its receiver")
 	}
 }
 
-// A rotation ends older generations sooner, never later.
+// A rotation can shorten the validity of older generations, but never extends it.
 func TestKeepIsNeverLonger(t *testing.T) {
 	r := rotated(t, InitialRing(), noon, time.Hour)
 	r = rotated(t, r, noon.Add(time.Minute), 24*time.Hour)
 	if got := r.Generations[0].Until; !got.Equal(noon.Add(time.Hour)) {
-		t.Errorf("generation 1 ends at %s", got)
+		t.Errorf("generation 1 expires at %s, want one hour after the first rotation", got)
 	}
 	r = rotated(t, r, noon.Add(2*time.Minute), 0)
 	if got := numbers(r.Accepted(noon.Add(2 * time.Minute))); !slices.Equal(got, []uint32{4}) {
-		t.Errorf("%v are accepted after a rotation that keeps nothing", got)
+		t.Errorf("generations %v are accepted after a rotation with zero retention, want only 4", got)
 	}
 }
 
@@ -81,16 +81,16 @@ func TestFull(t *testing.T) {
 		r = rotated(t, r, noon, time.Hour)
 	}
 	if _, err := r.Announce(noon, "", nil); !errors.Is(err, ErrRingFull) {
-		t.Errorf("announced one too many: %v", err)
+		t.Errorf("Announce on a full ring = %v, want ErrRingFull", err)
 	}
 	r, err := r.Announce(noon.Add(time.Hour), "", nil)
 	if err != nil || len(r.Generations) != 2 {
-		t.Errorf("%d generations, %v, once the others have ended", len(r.Generations), err)
+		t.Errorf("got %d generations, %v after the old ones expired; want 2", len(r.Generations), err)
 	}
 }
 
-// Whatever is done in whatever order: a ring decodes to itself, one generation
-// is active, and what was active is accepted for as long as was promised.
+// After any sequence of operations, a ring survives encoding and decoding, its active generation is accepted, and
+// each earlier generation is accepted for exactly as long as promised.
 func TestRingsAreSound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, now := InitialRing(), noon
@@ -125,7 +125,7 @@ func TestRingsAreSound(t *testing.T) {
 				}
 			}
 			if !slices.Contains(accepted, r.Active) {
-				t.Fatalf("the active one is not accepted: %+v", r)
+				t.Fatalf("the active generation is not accepted: %+v", r)
 			}
 		}
 	})
@@ -149,12 +149,12 @@ func TestDecodeRefuses(t *testing.T) {
 		"bytes that are no key": `{"version":1,"active":1,"generations":[{"number":1,"private":{"RS256":7}}]}`,
 	} {
 		if r, err := DecodeRing([]byte(body)); !errors.Is(err, ErrInvalidRing) {
-			t.Errorf("%s: %+v, %v", name, r, err)
+			t.Errorf("%s: DecodeRing = %+v, %v; want ErrInvalidRing", name, r, err)
 		}
 	}
 }
 
-// The stored form, for ever.
+// The stored format of a ring must never change.
 func TestDocument(t *testing.T) {
 	r := rotated(t, InitialRing(), noon, 30*24*time.Hour)
 	r.Generations[1].Private = map[Algorithm][]byte{ES256: {1, 2, 3}}
@@ -176,12 +176,12 @@ func TestEveryAlgorithmHasOneRing(t *testing.T) {
 				}
 			}
 			if !there || count != 1 {
-				t.Errorf("%s %s: in %d rings, %q", tokens, a, count, p)
+				t.Errorf("%s %s is in %d rings, want 1; RingFor = %q", tokens, a, count, p)
 			}
 		}
 	}
 	if _, there := RingFor(Session, "PS256"); there {
-		t.Error("a ring for an algorithm that nobody knows")
+		t.Error("RingFor returned a ring for an unknown algorithm")
 	}
 }
 
@@ -195,7 +195,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		again, err := DecodeRing(r.Encode())
 		if err != nil || fmt.Sprint(again) != fmt.Sprint(r) {
-			t.Fatalf("%+v encodes to what decodes to %+v, %v", r, again, err)
+			t.Fatalf("after encoding and decoding, %+v became %+v, %v", r, again, err)
 		}
 		if !slices.ContainsFunc(r.Accepted(noon), func(g Generation) bool { return g.Number == r.Active }) {
 			t.Fatalf("the active generation of %s is not accepted", body)

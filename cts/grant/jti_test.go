@@ -26,7 +26,7 @@ func TestOnce(t *testing.T) {
 		})
 	}
 	if used.Wait(); won.Load() != 1 {
-		t.Errorf("%d of 8 were the first", won.Load())
+		t.Errorf("%d of 8 concurrent calls consumed the same JTI, want 1", won.Load())
 	}
 	for _, other := range [][2]string{{"app", "2"}, {"other", "1"}, {`app" "1`, ""}} {
 		if err := s.ConsumeJTI(t.Context(), "/", other[0], other[1], until); err != nil {

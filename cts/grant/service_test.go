@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// stand gives tokens over a real store, whose clock tests move.
+// stand is a grant service on a real store, with a fake clock.
 type stand struct {
 	*grant.Service
 
@@ -26,8 +26,8 @@ type stand struct {
 	store  *failing
 	clock  *ctstest.Clock
 	keys   *grant.Keys
-	life   time.Duration // of what the realm gives now
-	lacks  error         // why this member may not have all keys
+	life   time.Duration // the realm's current maximum token lifetime
+	lacks  error         // the error to return if this member's keys may be outdated
 }
 
 func newStand(tb testing.TB) *stand {
@@ -46,7 +46,7 @@ func newStand(tb testing.TB) *stand {
 	return s
 }
 
-// keysOf are those of generations, of which the first seals.
+// keysOf returns the keys of the given generations. The first one is active.
 func keysOf(tb testing.TB, generations ...byte) *grant.Keys {
 	tb.Helper()
 	var all [][]byte
@@ -64,7 +64,7 @@ func anns() grant.Grant {
 	return grant.Grant{Realm: "/alpha", Client: "app", Username: "ann", Scopes: []string{"openid"}, Session: session.ID{7}}
 }
 
-// begin is a grant of now.
+// begin creates a grant at the current time.
 func (s *stand) begin(tb testing.TB, g grant.Grant) grant.Grant {
 	tb.Helper()
 	g, err := s.NewGrant(tb.Context(), g)
@@ -74,7 +74,7 @@ func (s *stand) begin(tb testing.TB, g grant.Grant) grant.Grant {
 	return g
 }
 
-// used is a grant whose code was used, for tokens that are good for a life.
+// used creates a grant and redeems its code for tokens with the given lifetime.
 func (s *stand) used(t *testing.T, g grant.Grant, life time.Duration) grant.Grant {
 	t.Helper()
 	g = s.begin(t, g)
@@ -88,7 +88,7 @@ func (s *stand) used(t *testing.T, g grant.Grant, life time.Duration) grant.Gran
 	return g
 }
 
-// good reports whether a token of a kind is.
+// good reports whether text is a valid token of kind k.
 func (s *stand) good(t *testing.T, k grant.Kind, text string) bool {
 	t.Helper()
 	_, err := s.Open(t.Context(), k, text)
@@ -101,8 +101,8 @@ func (s *stand) good(t *testing.T, k grant.Kind, text string) bool {
 func TestWhatIsTakenBack(t *testing.T) {
 	for name, c := range map[string]struct {
 		end func(*stand, grant.Token) error
-		// gone are the token itself, another of its grant, another of its session, and one of
-		// the same user's in another session.
+		// gone says which tokens must be revoked: the token itself, another token of its grant, another token of
+		// its session, and a token of the same user in another session.
 		gone [4]bool
 	}{
 		"a token": {func(s *stand, x grant.Token) error { return s.RevokeToken(t.Context(), x) }, [4]bool{true}},
@@ -134,18 +134,19 @@ func TestWhatIsTakenBack(t *testing.T) {
 				s.clock.Advance(after)
 				for i, text := range texts {
 					if good := s.good(t, grant.Access, text); good == c.gone[i] {
-						t.Errorf("token %d is good after %s: %v", i, after, good)
+						t.Errorf("token %d after %s: valid is %v, want the opposite", i, after, good)
 					}
 				}
 			}
 			if fresh := s.Seal(grant.Token{Grant: s.begin(t, elsewhere), Kind: grant.Access}, time.Hour); !s.good(t, grant.Access, fresh) {
-				t.Error("what is given afterwards is not good")
+				t.Error("a token issued after the revocation is invalid")
 			}
 		})
 	}
 }
 
-// Who takes back what an application has takes back each page's sign-in of a week.
+// Revoke handles many grants in one call. Revoking an application's access can cover a week of sign-ins, one for
+// each page load.
 func TestManyAreTakenBack(t *testing.T) {
 	s := newStand(t)
 	var all []grant.Grant
@@ -162,30 +163,30 @@ func TestManyAreTakenBack(t *testing.T) {
 	}
 	for i, text := range texts {
 		if s.good(t, grant.Access, text) != (i == 0) {
-			t.Errorf("of %d, of which all but the first were taken back, the one at %d is good: %t", len(all), i, i != 0)
+			t.Errorf("after revoking all but the first of %d grants, token %d is valid: %t, want the opposite", len(all), i, i != 0)
 		}
 	}
 	if left, err := s.ListByUser(t.Context(), all[0].Realm, all[0].Username); err != nil || len(left) != 1 {
-		t.Errorf("%d grants are left, %v", len(left), err)
+		t.Errorf("%d grants are left, %v; want 1", len(left), err)
 	}
 }
 
-// Who makes lives shorter does not bring back what a logout has ended.
+// Shortening the realm's token lifetimes does not make tokens valid again that a logout has revoked.
 func TestLivesBecomeShorter(t *testing.T) {
 	s := newStand(t)
 	g := s.used(t, anns(), 30*24*time.Hour)
 	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, 30*24*time.Hour)
-	s.life = 0 // the realm gives nothing any more
+	s.life = 0 // the realm no longer issues tokens
 	if err := s.RevokeSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
 		t.Fatal(err)
 	}
 	s.clock.Advance(29 * 24 * time.Hour)
 	if s.good(t, grant.Refresh, text) {
-		t.Error("a refresh token is good again")
+		t.Error("a revoked refresh token became valid again")
 	}
 }
 
-// Whatever is configured, nothing is good for longer than what was taken back is remembered.
+// With any configuration, no token is valid for longer than revocations are retained.
 func TestNoLifeIsEndless(t *testing.T) {
 	s := newStand(t)
 	s.life = 200 * 366 * 24 * time.Hour
@@ -196,24 +197,24 @@ func TestNoLifeIsEndless(t *testing.T) {
 	}
 	s.clock.Advance(realm.MaxGrantLifetime - time.Second)
 	if s.good(t, grant.Refresh, text) {
-		t.Error("a token that was taken back is good again")
+		t.Error("a revoked token became valid again")
 	}
 	other := s.Seal(grant.Token{Grant: s.begin(t, grant.Grant{Realm: "/alpha", Client: "app", Username: "ben"}), Kind: grant.Refresh, Seq: 1}, s.life)
 	s.clock.Advance(realm.MaxGrantLifetime)
 	if s.good(t, grant.Refresh, other) {
-		t.Error("a token is good for more than a year")
+		t.Error("a token is valid for longer than MaxGrantLifetime")
 	}
 }
 
-// The end of a session costs nothing where nothing can have been given.
-// crowded has more grants of each user than are looked at.
+// crowded is a store in which every user has more grants than the service lists.
 type crowded struct{ grant.Store }
 
 func (crowded) ListTokens(_ context.Context, _ token.Kind, _ []byte, limit int) ([]token.Token, error) {
 	return make([]token.Token, limit), nil
 }
 
-// Whoever has an account cannot fill the memory of all members with what was taken back.
+// A user with very many grants cannot fill the members' memory with revocations, because revoking one grant then
+// revokes all of them with a single record.
 func TestManyGrants(t *testing.T) {
 	s := newStand(t)
 	c := s.config
@@ -222,13 +223,13 @@ func TestManyGrants(t *testing.T) {
 	text := func(g grant.Grant) string { return s.Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour) }
 	one, other := s.used(t, anns(), time.Hour), s.used(t, anns(), time.Hour)
 	if err := s.Revoke(t.Context(), one); err != nil || s.good(t, grant.Access, text(one)) || s.good(t, grant.Access, text(other)) {
-		t.Errorf("one of very many: %v", err)
+		t.Errorf("revoking one of very many grants did not revoke all of them: error %v", err)
 	}
 	if at, err := s.store.RevokedBefore(t.Context(), session.GrantKey(one.ID)); err != nil || !at.IsZero() {
-		t.Errorf("it is remembered by itself: %v, %v", at, err)
+		t.Errorf("the grant has its own revocation record: %v, %v", at, err)
 	}
 	if !s.good(t, grant.Access, text(s.begin(t, anns()))) {
-		t.Error("nothing can be given any more")
+		t.Error("a grant created after the revocation is invalid")
 	}
 }
 
@@ -237,7 +238,7 @@ func TestNothingToTakeBack(t *testing.T) {
 	s.life = 0
 	before := s.store.Applied()
 	if err := s.RevokeSession(t.Context(), "/alpha", "ann", session.ID{1}); err != nil || s.store.Applied() != before {
-		t.Errorf("%d entries, %v", s.store.Applied()-before, err)
+		t.Errorf("RevokeSession wrote %d log entries, %v; want none in a realm that issues no tokens", s.store.Applied()-before, err)
 	}
 }
 
@@ -248,7 +249,7 @@ func TestOf(t *testing.T) {
 	other := anns()
 	other.Client = "other"
 	last := s.used(t, other, time.Hour)
-	s.begin(t, anns()) // whose code nobody has used
+	s.begin(t, anns()) // its code is never redeemed
 	clients := func() string {
 		all, err := s.ListByUser(t.Context(), "/alpha", "Ann")
 		if err != nil {
@@ -261,21 +262,21 @@ func TestOf(t *testing.T) {
 		return fmt.Sprint(names)
 	}
 	if got := clients(); got != "[other app]" {
-		t.Errorf("ann has given %s", got)
+		t.Errorf("ann's grants are %s, want [other app]", got)
 	}
 	if err := s.Revoke(t.Context(), last); err != nil {
 		t.Fatal(err)
 	}
 	if got := clients(); got != "[app]" {
-		t.Errorf("then %s", got)
+		t.Errorf("after the revocation, ann's grants are %s, want [app]", got)
 	}
 	s.clock.Advance(time.Hour)
 	if got := clients(); got != "[]" {
-		t.Errorf("in the end %s", got)
+		t.Errorf("after expiry, ann's grants are %s, want none", got)
 	}
 }
 
-// No second of grace is given where none is set, though clocks differ.
+// Without a grace period, a refresh token cannot be reused, even on a member whose clock is behind.
 func TestNoGrace(t *testing.T) {
 	s := newStand(t)
 	g := s.used(t, anns(), time.Hour)
@@ -283,9 +284,9 @@ func TestNoGrace(t *testing.T) {
 	if err := s.RotateRefreshToken(t.Context(), first, time.Hour, 0); err != nil {
 		t.Fatal(err)
 	}
-	s.clock.Advance(-time.Second) // another member's
+	s.clock.Advance(-time.Second) // as on a member whose clock is behind
 	if err := s.RotateRefreshToken(t.Context(), first, time.Hour, 0); !errors.Is(err, grant.ErrAlreadyUsed) {
-		t.Errorf("a refresh token once more: %v", err)
+		t.Errorf("reusing a refresh token = %v, want ErrAlreadyUsed", err)
 	}
 }
 
@@ -310,29 +311,29 @@ func TestKeysOfGrants(t *testing.T) {
 	text := s.Seal(grant.Token{Grant: s.begin(t, anns()), Kind: grant.Access}, time.Hour)
 	s.keys = keysOf(t, 2, 1)
 	if !s.good(t, grant.Access, text) || s.good(t, grant.Refresh, text) || s.good(t, grant.Access, text[:len(text)-1]) {
-		t.Error("a token of the key before is taken for another kind or text, or not at all")
+		t.Error("a token of the previous key must be valid, but not as another kind or when truncated")
 	}
 	s.keys = keysOf(t, 3)
 	if s.good(t, grant.Access, text) {
-		t.Error("a token is good whose key is gone")
+		t.Error("a token is valid although its key was removed")
 	}
 	s.lacks = errAway
 	if _, err := s.Open(t.Context(), grant.Access, text); !errors.Is(err, errAway) {
-		t.Errorf("a member that may lack a key says %v", err)
+		t.Errorf("Open on a member whose keys may be outdated = %v, want errAway", err)
 	}
 	if s.good(t, grant.Access, "no token") {
-		t.Error("nonsense is good")
+		t.Error("a malformed token is valid")
 	}
 	if said := fmt.Sprintf("%v %+v %#v", s.keys, s.keys, s.keys); strings.Contains(said, "{") {
-		t.Errorf("keys print as %s", said)
+		t.Errorf("formatting the keys reveals their fields: %s", said)
 	}
 }
 
-// FuzzOpen gives a cluster texts of others. None is a token but those that it made.
+// FuzzOpen checks that Open accepts no text except the token that the service issued.
 func FuzzOpen(f *testing.F) {
 	s := newStand(f)
 	secret := make([]byte, 32)
-	_, _ = rand.Read(secret) // never fails: each process of a fuzzing run has another one, and takes no text of the others
+	_, _ = rand.Read(secret) // never fails; each fuzzing process gets its own key, and rejects the others' tokens
 	var err error
 	if s.keys, err = grant.NewKeys(clientside.Secrets{Active: secret}); err != nil {
 		f.Fatal(err)
@@ -349,7 +350,7 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// BenchmarkOpen is what introspection costs, while many logouts are remembered.
+// BenchmarkOpen measures token introspection while the store holds many logout revocations.
 func BenchmarkOpen(b *testing.B) {
 	s := newStand(b)
 	text := s.Seal(grant.Token{Grant: s.begin(b, anns()), Kind: grant.Access}, time.Hour)

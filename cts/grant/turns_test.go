@@ -15,18 +15,18 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// fate is what becomes of a write.
+// fate is the outcome of a write.
 type fate int
 
 const (
 	done fate = iota
-	lost      // it never was
-	late      // it was, and nobody was told
+	lost      // not applied
+	late      // applied, but the caller gets an error
 )
 
 var errAway = &unavailable.Error{Reason: "the leader has changed"}
 
-// failing is a store whose writes fail as next says, known or not.
+// failing is a store in which next decides the outcome of each write.
 type failing struct {
 	*cts.Store
 
@@ -57,8 +57,8 @@ func (f *failing) RevokeBefore(ctx context.Context, key session.RevocationKey, b
 	return err
 }
 
-// Of a grant's tokens each is good once, and again within the grace. One that comes later ends the
-// grant; a write that was not done changes nothing.
+// Each code and refresh token of a grant can be used once, and a refresh token again within the grace period. Later
+// reuse revokes the grant. A write that was not applied changes nothing.
 func TestTurns(t *testing.T) {
 	const (
 		life  = time.Hour
@@ -80,7 +80,7 @@ func TestTurns(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		// texts are the code and the refresh tokens that were given, each with its turn's number.
+		// texts holds the code and the issued refresh tokens, indexed by sequence number.
 		texts := []string{s.Seal(grant.Token{Grant: g, Kind: grant.Code}, life)}
 		turn, ended := 0, false
 		var turned time.Time
@@ -94,7 +94,7 @@ func TestTurns(t *testing.T) {
 			}
 			one, err := s.Open(t.Context(), kind, texts[i])
 			if ended != errors.Is(err, grant.ErrInvalidToken) || !ended && err != nil {
-				rt.Fatalf("token %d of %d, ended %v: %v", i, turn, ended, err)
+				rt.Fatalf("Open of token %d (next is %d, grant revoked: %v) returned the wrong result: %v", i, turn, ended, err)
 			}
 			if ended {
 				return
@@ -116,7 +116,7 @@ func TestTurns(t *testing.T) {
 				want = grant.ErrAlreadyUsed
 			}
 			if !errors.Is(err, want) {
-				rt.Fatalf("token %d while %d is next, again %v: %v, want %v", i, turn, again, err, want)
+				rt.Fatalf("using token %d (next is %d, within the grace period: %v) = %v, want %v", i, turn, again, err, want)
 			}
 			if i == turn && put != lost {
 				turn, turned = turn+1, now

@@ -217,7 +217,7 @@ func TestRepeatedLogoutCompletesFailedOne(t *testing.T) {
 			f.track("ann", 1, "wiki")
 			f.store.failPut = func(put token.Put) bool { return put.Kind == kind }
 			if f.NotifySession(f.t.Context(), "/alpha", "ann", session.ID{1}, session.Logout) == nil {
-				f.t.Error("the logout succeeds without the store")
+				f.t.Error("the logout succeeded although the store write failed")
 			}
 			synctest.Wait()
 			f.store.failPut = nil
@@ -288,7 +288,7 @@ func TestHangingApplicationDelaysNoOther(t *testing.T) {
 		}
 		f.expect("shop/abandoned:5 wiki/delivered:45")
 		if s := f.status("shop"); s.Pending != testQueueLimit || len(s.Failures) != 5 || hanging.Load() != maxWorkersPerClient {
-			f.t.Errorf("%d pending, %d failures, %d requests", s.Pending, len(s.Failures), hanging.Load())
+			f.t.Errorf("got %d pending, %d failures and %d requests; want a full queue, 5 failures and maxWorkersPerClient requests", s.Pending, len(s.Failures), hanging.Load())
 		}
 		f.setLeader(false)
 		f.expect("")
@@ -306,7 +306,7 @@ func TestRetryDelayIsBoundedAndGrows(t *testing.T) {
 				return
 			}
 			if attempts >= maxAttempts || delay < max(previous, firstRetryDelay) || delay > maxRetryDelay {
-				t.Fatalf("attempt %d is followed by %s, after %s", attempts, delay, previous)
+				t.Fatalf("attempt %d has the delay %s after %s, want a bounded delay that never shrinks", attempts, delay, previous)
 			}
 			previous = delay
 		}
@@ -323,7 +323,7 @@ func FuzzDecodeNotification(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		var first, second Notification
 		if decode(body, &first) && (!decode(encode(&first), &second) || first != second) {
-			t.Errorf("%+v becomes %+v", first, second)
+			t.Errorf("after encoding and decoding, %+v became %+v", first, second)
 		}
 	})
 }

@@ -16,7 +16,7 @@ func TestDeviceOf(t *testing.T) {
 		"curl/8.5.0": "curl", "": "", "<script>/1": "", "Go-http-client/1.1": "Go-http-client",
 	} {
 		if got := session.DescribeDevice(agent); got != want {
-			t.Errorf("%q is %q, want %q", agent, got, want)
+			t.Errorf("DescribeDevice(%q) = %q, want %q", agent, got, want)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"sojourn/cts/session"
 )
 
-// A handle names what it was made of: of a session that its holder keeps also
-// until when to deny it, rounded up.
+// A handle contains its session's ID. The handle of a client-side session also contains the expiry of its
+// revocation, rounded up to a second.
 func TestHandleNamesItsSession(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		x := session.New(session.Policy{
@@ -23,10 +23,10 @@ func TestHandleNamesItsSession(t *testing.T) {
 		id, err := h.ID()
 		denial, held := h.Revocation()
 		if err != nil || id != x.ID || held != x.ClientSide {
-			rt.Fatalf("%s names %s, client-side %t, %v", h, id, held, err)
+			rt.Fatalf("handle %s has the wrong content: ID %s, client-side %t, %v", h, id, held, err)
 		}
 		if late := denial.Until.Sub(x.MaxExpires()); held && (denial.ID != x.ID || late < 0 || late >= time.Second) {
-			rt.Fatalf("%s is denied until %v, want %v", h, denial.Until, x.MaxExpires())
+			rt.Fatalf("the revocation for %s lasts until %v, want %v", h, denial.Until, x.MaxExpires())
 		}
 	})
 }
@@ -34,7 +34,7 @@ func TestHandleNamesItsSession(t *testing.T) {
 func TestKeptByHolder(t *testing.T) {
 	tests := map[string]struct {
 		max  time.Duration
-		want time.Duration // from creation to end
+		want time.Duration // from creation to expiry
 	}{
 		"as it is":          {2 * time.Hour, 2 * time.Hour},
 		"a broken second":   {1500 * time.Millisecond, time.Second},
@@ -49,10 +49,10 @@ func TestKeptByHolder(t *testing.T) {
 			x.LastAccess = start.Add(time.Hour)
 			got := x.AsClientSide()
 			if !got.ClientSide || got.Policy.MaxIdle != 0 || !got.LastAccess.Equal(start) || got.Policy.MaxSession != tt.want {
-				t.Errorf("%+v", got)
+				t.Errorf("AsClientSide = %+v, want no idle timeout and the expected lifetime", got)
 			}
 			if d := got.Revocation(); d.ID != x.ID || !d.Until.Equal(start.Add(tt.want)) {
-				t.Errorf("denied by %+v", d)
+				t.Errorf("Revocation = %+v, want the session's ID and expiry", d)
 			}
 		})
 	}
@@ -65,7 +65,7 @@ func TestCarries(t *testing.T) {
 		t.Errorf("token %q, want %q: tokens of a released version must stay readable", string(token), want)
 	}
 	if text, ok := token.ClientSideJWT(); !ok || text != "a.b.c" {
-		t.Errorf("carries %q, %t", text, ok)
+		t.Errorf("ClientSideJWT = %q, %t; want a.b.c", text, ok)
 	}
 	stored := testKeys().NewToken([16]byte{1}, 1, "01")
 	for name, text := range map[string]session.TokenID{
@@ -74,18 +74,18 @@ func TestCarries(t *testing.T) {
 		"long extensions": session.TokenID("*" + strings.Repeat("A", 300) + "*x"),
 	} {
 		if text, ok := text.ClientSideJWT(); ok {
-			t.Errorf("%s carries %q", name, text)
+			t.Errorf("%s: ClientSideJWT accepted the token and returned %q", name, text)
 		}
 	}
 	if _, _, err := testKeys().Parse(token); err == nil {
-		t.Error("it is a stored session's as well")
+		t.Error("Parse accepted a client-side token as a server-side token")
 	}
 }
 
 func TestCarriesAllocatesNothing(t *testing.T) {
 	token := session.NewClientSideToken("a.b.c", "01")
 	if n := testing.AllocsPerRun(100, func() { _, _ = token.ClientSideJWT() }); n != 0 {
-		t.Errorf("Carries allocates %v times", n)
+		t.Errorf("ClientSideJWT allocates %v times, want 0", n)
 	}
 }
 
@@ -94,12 +94,12 @@ func TestProtected(t *testing.T) {
 		"AMCtxId", "XUSRef", "NodeType", "AuthLevel", "Service", "UserId", "sun.am.UniversalIdentifier", "successURL", "amlbcookie", "Host", "am.protected.proved",
 	} {
 		if !session.IsProtectedProperty(name) {
-			t.Errorf("%s may be changed", name)
+			t.Errorf("%s is not protected", name)
 		}
 	}
 	for _, name := range []string{"", "mine", "amctxid", "am.protected.x"} {
 		if session.IsProtectedProperty(name) {
-			t.Errorf("%s is protected", name)
+			t.Errorf("%s is protected, but should not be", name)
 		}
 	}
 }
@@ -113,9 +113,9 @@ func FuzzHandle(f *testing.F) {
 		denial, held := h.Revocation()
 		switch {
 		case held && (err != nil || denial.ID != id):
-			t.Errorf("%q: %v, but denies %s", text, err, denial.ID)
+			t.Errorf("ID and Revocation disagree on %q: ID returns error %v, and the revocation is for %s", text, err, denial.ID)
 		case err == nil && !held && id.Handle() != h:
-			t.Errorf("%q has another spelling, %q", text, id.Handle())
+			t.Errorf("the handle %q was accepted, but its canonical form is %q", text, id.Handle())
 		}
 	})
 }
@@ -125,7 +125,7 @@ func FuzzCarries(f *testing.F) {
 	f.Add("*AA*x")
 	f.Fuzz(func(t *testing.T, text string) {
 		if inside, ok := session.TokenID(text).ClientSideJWT(); ok && !strings.HasSuffix(text, "*"+inside) {
-			t.Errorf("%q carries %q", text, inside)
+			t.Errorf("ClientSideJWT of %q = %q, which is not its suffix", text, inside)
 		}
 	})
 }

@@ -13,8 +13,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// minutesOld is a session that was created so many minutes before start, used so
-// many minutes before, and lives two hours, half an hour idle.
+// minutesOld returns a session that was created and last used the given minutes before start. Its maximum lifetime
+// is two hours, and its idle timeout 30 minutes.
 func minutesOld(n byte, created, used int) session.Session {
 	s := session.New(session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute},
 		session.Principal{}, start.Add(-time.Duration(created)*time.Minute))
@@ -30,11 +30,11 @@ func TestEvict(t *testing.T) {
 		deny  = realm.DenyAccess
 		fails = "denied"
 	)
-	first := minutesOld(1, 100, 0)  // the oldest, ends in 20 minutes by its longest life
-	second := minutesOld(2, 50, 25) // ends in 5 minutes
-	third := minutesOld(3, 10, 10)  // ends in 20 minutes
-	idle := minutesOld(4, 60, 30)   // has just ended by idleness, as far as is known here
-	over := minutesOld(5, 120, 0)   // has just ended by its longest life
+	first := minutesOld(1, 100, 0)  // the oldest; reaches its maximum lifetime in 20 minutes
+	second := minutesOld(2, 50, 25) // expires in 5 minutes
+	third := minutesOld(3, 10, 10)  // expires in 20 minutes
+	idle := minutesOld(4, 60, 30)   // has just timed out, as far as this member knows
+	over := minutesOld(5, 120, 0)   // has just reached its maximum lifetime
 	tests := map[string]struct {
 		limit  int
 		action realm.QuotaAction
@@ -62,7 +62,7 @@ func TestEvict(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ends, err := session.SelectEvictions(realm.Quota{Limit: test.limit, Action: test.action}, start, test.others)
 			if got := shown(ends, err); got != test.want {
-				t.Errorf("ends %s, want %s", got, test.want)
+				t.Errorf("evictions = %s, want %s", got, test.want)
 			}
 		})
 	}
@@ -79,8 +79,8 @@ func shown(ends []session.Eviction, err error) string {
 	return fmt.Sprint(texts)
 }
 
-// The slow twin makes room one session at a time, looking through all that are
-// left each time.
+// slowly is the reference model of SelectEvictions. It evicts one session at a time, and scans all remaining
+// sessions for each.
 func slowly(q realm.Quota, now time.Time, others []session.Session) ([]session.Eviction, error) {
 	if q.Limit == 0 {
 		return nil, nil
@@ -153,7 +153,7 @@ func TestEvictAgainstSlowModel(t *testing.T) {
 		want, wantErr := slowly(q, start, others)
 		got, err := session.SelectEvictions(q, start, slices.Clone(others))
 		if !errors.Is(err, wantErr) || fmt.Sprint(got) != fmt.Sprint(want) {
-			rt.Fatalf("%+v of %v\nends %v, %v\nwant %v, %v", q, others, got, err, want, wantErr)
+			rt.Fatalf("quota %+v with sessions %v\nevicts %v, %v\nwant   %v, %v", q, others, got, err, want, wantErr)
 		}
 		live := 1
 		for _, x := range others {

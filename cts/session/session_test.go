@@ -18,8 +18,8 @@ func TestExpires(t *testing.T) {
 	const never = time.Duration(-1)
 	tests := map[string]struct {
 		policy  session.Policy
-		touched time.Duration // latest access after start
-		want    time.Duration // end after start
+		touched time.Duration // the last access, relative to start
+		want    time.Duration // the expiry, relative to start
 	}{
 		"AM defaults, untouched":        {session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute}, 0, 30 * time.Minute},
 		"touched":                       {session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute}, time.Hour, 90 * time.Minute},
@@ -35,15 +35,15 @@ func TestExpires(t *testing.T) {
 			end := s.Expires()
 			if test.want == never {
 				if !end.IsZero() || !s.Valid(start.AddDate(100, 0, 0)) {
-					t.Errorf("ends at %v, want never", end)
+					t.Errorf("expires at %v, want never", end)
 				}
 				return
 			}
 			if got := end.Sub(start); got != test.want {
-				t.Errorf("ends after %v, want %v", got, test.want)
+				t.Errorf("expires after %v, want %v", got, test.want)
 			}
 			if s.Valid(end) || !s.Valid(end.Add(-1)) {
-				t.Error("a session ends at the instant its limit is reached, not before or after")
+				t.Error("the session must become invalid exactly at its expiry time")
 			}
 		})
 	}
@@ -52,7 +52,7 @@ func TestExpires(t *testing.T) {
 func TestTouch(t *testing.T) {
 	s := session.New(session.Policy{TouchInterval: time.Minute}, session.Principal{}, start)
 	if got := s.WithLastAccess(start.Add(-time.Hour)).LastAccess; !got.Equal(start) {
-		t.Errorf("an older access moves the latest to %v", got)
+		t.Errorf("an older access moved the last access to %v", got)
 	}
 	tests := map[string]struct {
 		after time.Duration
@@ -67,14 +67,14 @@ func TestTouch(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			if got := s.Policy.ShouldPersistAccess(start, start.Add(test.after)); got != test.want {
-				t.Errorf("TouchDue = %v, want %v", got, test.want)
+				t.Errorf("ShouldPersistAccess = %v, want %v", got, test.want)
 			}
 		})
 	}
 }
 
-// A session that is accessed whenever it is due never ends before its longest
-// life, and never lives beyond it.
+// After any accesses, a session is valid if and only if it is within both its maximum lifetime and its idle
+// timeout.
 func TestValidAgainstPlainRule(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		minutes := func(name string) time.Duration {
@@ -117,7 +117,7 @@ func TestHandle(t *testing.T) {
 	id := session.ID{1, 2, 3, 0xff}
 	got, err := id.Handle().ID()
 	if err != nil || got != id {
-		t.Errorf("handle names %s, %v", got, err)
+		t.Errorf("the handle's ID is %s, %v; want the session's", got, err)
 	}
 	good := string(id.Handle())
 	for name, text := range map[string]string{
@@ -126,13 +126,13 @@ func TestHandle(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := session.Handle(text).ID(); !errors.Is(err, session.ErrInvalidHandle) {
-				t.Errorf("ID(%q) = %v, want ErrHandle", text, err)
+				t.Errorf("ID(%q) = %v, want ErrInvalidHandle", text, err)
 			}
 		})
 	}
 }
 
-// A session that takes the place of another tells the webhooks of both.
+// A session that replaces another has the webhooks of both.
 func TestUpgradingKeepsWebhooks(t *testing.T) {
 	with := func(webhooks string) session.Session {
 		return session.Session{Properties: map[string]string{session.PropertyWebhooks: webhooks}}
@@ -141,7 +141,7 @@ func TestUpgradingKeepsWebhooks(t *testing.T) {
 		{"a|b|", "c|a|", "a|b|c|"}, {"", "a|", "a|"}, {"a|", "", "a|"},
 	} {
 		if got := with(tt.own).UpgradedFrom(with(tt.old)).Properties[session.PropertyWebhooks]; got != tt.want {
-			t.Errorf("%q in place of %q tells %q, want %q", tt.own, tt.old, got, tt.want)
+			t.Errorf("%q replacing %q has the webhooks %q, want %q", tt.own, tt.old, got, tt.want)
 		}
 	}
 }

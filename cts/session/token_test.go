@@ -28,7 +28,7 @@ func TestTokenIsGolden(t *testing.T) {
 	}
 }
 
-// The slow twin makes both halves of a token with crypto/hmac.
+// Both halves of a token match a reference implementation that uses crypto/hmac.
 func TestTokenAgreesWithHMAC(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		secretKey, macKey := rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(rt, "secret"), rapid.SliceOfN(rapid.Byte(), 1, 200).Draw(rt, "MAC key")
@@ -91,13 +91,13 @@ func TestParseRefuses(t *testing.T) {
 	for name, token := range tests {
 		t.Run(name, func(t *testing.T) {
 			if _, _, err := keys.Parse(session.TokenID(token)); !errors.Is(err, session.ErrInvalidToken) {
-				t.Errorf("Parse(%q) = %v, want ErrToken", token, err)
+				t.Errorf("Parse(%q) = %v, want ErrInvalidToken", token, err)
 			}
 		})
 	}
 }
 
-// Every single changed character makes a token worthless.
+// No change of a single character makes a token identify another session or raft index.
 func TestParseRefusesEveryChange(t *testing.T) {
 	keys := testKeys()
 	good := string(keys.NewToken([16]byte{1}, 12345, "01"))
@@ -110,7 +110,7 @@ func TestParseRefusesEveryChange(t *testing.T) {
 			forged := good[:i] + string(c) + good[i+1:]
 			gotID, gotIndex, err := keys.Parse(session.TokenID(forged))
 			if forged != good && err == nil && (gotID != id || gotIndex != index) {
-				t.Fatalf("a token with %q at %d opens %s at %d", c, i, gotID, gotIndex)
+				t.Fatalf("a token with %q at position %d identifies session %s at index %d", c, i, gotID, gotIndex)
 			}
 		}
 	}
@@ -120,7 +120,7 @@ func TestTokenPrintsRedacted(t *testing.T) {
 	token := testKeys().NewToken([16]byte{1}, 1, "01")
 	for _, verb := range []string{"%v", "%s", "%q", "%#v", "%+v"} {
 		if text := fmt.Sprintf(verb, token); strings.Contains(text, "*A") {
-			t.Errorf("%s prints %s", verb, text)
+			t.Errorf("the verb %s reveals the token: %s", verb, text)
 		}
 	}
 }
@@ -145,7 +145,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		id, index, err := keys.Parse(session.TokenID(text))
 		if err == nil && (id != own || index != 1) {
-			t.Errorf("%q was forged", text)
+			t.Errorf("Parse accepted the forged token %q", text)
 		}
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"sojourn/cts/session"
 )
 
-// Everything that becomes of a session is in the audit, once.
+// Every change in a session's life cycle is in the audit log exactly once.
 func TestAudit(t *testing.T) {
 	r := newRig(t)
 	want := func(name string, events ...string) {
@@ -59,7 +59,7 @@ func TestAudit(t *testing.T) {
 	want("all of a user", "AM-SESSION-DESTROYED", "AM-LOGOUT-USER-TOKEN")
 }
 
-// Of what the store says only time-outs are noted here, by the member that leads.
+// Of the store's events, only timeouts are audited, and only on the leader.
 func TestAuditOfTimeouts(t *testing.T) {
 	r := newRig(t)
 	x := wanted(1, "demo").Session
@@ -77,12 +77,12 @@ func TestAuditOfTimeouts(t *testing.T) {
 		tt.e.Session = x
 		r.s.HandleEvent(tt.e)
 		if got := strings.Join(r.log.events(), " "); got != tt.want {
-			t.Errorf("%+v: %q", tt.e, got)
+			t.Errorf("event %+v logged the wrong audit entries: %q", tt.e, got)
 		}
 	}
 }
 
-// A line says whose session it was, who did it, and how to name it; no property
+// An audit entry contains the session's user, who acted, and the session handle. It contains no session properties
 // and no token.
 func TestAuditLine(t *testing.T) {
 	r := newRig(t)
@@ -93,7 +93,7 @@ func TestAuditLine(t *testing.T) {
 	_, _ = r.s.End(ctx, session.Cause{Reason: session.Destroyed, By: "id=amadmin"}, made.Session)
 	line := r.log.all[1]
 	if client, _ := line["client"].(map[string]any); client["ip"] != "203.0.113.7" || r.log.all[0]["client"] != nil {
-		t.Errorf("client: %v, and %v where none was", line["client"], r.log.all[0]["client"])
+		t.Errorf("the client is %v, and %v for the entry without a request; want the IP address and nil", line["client"], r.log.all[0]["client"])
 	}
 	for name, want := range map[string]any{
 		"msg": "AM-SESSION-DESTROYED", "transactionId": "tx-1", "userId": "id=demo,ou=user,o=alpha,ou=services,dc=example",
@@ -109,7 +109,7 @@ func TestAuditLine(t *testing.T) {
 	}
 	for name, value := range line {
 		if text, _ := value.(string); strings.Contains(text, "40.7") || strings.Contains(text, string(made.Token)) {
-			t.Errorf("%s tells a secret", name)
+			t.Errorf("the field %s reveals a property or the token", name)
 		}
 	}
 }

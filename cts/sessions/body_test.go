@@ -20,7 +20,7 @@ const goodBody = `{"at":1772359200500000,"uid":"demo","level":2,"trees":["Login"
 
 func TestReadRefuses(t *testing.T) {
 	if x, err := sessionFromContent(content(goodBody)); err != nil || x.Principal.Username != "demo" || x.Created.Nanosecond() != 500_000_000 || x.AuthLevel != 2 {
-		t.Fatalf("%+v %v", x, err)
+		t.Fatalf("sessionFromContent of a valid body = %+v, %v", x, err)
 	}
 	for name, body := range map[string]string{
 		"nothing":              `{}`,
@@ -31,7 +31,7 @@ func TestReadRefuses(t *testing.T) {
 		"properties as a list": `{"at":1772359200500000,"uid":"demo","props":[]}`,
 	} {
 		if x, err := sessionFromContent(content(body)); err == nil {
-			t.Errorf("%s: %+v", name, x)
+			t.Errorf("%s: an invalid body was accepted as %+v", name, x)
 		}
 	}
 	for name, edit := range map[string]func(*clientside.Content){
@@ -44,13 +44,13 @@ func TestReadRefuses(t *testing.T) {
 		c := content(goodBody)
 		edit(&c)
 		if x, err := sessionFromContent(c); err == nil {
-			t.Errorf("%s: %+v", name, x)
+			t.Errorf("%s: invalid content was accepted as %+v", name, x)
 		}
 	}
 }
 
-// Whatever a holder of the keys may have sealed, what it opens has an end, is whose
-// the token says, and says the same when it is sealed again.
+// Any token body that is accepted gives a session with the token's expiry and realm, and without administrator
+// rights. Encoding that session again gives the same session.
 func FuzzBody(f *testing.F) {
 	f.Add([]byte(goodBody))
 	f.Add([]byte(`{"at":1772359200000000,"uid":"x"}`))
@@ -62,7 +62,7 @@ func FuzzBody(f *testing.F) {
 			return
 		}
 		if x.MaxExpires().IsZero() || !x.MaxExpires().Equal(c.Expires) || x.Admin || !x.ClientSide || x.Principal.Realm != "/alpha" {
-			t.Fatalf("%q opens %+v", raw, x)
+			t.Fatalf("the body %q gave the invalid session %+v", raw, x)
 		}
 		again, err := json.Marshal(sessionClaims{At: x.Created.UnixMicro(), Username: x.Principal.Username, Level: x.AuthLevel, Trees: x.Trees, Props: x.Properties})
 		if err != nil {
@@ -70,7 +70,7 @@ func FuzzBody(f *testing.F) {
 		}
 		c.Body = again
 		if y, err := sessionFromContent(c); err != nil || y.Principal != x.Principal || !y.Created.Equal(x.Created) || len(y.Properties) != len(x.Properties) {
-			t.Fatalf("sealed again it is %+v, %v", y, err)
+			t.Fatalf("after encoding it again, the session is %+v, %v", y, err)
 		}
 	})
 }

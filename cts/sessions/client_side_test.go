@@ -15,8 +15,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// What a client-side token opens is the session that it was made of, and nothing
-// was written for it.
+// A client-side token contains the session from which it was created, and creating it writes nothing to the store.
 func TestHolderKeepsWhatWasMade(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)
@@ -39,15 +38,15 @@ func TestHolderKeepsWhatWasMade(t *testing.T) {
 			rt.Fatal(err)
 		}
 		want := c.Session.AsClientSide()
-		want.Journey = [16]byte{} // says nothing that the ID does not
+		want.Journey = [16]byte{} // not in the token, because the ID is derived from it
 		trees, properties := slices.Equal(got.Trees, want.Trees), maps.Equal(got.Properties, want.Properties)
 		want.Trees, want.Properties = got.Trees, got.Properties
 		if !trees || !properties || got.ID != want.ID || got.Principal != want.Principal || got.Policy != want.Policy ||
 			!got.Created.Equal(want.Created) || !got.LastAccess.Equal(want.LastAccess) || got.AuthLevel != want.AuthLevel || !got.ClientSide {
-			rt.Fatalf("the token opens\n%+v\nwant\n%+v", got, want)
+			rt.Fatalf("the token contains\n%+v\nwant\n%+v", got, want)
 		}
 		if r.store.writes != 0 {
-			rt.Fatal("something was written")
+			rt.Fatal("creating a client-side session wrote to the store")
 		}
 	})
 }
@@ -67,13 +66,12 @@ func TestHolderSessionEnds(t *testing.T) {
 	}
 }
 
-// A forged, changed or foreign token opens nothing; that it may be none of ours
-// is never a reason to say so while nothing is known.
+// A forged, modified or foreign client-side token is invalid.
 func TestHolderTokensThatOpenNothing(t *testing.T) {
 	r := newRig(t)
 	token := string(r.hold(1, "demo").Token)
 	if _, ok := session.TokenID(token).ClientSideJWT(); !ok || len(token) > session.MaxTokenBytes {
-		t.Fatalf("token %q", token)
+		t.Fatalf("%q is not a client-side token within MaxTokenBytes", token)
 	}
 	last := strings.LastIndex(token, "*")
 	for name, text := range map[string]string{
@@ -87,11 +85,11 @@ func TestHolderTokensThatOpenNothing(t *testing.T) {
 		"far too long":       token[:last+1] + strings.Repeat("A", 64<<10),
 	} {
 		if r.valid(session.TokenID(text)) {
-			t.Errorf("%s: it opens a session", name)
+			t.Errorf("%s: the modified token is valid", name)
 		}
 	}
 	if !r.valid(session.TokenID(token)) {
-		t.Error("the token itself does not")
+		t.Error("the unmodified token is invalid")
 	}
 }
 
@@ -101,39 +99,38 @@ func TestHolderKeysComeAndGo(t *testing.T) {
 	r.holders = holderKeys(t, 1, 2)
 	second := r.hold(2, "demo").Token
 	if !r.valid(first) || !r.valid(second) {
-		t.Error("a rotation ended a session")
+		t.Error("a key rotation invalidated a session")
 	}
 	r.holders = holderKeys(t, 2, 2)
 	if r.valid(first) || !r.valid(second) {
-		t.Error("a token outlives its key, or ends with another's")
+		t.Error("removing a key must invalidate its tokens and no others")
 	}
 	r.holders = holderKeys(t, 1, 1)
 	r.cutOff = &unavailable.Error{Reason: "the keys cannot be read"}
 	if _, err := r.s.Session(t.Context(), second); !errors.Is(err, r.cutOff) {
-		t.Errorf("a token of a key that is not known yet: %v", err)
+		t.Errorf("lookup with an unknown key while the keys may be outdated = %v, want the unavailable error", err)
 	}
 	r.cutOff = nil
 	if r.valid(second) {
-		t.Error("a token of a key that nobody has is good")
+		t.Error("a token with an unknown key is valid")
 	}
 }
 
-// Nothing is said of a client-side session either while this member cannot know
-// which were ended.
+// Client-side sessions are unavailable too while the member cannot check or store revocations.
 func TestHolderUnavailable(t *testing.T) {
 	r := newRig(t)
 	made := r.hold(1, "demo")
 	r.store.fail = &unavailable.Error{Reason: "no lease"}
 	if _, err := r.s.Session(t.Context(), made.Token); !errors.Is(err, r.store.fail) {
-		t.Errorf("a session: %v", err)
+		t.Errorf("Session = %v, want the store's error", err)
 	}
 	if _, err := r.s.End(t.Context(), session.Cause{Reason: session.Logout}, made.Session); !errors.Is(err, r.store.fail) {
-		t.Errorf("a logout: %v", err)
+		t.Errorf("End = %v, want the store's error", err)
 	}
 	c := wanted(2, "demo")
 	c.ClientSide = true
 	if _, err := r.s.Create(t.Context(), c); !errors.Is(err, r.store.fail) {
-		t.Errorf("a login: %v", err)
+		t.Errorf("Create = %v, want the store's error", err)
 	}
 }
 
@@ -149,37 +146,37 @@ func TestHolderSessionIsTooLarge(t *testing.T) {
 		var size *session.TokenSizeError
 		if !errors.As(err, &size) || size.Largest[0] != "groups" || size.Limit != session.MaxTokenBytes ||
 			!strings.Contains(err.Error(), "groups, mail, AMCtxId") || strings.Contains(err.Error(), "demo@") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want a TokenSizeError that names the largest properties but not their values", name, err)
 		}
 	}
 	if events := r.log.events(); events != nil {
-		t.Errorf("audit %v", events)
+		t.Errorf("audit events = %v, want none", events)
 	}
 }
 
-// One journey makes one session, however many tokens of it.
+// One login creates one session, however many client-side tokens are issued for it.
 func TestHolderTokensOfOneJourney(t *testing.T) {
 	r := newRig(t)
 	one := r.hold(1, "demo").Token
 	r.now = noon.Add(time.Minute)
 	two := r.hold(1, "demo", func(x *session.Session) { x.Created = r.now })
 	if one == two.Token || !r.valid(one) || !r.valid(two.Token) {
-		t.Fatal("two tokens are wanted, both good")
+		t.Fatal("want two different tokens, both valid")
 	}
 	if _, err := r.s.End(t.Context(), session.Cause{Reason: session.Logout}, two.Session); err != nil {
 		t.Fatal(err)
 	}
 	if r.valid(one) || r.valid(two.Token) {
-		t.Error("one of the tokens is good after the logout")
+		t.Error("one of the tokens is valid after the logout")
 	}
 	c := wanted(1, "demo")
 	c.ClientSide = true
 	if _, err := r.s.Create(t.Context(), c); !errors.Is(err, session.ErrNotFound) {
-		t.Errorf("the journey makes another token of it: %v", err)
+		t.Errorf("Create for the same login after the logout = %v, want ErrNotFound", err)
 	}
 }
 
-// Whatever a realm is set to, sessions of both kinds go on.
+// Server-side and client-side sessions stay valid when the realm's signing and encryption settings change.
 func TestRealmIsSwitched(t *testing.T) {
 	r := newRig(t)
 	held, stored := r.hold(1, "demo"), r.create(wanted(2, "demo"))
@@ -190,14 +187,14 @@ func TestRealmIsSwitched(t *testing.T) {
 	} {
 		r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide = how }
 		if !r.valid(held.Token) || !r.valid(stored.Token) {
-			t.Errorf("%+v ends sessions", how)
+			t.Errorf("the settings %+v invalidated an existing session", how)
 		}
 	}
 	var outage *unavailable.Error
 	c := wanted(3, "demo")
 	c.ClientSide = true
 	if _, err := r.s.Create(t.Context(), c); !errors.As(err, &outage) {
-		t.Errorf("without a key: %v", err)
+		t.Errorf("Create without a key for the algorithm = %v, want an unavailable error", err)
 	}
 }
 
@@ -205,15 +202,15 @@ func TestWhatAHolderSessionCannot(t *testing.T) {
 	r := newRig(t)
 	made := r.hold(1, "demo")
 	if _, err := r.s.SetProperties(t.Context(), made.Session, map[string]string{"a": "1"}, ""); !errors.Is(err, session.ErrClientSide) {
-		t.Errorf("a property was changed: %v", err)
+		t.Errorf("SetProperties = %v, want ErrClientSide", err)
 	}
 	r.s.Touch(made.Session, noon.Add(time.Minute))
 	all, err := r.s.ListByUser(t.Context(), "/alpha", "demo", session.ID{}, 10)
 	if _, err := r.s.ByHandle(t.Context(), made.Session.Handle()); !errors.Is(err, session.ErrNotFound) {
-		t.Errorf("found by its handle: %v", err)
+		t.Errorf("ByHandle = %v, want ErrNotFound", err)
 	}
 	if r.store.touched != 0 || len(all) != 0 || err != nil {
-		t.Errorf("touched %d times, listed %v, %v", r.store.touched, all, err)
+		t.Errorf("the session was touched %d times and listed as %v, %v; want neither", r.store.touched, all, err)
 	}
 }
 
@@ -230,7 +227,7 @@ func BenchmarkSession(b *testing.B) {
 			}
 		})
 	}
-	b.Run("HeldAnew", func(b *testing.B) { // as without a memory of what was read
+	b.Run("HeldAnew", func(b *testing.B) { // alternating keys bypass the token cache
 		keys := []uint32{1, 2}
 		ring := holderKeys(b, 1, 2)
 		other := holderKeys(b, 1, 2)

@@ -22,41 +22,40 @@ func TestEnd(t *testing.T) {
 	other := r.hold(4, "demo")
 	were, err := r.s.End(t.Context(), logout(), gone, held.Session, stored.Session)
 	if err != nil || !slices.Equal(were, []bool{false, true, true}) {
-		t.Fatalf("%v, %v", were, err)
+		t.Fatalf("End = %v, %v; want [false true true]", were, err)
 	}
 	if r.valid(held.Token) || r.valid(stored.Token) || !r.valid(other.Token) {
-		t.Error("the wrong sessions are over")
+		t.Error("the wrong sessions were ended")
 	}
 	if until := r.store.denied[0].Until; !until.Equal(noon.Add(2 * time.Hour)) {
-		t.Errorf("denied until %v", until)
+		t.Errorf("the revocation lasts until %v, want the session's expiry", until)
 	}
 }
 
-// Without a denylist a client-side logout is the client's to keep, as in AM.
+// Without a denylist, a client-side token stays valid after logout and the client must discard it, as in AM.
 func TestEndWithoutDenylist(t *testing.T) {
 	r := newRig(t)
 	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false }
 	held := r.hold(1, "demo")
 	if were, err := r.s.End(t.Context(), logout(), held.Session); err != nil || !were[0] || !r.valid(held.Token) || r.store.writes > 0 {
-		t.Errorf("%v, %v, %d writes", were, err, r.store.writes)
+		t.Errorf("End = %v, %v with %d writes; want true, no writes and a token that is still valid", were, err, r.store.writes)
 	}
 }
 
 func TestEndByHandle(t *testing.T) {
 	r := newRig(t)
 	held, stored, spare := r.hold(1, "demo"), r.create(wanted(2, "demo")), r.hold(3, "demo")
-	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false } // which the handle does not say
+	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false } // a handle has no realm, so this is ignored
 	r.now = noon.Add(time.Minute)
 	gone, err := r.s.EndByHandle(t.Context(), logout(),
 		"nonsense", held.Session.Handle(), stored.Session.Handle(), wanted(9, "demo").Session.Handle())
 	if err != nil || slices.Contains(gone, false) {
-		t.Fatalf("%v, %v", gone, err)
+		t.Fatalf("EndByHandle = %v, %v; want all true", gone, err)
 	}
 	if r.valid(held.Token) || r.valid(stored.Token) || !r.valid(spare.Token) {
-		t.Error("the wrong sessions are over")
+		t.Error("the wrong sessions were ended")
 	}
-	// One that would be over by itself costs nothing, one that would never be is
-	// bounded.
+	// An expired session needs no revocation, and the revocation of an endless session has a limited lifetime.
 	r.store.denied = nil
 	r.now = noon.Add(3 * time.Hour)
 	endless := session.Session{ClientSide: true, Created: r.now, Policy: session.Policy{MaxSession: 290 * 365 * 24 * time.Hour}}
@@ -64,12 +63,12 @@ func TestEndByHandle(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d := r.store.denied; len(d) != 1 || !d[0].Until.Equal(r.now.Add(session.MaxClientSideLifetime)) {
-		t.Errorf("denied %v", d)
+		t.Errorf("revocations = %v, want one that lasts for MaxClientSideLifetime", d)
 	}
 	r.store.fail = &unavailable.Error{Reason: "no quorum"}
 	gone, err = r.s.EndByHandle(t.Context(), logout(), "nonsense", stored.Session.Handle())
 	if !errors.Is(err, r.store.fail) || !slices.Equal(gone, []bool{true, false}) {
-		t.Errorf("%v, %v", gone, err)
+		t.Errorf("EndByHandle with a failing store = %v, %v; want [true false] and the store's error", gone, err)
 	}
 }
 
@@ -77,7 +76,7 @@ func TestEndAllOfAUser(t *testing.T) {
 	for name, end := range map[string]func(*sessions.Service) ending{"all of a user": endAllOf, "closed": closed, "expelled": expel} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false } // that is for single ones
+			r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false } // affects only single logouts
 			held, other := r.hold(1, "demo"), r.hold(2, "another")
 			var stored []session.TokenID
 			for n := range byte(3) {
@@ -88,11 +87,11 @@ func TestEndAllOfAUser(t *testing.T) {
 				t.Fatal(err)
 			}
 			if r.valid(held.Token) || !r.valid(other.Token) || slices.ContainsFunc(stored, r.valid) {
-				t.Errorf("client-side over: %t", !r.valid(held.Token))
+				t.Errorf("the wrong sessions were ended; the user's client-side session ended: %t", !r.valid(held.Token))
 			}
-			r.now = noon.Add(time.Minute) // the user may come again
+			r.now = noon.Add(time.Minute) // the user may log in again
 			if fresh := r.hold(3, "demo", func(x *session.Session) { x.Created = r.now }); !r.valid(fresh.Token) {
-				t.Error("a later session is over as well")
+				t.Error("a session that was created later is invalid too")
 			}
 		})
 	}
@@ -109,17 +108,18 @@ func TestEndedSince(t *testing.T) {
 		return ended
 	}
 	if endedSince(noon) {
-		t.Error("true before any call of EndAllOf")
+		t.Error("AllEndedSince is true before any call of EndAllForUser")
 	}
 	if err := r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil {
 		t.Fatal(err)
 	}
 	if !endedSince(noon) || endedSince(noon.Add(time.Millisecond)) {
-		t.Error("want true only for times up to the call")
+		t.Error("AllEndedSince must be true only for times up to the call of EndAllForUser")
 	}
 }
 
-// One session may go on when all others of its user end, whoever keeps it.
+// When all other sessions of a user end, one session can continue. A client-side session needs a reissued token for
+// that.
 func TestOneSessionGoesOn(t *testing.T) {
 	r := newRig(t)
 	held, mine, other := r.hold(1, "demo"), r.create(wanted(2, "demo")), r.create(wanted(3, "demo"))
@@ -128,22 +128,22 @@ func TestOneSessionGoesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !r.valid(mine.Token) || r.valid(other.Token) || r.valid(held.Token) {
-		t.Errorf("mine goes on: %t, another: %t, a client-side one: %t", r.valid(mine.Token), r.valid(other.Token), r.valid(held.Token))
+		t.Errorf("valid: exempt session %t, other session %t, client-side session %t; want only the first", r.valid(mine.Token), r.valid(other.Token), r.valid(held.Token))
 	}
 	renewed, err := r.s.ReissueToken(t.Context(), held.Session)
 	if err != nil || !r.valid(renewed) || r.valid(held.Token) {
-		t.Errorf("renewed: %v; the old token is valid: %t", err, r.valid(held.Token))
+		t.Errorf("ReissueToken = %v and the old token is valid: %t; want only the new token to be valid", err, r.valid(held.Token))
 	}
 	if found, err := r.s.Session(t.Context(), renewed); err != nil || !found.AuthTime().Equal(held.Session.AuthTime()) {
-		t.Errorf("its user seems to have logged in at %s: %v", found.AuthTime(), err)
+		t.Errorf("the reissued token has the authentication time %s, want the original one: %v", found.AuthTime(), err)
 	}
 	if r.now = held.Session.MaxExpires().Add(3 * time.Second); r.valid(renewed) {
-		t.Error("the renewed one lives longer than it would have")
+		t.Error("the reissued token outlives the original session")
 	}
 }
 
-// A persistent cookie ends with its user's sessions, and by itself; one that is given
-// straight afterwards does not.
+// A persistent cookie can be revoked on its own or with all sessions of its user. A cookie that is issued
+// immediately afterward is valid.
 func TestRemembered(t *testing.T) {
 	r := newRig(t)
 	given := func(n byte, at time.Time) clientside.Content {
@@ -153,7 +153,7 @@ func TestRemembered(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.Issued = issued.Truncate(time.Second) // as a token says it
+		c.Issued = issued.Truncate(time.Second) // tokens store whole seconds
 		return c
 	}
 	good := func(c clientside.Content) bool {
@@ -167,7 +167,7 @@ func TestRemembered(t *testing.T) {
 	old, other := given(1, noon), given(2, noon)
 	other.Subject = "another"
 	if !good(old) {
-		t.Fatal("it is none from the start")
+		t.Fatal("a new cookie is invalid")
 	}
 	r.now = noon.Add(time.Minute + 300*time.Millisecond)
 	if err := r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil {
@@ -175,10 +175,10 @@ func TestRemembered(t *testing.T) {
 	}
 	next := given(3, r.now.Add(time.Millisecond))
 	if good(old) || !good(other) || !good(next) {
-		t.Errorf("good are the old one: %t, another's: %t, one that was given afterwards: %t", good(old), good(other), good(next))
+		t.Errorf("valid: old cookie %t, other user's cookie %t, new cookie %t; want only the old one to be invalid", good(old), good(other), good(next))
 	}
 	if !good(given(4, r.now.Add(2100*time.Millisecond))) {
-		t.Error("a cookie is denied whose time, rounded down to a second, is just before the denial's")
+		t.Error("a new cookie is invalid because its issue time, rounded down to a second, is just before the cutoff")
 	}
 	codec := clientside.New(func() *clientside.Keys { return r.holders }, rand.Reader)
 	text, err := codec.Seal(clientside.PersistentCookie, realm.ClientSide{Signing: realm.HS256, Encryption: realm.Direct}, next)
@@ -186,37 +186,38 @@ func TestRemembered(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := r.s.RevokePersistentCookie(t.Context(), text[:len(text)-1]); err != nil || !good(next) {
-		t.Errorf("by another text: %v, %t", err, good(next))
+		t.Errorf("revoking a malformed cookie = %v, and the real cookie is valid: %t; want nil and true", err, good(next))
 	}
 	if err := r.s.RevokePersistentCookie(t.Context(), text); err != nil || good(next) {
-		t.Errorf("forgotten: %v, %t", err, good(next))
+		t.Errorf("RevokePersistentCookie = %v, and the cookie is valid: %t; want nil and false", err, good(next))
 	}
 	if err := r.s.EndForDisabledAccount(t.Context(), logout(), "/alpha", "another"); err != nil || good(other) {
-		t.Errorf("of a closed account: %v, %t", err, good(other))
+		t.Errorf("EndForDisabledAccount = %v, and the cookie is valid: %t; want nil and false", err, good(other))
 	}
 	last := given(4, r.now.Add(time.Minute))
 	for after, want := range map[time.Duration]bool{3649 * 24 * time.Hour: true, 3651 * 24 * time.Hour: false} {
 		if r.now = last.Issued.Add(after); good(last) != want {
-			t.Errorf("good after %v: %t", after, !want)
+			t.Errorf("after %v, the cookie is valid: %t, want the opposite", after, !want)
 		}
 	}
 	if r.now = noon.Add(3649 * 24 * time.Hour); good(old) {
-		t.Error("the old one is good again")
+		t.Error("the revoked cookie became valid again")
 	}
 }
 
-// What a session replaces ends with the new one, whichever of them is where.
+// A session upgrade ends the replaced session at the right time, for each combination of server-side and
+// client-side sessions.
 func TestUpgrade(t *testing.T) {
 	for name, tt := range map[string]struct {
 		oldHeld, newHeld, keeps, denylists bool
-		over                               bool // is the old session, when Create returns
+		over                               bool // whether the old session has ended when Create returns
 	}{
 		"stored by stored":               {false, false, false, true, true},
 		"stored, kept":                   {false, false, true, true, false},
 		"client-side by stored":          {true, false, false, true, true},
 		"client-side, kept":              {true, false, true, true, false},
 		"client-side without a denylist": {true, false, false, false, false},
-		"stored by client-side":          {false, true, false, true, false}, // the journey ends it, later
+		"stored by client-side":          {false, true, false, true, false}, // the journey ends the old session later
 		"client-side by client-side":     {true, true, false, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -229,18 +230,18 @@ func TestUpgrade(t *testing.T) {
 			c.ClientSide, c.Replaces, c.KeepReplaced = tt.newHeld, &old.Session, tt.keeps
 			next := r.create(c)
 			if r.valid(old.Token) == tt.over || !r.valid(next.Token) {
-				t.Errorf("old over: %t, new over: %t", !r.valid(old.Token), !r.valid(next.Token))
+				t.Errorf("wrong sessions ended: old %t, new %t", !r.valid(old.Token), !r.valid(next.Token))
 			}
 			again := r.create(c)
 			if !again.Existed && !tt.newHeld || !r.valid(again.Token) {
-				t.Errorf("created again: %+v", again)
+				t.Errorf("retried Create = %+v, want the same valid session", again)
 			}
 		})
 	}
 }
 
-// Users of realms where nobody keeps a session cost no note, and the note that
-// somebody may is made before the first session and outlives the last.
+// Deleting a user writes a revocation only if the realm may have client-side sessions. The realm marker that
+// records this is written before the first client-side session, and outlives the last.
 func TestWhereSessionsAreKept(t *testing.T) {
 	r := newRig(t)
 	expel := func() int {
@@ -253,39 +254,39 @@ func TestWhereSessionsAreKept(t *testing.T) {
 	}
 	r.create(wanted(1, "demo"))
 	if n := expel(); n != 0 {
-		t.Errorf("%d notes where there are stored sessions only", n)
+		t.Errorf("got %d revocations in a realm with only server-side sessions, want 0", n)
 	}
 	life := func(x *session.Session) { x.Created, x.Policy.MaxSession = r.now, 300*24*time.Hour }
 	r.now = noon.Add(time.Hour)
 	r.hold(2, "else", life)
 	if n := expel(); n != 1 || r.store.puts != 1 {
-		t.Errorf("%d notes where one may be kept, %d tokens", n, r.store.puts)
+		t.Errorf("got %d revocations and %d marker writes in a realm with a client-side session, want 1 and 1", n, r.store.puts)
 	}
-	for range 100 { // members look after it twice a day
+	for range 100 { // members refresh the marker twice a day
 		r.now = r.now.Add(time.Hour)
 		r.hold(2, "else", life)
 	}
 	if n := r.store.puts; n < 3 || n > 10 {
-		t.Errorf("written %d times in 100 hours", n)
+		t.Errorf("the marker was written %d times in 100 hours, want 3 to 10", n)
 	}
 	last := r.hold(3, "else", life)
 	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSideSessions = false }
 	r.now = last.Session.MaxExpires().Add(-time.Second)
 	if n := expel(); n != 1 {
-		t.Error("a session that is kept for long was overlooked")
+		t.Error("no revocation was written although a long-lived client-side session is still valid")
 	}
 	r.now = r.now.Add(4 * 24 * time.Hour)
 	if n := expel(); n != 0 {
-		t.Error("a note where no session is left")
+		t.Error("a revocation was written although all client-side sessions have expired")
 	}
 	r.store.fail = &unavailable.Error{Reason: "no lease"}
 	if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/alpha", "demo"); !errors.Is(err, r.store.fail) {
-		t.Errorf("while nothing is known: %v", err)
+		t.Errorf("EndForDeletedAccounts with a failing store = %v, want the store's error", err)
 	}
 }
 
-// A session of another system ends like any that its holder keeps, though no note
-// was made of it.
+// A session of another system, such as AM, ends like any client-side session, although no realm marker was written
+// for it.
 func TestEndOfForeignSessions(t *testing.T) {
 	x := wanted(1, "demo").Session.AsClientSide()
 	var told []session.EndReason
@@ -294,13 +295,13 @@ func TestEndOfForeignSessions(t *testing.T) {
 		c.OnClientSideEnded = func(_ session.Session, why session.EndReason) { told = append(told, why) }
 	})
 	if !r.valid("a token of AM") || r.valid("another") {
-		t.Fatal("the token opens nothing, or any does")
+		t.Fatal("the foreign token is invalid, or an unknown token is valid")
 	}
 	if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/alpha", "demo"); err != nil || r.valid("a token of AM") {
-		t.Errorf("its user is expelled: %v", err)
+		t.Errorf("deleting the user did not end the foreign session: error %v", err)
 	}
 	r.store.users = nil
 	if _, err := r.s.End(t.Context(), logout(), x); err != nil || r.valid("a token of AM") || !slices.Equal(told, []session.EndReason{session.Logout}) {
-		t.Errorf("logged out: %v, told %v", err, told)
+		t.Errorf("End = %v and reported %v; want an invalid token and one logout", err, told)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"sojourn/cts/token"
 )
 
-// A session that is idle by what this member knows ends with the others of its
-// user, and by its token: another member may know of an access.
+// A session that looks idle on this member is still deleted with all sessions of its user, or by its token, because
+// another member may know of a later access.
 func TestEndOfWhatLooksIdle(t *testing.T) {
 	for name, end := range map[string]func(context.Context, *sessions.Service, session.TokenID) error{
 		"all of a user": func(ctx context.Context, s *sessions.Service, _ session.TokenID) error {
@@ -31,7 +31,7 @@ func TestEndOfWhatLooksIdle(t *testing.T) {
 			made := r.create(wanted(1, "demo"))
 			r.now = noon.Add(31 * time.Minute)
 			if r.valid(made.Token) {
-				t.Fatal("it does not look idle")
+				t.Fatal("the session does not look idle")
 			}
 			if err := end(t.Context(), r.s, made.Token); err != nil || len(r.store.live) > 0 {
 				t.Errorf("%d sessions are left, %v", len(r.store.live), err)
@@ -40,8 +40,7 @@ func TestEndOfWhatLooksIdle(t *testing.T) {
 	}
 }
 
-// repeated deletes, and says that there was nothing to delete, as a leader may
-// that is asked twice.
+// repeated is a store that deletes sessions but reports that none existed, as a leader may after a retry.
 type repeated struct{ *store }
 
 func (s repeated) Delete(ctx context.Context, why session.EndReason, ids ...session.ID) ([]bool, []session.Session, error) {
@@ -50,7 +49,7 @@ func (s repeated) Delete(ctx context.Context, why session.EndReason, ids ...sess
 }
 
 func TestEndOfVeryManySessions(t *testing.T) {
-	r := newRig(t, func(c *sessions.Config) { c.Store = repeated{c.Store.(*store)} }) //nolint:forcetypeassert // the rig's
+	r := newRig(t, func(c *sessions.Config) { c.Store = repeated{c.Store.(*store)} }) //nolint:forcetypeassert // always the rig's store
 	for n := range 2*sessions.MaxEndBatch + 1 {
 		x := wanted(1, "demo").Session
 		binary.BigEndian.PutUint32(x.ID[:], uint32(n+1)) //nolint:gosec // small
@@ -61,9 +60,9 @@ func TestEndOfVeryManySessions(t *testing.T) {
 	}
 }
 
-// Members' clocks are apart: all of a user end also if another member has made
-// them by a clock that is ahead, and a login straight afterwards is none of them.
-// Of somebody who is expelled, a login that was under way is one of them.
+// Ending all sessions of a user allows for clock skew. It includes sessions created on a member whose clock is
+// ahead, but not a login immediately afterward. For a deleted or disabled account, it also includes a login that
+// was in progress.
 func TestEndAllByDifferentClocks(t *testing.T) {
 	at := func(d time.Duration) func(*session.Session) {
 		return func(x *session.Session) { x.Created, x.LastAccess = noon.Add(d), noon.Add(d) }
@@ -74,40 +73,39 @@ func TestEndAllByDifferentClocks(t *testing.T) {
 			ahead := r.hold(1, "demo", at(1500*time.Millisecond))
 			expelled := name != "all of a user"
 			if err := end(r.s)(t.Context(), logout(), "/alpha", "demo"); err != nil || r.valid(ahead.Token) {
-				t.Errorf("by a clock that is ahead: %v", err)
+				t.Errorf("a session from a member whose clock is ahead was not ended: error %v", err)
 			}
 			c := wanted(2, "demo", at(time.Millisecond))
 			c.ClientSide = true
 			next, err := r.s.Create(t.Context(), c)
 			switch {
 			case expelled && !errors.Is(err, session.ErrNotFound):
-				t.Errorf("a login that was under way: %v", err)
+				t.Errorf("Create for a login that was in progress = %v, want ErrNotFound", err)
 			case !expelled && (err != nil || !r.valid(next.Token)):
-				t.Errorf("a login straight afterwards: %v", err)
+				t.Errorf("a login immediately afterward got no valid session: %v", err)
 			}
 			c = wanted(3, "demo", at(-time.Second))
 			c.ClientSide = true
 			if _, err := r.s.Create(t.Context(), c); !errors.Is(err, session.ErrNotFound) {
-				t.Errorf("a login from before: %v", err)
+				t.Errorf("Create for an earlier login = %v, want ErrNotFound", err)
 			}
 		})
 	}
 }
 
-// A session that is over here may not be over at another member, whose clock is
-// behind.
+// A session that has just expired on this member is still revoked, because another member's clock may be behind.
 func TestEndByHandleByDifferentClocks(t *testing.T) {
 	r := newRig(t)
 	held := r.hold(1, "demo")
 	for after, want := range map[time.Duration]int{50 * time.Second: 1, 129 * time.Second: 1, 3 * time.Minute: 0} {
 		r.store.denied, r.now = nil, held.Session.MaxExpires().Add(after)
 		if _, err := r.s.EndByHandle(t.Context(), logout(), held.Session.Handle()); err != nil || len(r.store.denied) != want {
-			t.Errorf("%v after its end: %d denials, %v", after, len(r.store.denied), err)
+			t.Errorf("%v after expiry: wrong number of revocations: %d, %v", after, len(r.store.denied), err)
 		}
 	}
 }
 
-// overtaken puts its own token before the first one of others.
+// overtaken is a store in which a competing, short-lived token wins against the first PutToken.
 type overtaken struct {
 	*store
 	first *token.Put
@@ -125,10 +123,10 @@ func (s overtaken) PutToken(ctx context.Context, p token.Put) (token.Token, bool
 	return s.store.PutToken(ctx, p)
 }
 
-// The note that a realm's sessions may be kept lasts whoever was faster to write
-// it, and is written anew after a restore took it away.
+// The realm marker lasts long enough even if another member wrote it first, and is written again after a restore
+// has deleted it.
 func TestTheNoteOfKeptSessions(t *testing.T) {
-	r := newRig(t, func(c *sessions.Config) { c.Store = overtaken{c.Store.(*store), &token.Put{}} }) //nolint:forcetypeassert // the rig's
+	r := newRig(t, func(c *sessions.Config) { c.Store = overtaken{c.Store.(*store), &token.Put{}} }) //nolint:forcetypeassert // always the rig's store
 	noted := func(what string) {
 		t.Helper()
 		for _, note := range r.store.tokens {
@@ -136,7 +134,7 @@ func TestTheNoteOfKeptSessions(t *testing.T) {
 				return
 			}
 		}
-		t.Errorf("%s: %v", what, r.store.tokens)
+		t.Errorf("%s: no marker outlives MaxClientSideLifetime: %v", what, r.store.tokens)
 	}
 	r.hold(1, "demo")
 	noted("somebody was faster")

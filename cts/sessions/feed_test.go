@@ -21,7 +21,7 @@ func ended(index uint64, id byte) session.Event {
 	return session.Event{Kind: session.EventEnded, Index: index, Session: session.Session{ID: session.ID{id}}}
 }
 
-// soon is what a listener hears without waiting.
+// soon returns the events and errors that a listener receives without waiting.
 func soon(t *testing.T, l *Listener) (heard []string) {
 	t.Helper()
 	for {
@@ -45,7 +45,7 @@ func soon(t *testing.T, l *Listener) (heard []string) {
 func same(t *testing.T, what string, got []string, want ...string) {
 	t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("%s: heard %q, want %q", what, got, want)
+		t.Errorf("%s: received %q, want %q", what, got, want)
 	}
 }
 
@@ -80,7 +80,7 @@ func TestResume(t *testing.T) {
 		two.Publish(e)
 	}
 	if l, err := one.Resume(Position{5, 0}); !errors.Is(err, ErrMissed) || l == nil {
-		t.Errorf("resumed where nothing is known: %v", err)
+		t.Errorf("Resume on an empty feed = %v, want ErrMissed and a listener", err)
 	}
 	for i := range byte(5) {
 		tell(ended(uint64(10+i/2), i)) // 10.0 10.1 11.0 11.1 12.0
@@ -94,7 +94,7 @@ func TestResume(t *testing.T) {
 		{Position{10, 1}, one, false, []string{"11.0=2", "11.1=3", "12.0=4"}},
 		{Position{11, 1}, two, false, []string{"12.0=4"}},
 		{Position{12, 0}, two, false, nil},
-		{Position{99, 0}, two, true, nil}, // of another log, or this member is behind
+		{Position{99, 0}, two, true, nil}, // from another log, or this member is behind
 		{Position{12, 9}, two, false, nil},
 		{Position{10, 1}, two, true, nil},
 		{Position{9, 9}, one, true, nil},
@@ -107,18 +107,18 @@ func TestResume(t *testing.T) {
 	}
 	ahead, err := two.Resume(Position{13, 0})
 	if !errors.Is(err, ErrMissed) {
-		t.Errorf("resumed ahead of the log: %v", err)
+		t.Errorf("Resume ahead of the log = %v, want ErrMissed", err)
 	}
 	tell(ended(13, 7))
 	tell(ended(14, 8))
 	same(t, "one that is ahead", soon(t, ahead), "13.0=7", "14.0=8")
 	two.MarkGap()
 	if _, err := two.Resume(Position{14, 0}); !errors.Is(err, ErrMissed) {
-		t.Errorf("resumed before what this member missed: %v", err)
+		t.Errorf("Resume from before a gap = %v, want ErrMissed", err)
 	}
 }
 
-// Next wakes up for a change, for the end of its context and for the end of all.
+// Next returns when an event is published, when its context is canceled, and when the feed is closed.
 func TestNextWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := NewFeed(2)
@@ -150,7 +150,7 @@ func TestNextWaits(t *testing.T) {
 		f.Close()
 		group.Wait()
 		if results[0] != nil || !errors.Is(results[1], cause) || !errors.Is(results[2], ErrClosed) {
-			t.Errorf("the waits ended with %v", results)
+			t.Errorf("Next returned %v, want nil, the context's cause and ErrClosed", results)
 		}
 	})
 }
@@ -159,25 +159,25 @@ func TestPlaces(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		p := Position{rapid.Uint64().Draw(rt, "index"), rapid.Uint32().Draw(rt, "nth")}
 		if got, ok := ParsePosition(p.String()); !ok || got != p {
-			rt.Fatalf("%v is read as %v, %t", p, got, ok)
+			rt.Fatalf("%v is parsed as %v, %t", p, got, ok)
 		}
 	})
 	for _, text := range []string{"", ".", "1", "1.", ".1", "1.1.1", "-1.0", "01.0", "1.00", "18446744073709551616.0", "1.4294967296", "1.0\n", "+1.0"} {
 		if p, ok := ParsePosition(text); ok {
-			t.Errorf("%q is read as %v", text, p)
+			t.Errorf("the invalid position %q is parsed as %v", text, p)
 		}
 	}
 }
 
-// Whatever is told, missed and resumed: a listener hears all changes from its
-// place on in their order, or is told that it missed some.
+// For any sequence of publishing, reading and resuming, a listener receives all events after its position in order,
+// or gets ErrMissed.
 func TestAgainstTheModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		f := NewFeed(rapid.IntRange(1, 4).Draw(rt, "kept"))
-		var all []FeedEvent // what a ring without bounds would have
+		var all []FeedEvent // the model: an unbounded buffer
 		index := uint64(1)
 		l := f.Listen()
-		heard, whole := 0, true // how far the listener is in all
+		heard, whole := 0, true // the listener's position in all, and whether it has missed nothing
 		rt.Repeat(map[string]func(*rapid.T){
 			"tell": func(rt *rapid.T) {
 				index += rapid.Uint64Range(0, 2).Draw(rt, "further")
@@ -198,14 +198,14 @@ func TestAgainstTheModel(t *testing.T) {
 					whole = false
 				case err != nil:
 					if heard != len(all) {
-						rt.Fatalf("nothing is heard of %d changes after %d", len(all), heard)
+						rt.Fatalf("Next returned no event although %d were published and %d received", len(all), heard)
 					}
 				default:
 					for !whole && all[heard].Position != c.Position {
 						heard++
 					}
 					if all[heard].Position != c.Position || all[heard].Session.ID != c.Session.ID {
-						rt.Fatalf("heard %v, want %v", c.Position, all[heard].Position)
+						rt.Fatalf("received %v, want %v", c.Position, all[heard].Position)
 					}
 					heard, whole = heard+1, true
 				}

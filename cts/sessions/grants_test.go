@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// given notes what is taken back.
+// given is a fake grant service that records revocations.
 type given struct {
 	mu    sync.Mutex
 	ended []string
@@ -31,8 +31,8 @@ func (g *given) RevokeSession(_ context.Context, r realm.Name, username string, 
 
 func (g *given) IssuesTokens(context.Context, realm.Name) (bool, error) { return g.gives, nil }
 
-// Somebody's end of a session takes back what applications were given in it, whatever names the
-// session; what ends by itself, or goes on in another one, does not.
+// Explicitly ending a session revokes its OAuth grants, however the session is identified. Replacing or evicting a
+// session does not.
 func TestWhatWasGivenEnds(t *testing.T) {
 	for name, c := range map[string]struct {
 		end  func(*rig, session.CreateResult) error
@@ -64,7 +64,7 @@ func TestWhatWasGivenEnds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			g := &given{}
 			r := newRig(t, func(c *sessions.Config) { c.Grants = g })
-			r.create(wanted(1, "demo")) // in which nothing was given
+			r.create(wanted(1, "demo")) // a session without grants
 			x := r.create(wanted(3, "demo", func(x *session.Session) {
 				x.Properties[session.PropertyOIDCSessionID] = session.ID{7}.String()
 			}))
@@ -72,24 +72,24 @@ func TestWhatWasGivenEnds(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := strings.Join(g.ended, ", "); got != c.want {
-				t.Errorf("ended %q, want %q", got, c.want)
+				t.Errorf("revoked %q, want %q", got, c.want)
 			}
 		})
 	}
 }
 
-// A logout that could not take everything back can be asked for again.
+// If a logout cannot revoke the grants, it fails and leaves the session valid, so that it can be retried.
 func TestALogoutIsWholeOrFails(t *testing.T) {
 	g := &given{fail: &unavailable.Error{Reason: "no quorum"}}
 	r := newRig(t, func(c *sessions.Config) { c.Grants = g })
 	x := r.create(wanted(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = x.ID.String() }))
 	if _, err := r.s.End(t.Context(), logout(), x.Session); !errors.Is(err, g.fail) || !r.valid(x.Token) {
-		t.Errorf("%v; the session is there: %t", err, r.valid(x.Token))
+		t.Errorf("End = %v, and the session is valid: %t; want the revocation's error and true", err, r.valid(x.Token))
 	}
 }
 
-// What nobody has a list of may have given something. A user who is gone has nothing that is good,
-// for as long as it could be.
+// A client-side session does not record whether it has grants, so its logout always revokes them. A deleted user's
+// revocation lasts as long as any grant can.
 func TestWhatMayHaveBeenGiven(t *testing.T) {
 	g := &given{gives: true}
 	r := newRig(t, func(c *sessions.Config) { c.Grants = g })
@@ -102,18 +102,18 @@ func TestWhatMayHaveBeenGiven(t *testing.T) {
 	}
 	id := held.ID.String()[:4]
 	if !slices.Equal(g.ended, []string{"/alpha demo " + id, "  " + id}) {
-		t.Errorf("ended %q", g.ended)
+		t.Errorf("revoked %q, want the client-side session twice", g.ended)
 	}
 	if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/beta", "ann"); err != nil {
 		t.Fatal(err)
 	}
 	if all := r.store.users; len(all) != 1 || all[0].until.Before(noon.Add(realm.MaxGrantLifetime)) {
-		t.Errorf("denied %+v", all)
+		t.Errorf("user revocations = %+v, want one that lasts for MaxGrantLifetime", all)
 	}
 }
 
-// An application may be given the first thing of a session, or the first under another root, while
-// somebody logs it out, who has looked at it before.
+// A logout also revokes grants that were issued after it read the session, whether they are the session's first or
+// have a different OIDC session ID.
 func TestWhatIsGivenDuringALogout(t *testing.T) {
 	for was, want := range map[string][]string{
 		"":                     {"/alpha demo 0700"},
@@ -127,7 +127,7 @@ func TestWhatIsGivenDuringALogout(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := r.s.End(t.Context(), logout(), seen); err != nil || !slices.Equal(g.ended, want) {
-			t.Errorf("with the root %q before: ended %q, %v", was, g.ended, err)
+			t.Errorf("with the earlier OIDC session ID %q, the wrong grants were revoked: %q, %v", was, g.ended, err)
 		}
 	}
 }

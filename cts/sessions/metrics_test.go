@@ -11,18 +11,18 @@ import (
 func TestMetrics(t *testing.T) {
 	r := newRig(t)
 	first, second := r.create(wanted(1, "demo")), r.create(wanted(2, "demo"))
-	r.create(wanted(2, "demo")) // asked again
+	r.create(wanted(2, "demo")) // a retry
 	held := r.hold(3, "demo")
 	r.now = noon.Add(10 * time.Minute)
 	if _, err := r.s.End(t.Context(), logout(), first.Session, held.Session); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.s.End(t.Context(), logout(), first.Session); err != nil { // gone already
+	if _, err := r.s.End(t.Context(), logout(), first.Session); err != nil { // already ended
 		t.Fatal(err)
 	}
 	r.now = noon.Add(time.Hour)
 	over := session.Event{Kind: session.EventEnded, Session: second.Session, Reason: session.IdleTimeout}
-	r.s.HandleEvent(over) // at a member that does not lead
+	r.s.HandleEvent(over) // as on a follower
 	over.Local = true
 	r.s.HandleEvent(over)
 	if _, err := r.s.EndByHandle(t.Context(), logout(), r.hold(4, "demo").Session.Handle()); err != nil {
@@ -31,7 +31,7 @@ func TestMetrics(t *testing.T) {
 
 	stored := sessions.LifecycleStats{Created: 2, LifetimeCount: 2, LifetimeSum: 70 * time.Minute}
 	stored.Ended[session.Logout], stored.Ended[session.IdleTimeout] = 1, 1
-	kept := sessions.LifecycleStats{Created: 2, LifetimeCount: 1, LifetimeSum: 10 * time.Minute} // a handle does not say when its session began
+	kept := sessions.LifecycleStats{Created: 2, LifetimeCount: 1, LifetimeSum: 10 * time.Minute} // a handle has no creation time
 	kept.Ended[session.Logout] = 2
 	if got, want := r.s.Metrics(), (sessions.Metrics{ServerSide: stored, ClientSide: kept}); got != want {
 		t.Errorf("got  %+v\nwant %+v", got, want)

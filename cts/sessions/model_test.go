@@ -24,10 +24,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-// entry is a session as the slow, obvious twin has it: everything in plain values.
+// entry is a session in the reference model.
 type entry struct {
 	token      session.TokenID
-	x          session.Session // as it was made
+	x          session.Session // as it was created
 	user       string
 	held       bool
 	max, idle  time.Duration // zero for none
@@ -57,23 +57,23 @@ func (e *entry) lives(now time.Time) bool {
 	return !e.over && (e.end().IsZero() || now.Before(e.end()))
 }
 
-// twin is the whole life of sessions as a list.
+// twin is the reference model of the session life cycle: a plain list of sessions.
 type twin struct {
 	ctx    context.Context
 	s      *sessions.Service
 	clock  *ctstest.Clock
-	run    uint16 // each has a realm of its own in the store
+	run    uint16 // each run has its own realm in the store
 	all    []*entry
 	n      byte
-	held   bool                 // there was a client-side session
-	barred map[string]time.Time // of users: what was created before is over
+	held   bool                 // a client-side session has been created
+	barred map[string]time.Time // by user: sessions created before this time are revoked
 }
 
 func (w *twin) realm() realm.Name { return realm.Name(fmt.Sprintf("/alpha%d", w.run)) }
 
 func (w *twin) users() []string { return []string{"demo", "else"} }
 
-// live are the stored sessions of a user, those that end first first.
+// live returns the live server-side sessions of a user, except but, in order of creation.
 func (w *twin) live(user string, but *entry) []*entry {
 	var live []*entry
 	for _, e := range w.all {
@@ -93,7 +93,7 @@ func (w *twin) pick(t *rapid.T, name string) *entry {
 
 func (w *twin) create(t *rapid.T) {
 	if w.n == 250 {
-		t.Skip("enough")
+		t.Skip("too many sessions")
 	}
 	w.n++
 	minutes := func(name string, from int) time.Duration {
@@ -133,28 +133,28 @@ func (w *twin) create(t *rapid.T) {
 		c.Replaces, c.KeepReplaced = &current, rapid.Bool().Draw(t, "keeps")
 		merged := maps.Clone(old.properties)
 		maps.Copy(merged, e.properties)
-		if old.held && merged[session.PropertyOIDCSessionID] == "" { // applications may have been given something in it
+		if old.held && merged[session.PropertyOIDCSessionID] == "" { // it may have OAuth grants
 			merged[session.PropertyOIDCSessionID] = old.x.ID.String()
 		}
 		e.properties, e.level = merged, max(e.level, old.level)
 		older := slices.DeleteFunc(slices.Clone(old.trees), func(name string) bool { return name == e.trees[0] })
-		e.trees = append(older, e.trees[0]) // in the order of their use
+		e.trees = append(older, e.trees[0]) // in order of last use
 	}
 	made, err := w.s.Create(w.ctx, c)
 	w.held = w.held || e.held
-	if e.held { // no idle time, no endless life, no quota
+	if e.held { // no idle timeout, no unlimited lifetime, no quota
 		e.idle = 0
 		if e.max == 0 {
 			e.max = session.MaxClientSideLifetime
 		}
-		// A login straight after the end of all is as of then.
+		// A login immediately after all sessions were ended counts as created at the cutoff.
 		if barred := w.barred[e.user]; e.created.Before(barred) && !e.created.Before(barred.Add(-2*time.Second)) {
 			e.created, e.last = barred, barred
 		}
-		e.max -= time.Duration(e.created.Nanosecond()) // to its last whole second
+		e.max -= time.Duration(e.created.Nanosecond()) // the expiry is rounded down to a second
 		if e.created.Before(w.barred[e.user]) {
 			if !errors.Is(err, session.ErrNotFound) {
-				t.Fatalf("a user who was just expelled: %v", err)
+				t.Fatalf("Create for a user who was just deleted = %v, want ErrNotFound", err)
 			}
 			return
 		}
@@ -164,14 +164,14 @@ func (w *twin) create(t *rapid.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if old != nil && !c.KeepReplaced && !e.held { // what replaces by a token alone ends later
+	if old != nil && !c.KeepReplaced && !e.held { // if the new session is client-side, the old one ends later
 		old.over = true
 	}
 	e.token, e.x = made.Token, made.Session
 	w.all = append(w.all, e)
 }
 
-// admits applies the quota to the list.
+// admits applies the quota to the model, and reports whether the new session is allowed.
 func (w *twin) admits(t *rapid.T, e *entry, c session.CreateRequest, old *entry, err error) bool {
 	gone := old
 	if c.KeepReplaced || old != nil && old.held {
@@ -185,7 +185,7 @@ func (w *twin) admits(t *rapid.T, e *entry, c session.CreateRequest, old *entry,
 	switch c.Quota.Action {
 	case realm.DenyAccess:
 		if !errors.Is(err, session.ErrQuotaExceeded) {
-			t.Fatalf("one session too many: %v", err)
+			t.Fatalf("Create beyond the quota = %v, want ErrQuotaExceeded", err)
 		}
 		return false
 	case realm.DestroyAllOld:
@@ -230,11 +230,11 @@ func (w *twin) property(t *rapid.T) {
 	switch {
 	case e.held:
 		if !errors.Is(err, session.ErrClientSide) {
-			t.Fatalf("a client-side session was changed: %v", err)
+			t.Fatalf("SetProperties on a client-side session = %v, want ErrClientSide", err)
 		}
 	case !e.lives(w.clock.Now()):
 		if !errors.Is(err, session.ErrNotFound) {
-			t.Fatalf("a session that is over was changed: %v", err)
+			t.Fatalf("SetProperties on an ended session = %v, want ErrNotFound", err)
 		}
 	case err != nil:
 		t.Fatal(err)
@@ -272,7 +272,7 @@ func (w *twin) endAllOf(t *rapid.T) {
 	if err := do(w.ctx, session.Cause{Reason: session.Destroyed}, w.realm(), strings.ToUpper(user)); err != nil {
 		t.Fatal(err)
 	}
-	if (w.held || !expels) && at.After(w.barred[user]) { // else there was none to end
+	if (w.held || !expels) && at.After(w.barred[user]) { // otherwise no cutoff is written
 		w.barred[user] = at
 	}
 	for _, e := range w.all {
@@ -286,9 +286,9 @@ func (w *twin) wait(t *rapid.T) {
 	w.clock.Advance(time.Duration(rapid.IntRange(1, 40).Draw(t, "minutes")) * time.Minute)
 }
 
-// check compares everything that can be seen of all sessions.
+// check compares the observable state of all sessions with the model.
 func (w *twin) check(t *rapid.T) {
-	w.clock.Advance(time.Second + time.Millisecond) // no two things happen at once
+	w.clock.Advance(time.Second + time.Millisecond) // no two operations have the same time
 	listed := map[session.ID]bool{}
 	for _, user := range w.users() {
 		all, err := w.s.ListByUser(w.ctx, w.realm(), user, session.ID{}, 1000)
@@ -304,11 +304,11 @@ func (w *twin) check(t *rapid.T) {
 		x, err := w.s.Session(w.ctx, e.token)
 		switch {
 		case !lives && !errors.Is(err, session.ErrNotFound):
-			t.Fatalf("session %d is over, and: %v", i, err)
+			t.Fatalf("lookup of the ended session %d = %v, want ErrNotFound", i, err)
 		case lives && err != nil:
-			t.Fatalf("session %d lives, and: %v", i, err)
+			t.Fatalf("lookup of the live session %d: %v", i, err)
 		case listed[e.x.ID] != (lives && !e.held):
-			t.Fatalf("session %d lives: %t, is client-side: %t, is listed: %t", i, lives, e.held, listed[e.x.ID])
+			t.Fatalf("session %d is live: %t, client-side: %t, listed: %t; want only live server-side sessions listed", i, lives, e.held, listed[e.x.ID])
 		case lives && (!maps.Equal(x.Properties, e.properties) || x.AuthLevel != e.level || !slices.Equal(x.Trees, e.trees) ||
 			!x.LastAccess.Equal(e.last.Truncate(time.Microsecond)) || !x.Expires().Equal(e.end())):
 			t.Fatalf("session %d is %+v, ends at %v; want %+v, %v", i, x, x.Expires(), e, e.end())
@@ -316,8 +316,8 @@ func (w *twin) check(t *rapid.T) {
 	}
 }
 
-// TestRules: whatever is done to sessions, stored ones and others, is what a list
-// of them makes of it.
+// TestRules applies random operations to server-side and client-side sessions, and compares the results with the
+// reference model.
 func TestRules(t *testing.T) {
 	keys := holderKeys(t, 1, 1)
 	clock := ctstest.NewClock(noon)
@@ -332,7 +332,7 @@ func TestRules(t *testing.T) {
 			Store: store, Keys: tokenKeys, ClientSideKeys: func() *clientside.Keys { return keys },
 			Realms: realms{},
 			Audit:  slog.New(slog.DiscardHandler),
-			Now:    clock.Now, Rand: rand.New(rand.NewSource(int64(run))), //nolint:gosec // a test's
+			Now:    clock.Now, Rand: rand.New(rand.NewSource(int64(run))), //nolint:gosec // test randomness
 		})
 		if err != nil {
 			rt.Fatal(err)

@@ -21,14 +21,14 @@ import (
 
 var noon = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 
-// rig is a Service over a store that keeps everything in lists.
+// rig is a Service on a fake in-memory store.
 type rig struct {
 	t       testing.TB
 	s       *sessions.Service
 	store   *store
 	realms  realms
 	holders *clientside.Keys
-	cutOff  error // from those who may have newer keys
+	cutOff  error // the error to return if this member's keys may be outdated
 	now     time.Time
 	log     *lines
 }
@@ -42,7 +42,7 @@ func newRig(t testing.TB, edit ...func(*sessions.Config)) *rig {
 		ServerID: "01", Audit: slog.New(slog.NewJSONHandler(r.log, nil)),
 		CheckKeysCurrent: func(context.Context) error { return r.cutOff },
 		Now:              func() time.Time { return r.now },
-		Rand:             rand.New(rand.NewSource(1)), //nolint:gosec // a test's
+		Rand:             rand.New(rand.NewSource(1)), //nolint:gosec // test randomness
 	}
 	for _, e := range edit {
 		e(&c)
@@ -71,7 +71,7 @@ func tokenKeys() session.TokenKeys {
 	return session.NewTokenKeys(bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32))
 }
 
-// holderKeys are those of generations first to last, of which the last seals.
+// holderKeys returns the client-side keys of generations first to last. The last one is active.
 func holderKeys(t testing.TB, first, last uint32) *clientside.Keys {
 	t.Helper()
 	var all []clientside.Key
@@ -92,7 +92,7 @@ func holderKeys(t testing.TB, first, last uint32) *clientside.Keys {
 	return keys
 }
 
-// wanted is the session of a journey as it comes from there.
+// wanted returns the request with which login n creates a session.
 func wanted(n byte, username string, edit ...func(*session.Session)) session.CreateRequest {
 	s := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
@@ -116,7 +116,7 @@ func (r *rig) create(c session.CreateRequest) session.CreateResult {
 	return made
 }
 
-// hold makes a session that its holder keeps.
+// hold creates a client-side session.
 func (r *rig) hold(n byte, username string, edit ...func(*session.Session)) session.CreateResult {
 	r.t.Helper()
 	c := wanted(n, username, edit...)
@@ -127,13 +127,13 @@ func (r *rig) hold(n byte, username string, edit ...func(*session.Session)) sess
 func (r *rig) valid(token session.TokenID) bool {
 	r.t.Helper()
 	_, err := r.s.Session(r.t.Context(), token)
-	if err != nil && err != session.ErrNotFound { //nolint:errorlint // this very one
+	if err != nil && err != session.ErrNotFound { //nolint:errorlint // must be exactly this error
 		r.t.Fatal(err)
 	}
 	return err == nil
 }
 
-// realms have the settings that they are given, else the defaults.
+// realms holds changes to each realm's default settings.
 type realms map[realm.Name]func(*realm.Settings)
 
 func (m realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*realm.Settings, error) {
@@ -144,7 +144,7 @@ func (m realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*
 	return &s, nil
 }
 
-// ending ends all of a user.
+// ending is a function that ends all sessions of a user.
 type ending func(context.Context, session.Cause, realm.Name, string) error
 
 func endAllOf(s *sessions.Service) ending {
@@ -155,14 +155,14 @@ func endAllOf(s *sessions.Service) ending {
 
 func closed(s *sessions.Service) ending { return s.EndForDisabledAccount }
 
-// expel ends the sessions of a user who is one of several.
+// expel returns an ending that deletes the user's account together with two others.
 func expel(s *sessions.Service) ending {
 	return func(ctx context.Context, why session.Cause, in realm.Name, username string) error {
 		return s.EndForDeletedAccounts(ctx, why, in, "nobody", username, "nobody else")
 	}
 }
 
-// store is the slow, obvious token store.
+// store is a simple in-memory token store.
 type store struct {
 	mu      sync.Mutex
 	now     func() time.Time
@@ -172,9 +172,9 @@ type store struct {
 	writes  int
 	touched int
 	fail    error
-	replies session.StoreResult // what Create adds to its answer
+	replies session.StoreResult // what Create adds to its result
 	tokens  map[token.ID]token.Token
-	puts    int // of tokens
+	puts    int // the number of successful PutToken calls
 }
 
 func (m *store) Token(_ context.Context, _ token.Kind, id token.ID, _ uint64) (token.Token, error) {
@@ -327,7 +327,7 @@ func (m *store) RevokeBefore(_ context.Context, key session.RevocationKey, at, u
 	return nil
 }
 
-// IsRevoked forgets what need not be known any more, as the store does.
+// IsRevoked ignores expired revocations, as the real store does.
 func (m *store) IsRevoked(_ context.Context, x session.Session) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -359,7 +359,7 @@ func (m *store) RevokedBefore(_ context.Context, key session.RevocationKey) (bef
 	return before, m.fail
 }
 
-// lines keeps the audit.
+// lines records the audit log.
 type lines struct {
 	mu  sync.Mutex
 	all []map[string]any
@@ -376,13 +376,13 @@ func (l *lines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// events are the names of what was noted since it was asked last.
+// events returns the names of the audit events since its last call.
 func (l *lines) events() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var names []string
 	for _, line := range l.all {
-		names = append(names, line["msg"].(string)) //nolint:forcetypeassert // slog's
+		names = append(names, line["msg"].(string)) //nolint:forcetypeassert // slog always writes a string
 	}
 	l.all = nil
 	return names
