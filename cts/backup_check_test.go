@@ -15,7 +15,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// stocked is a store with something of everything, in a backup of several frames.
+// stocked opens a store that holds documents, users and a session, large enough for a backup of several frames.
 func stocked(t *testing.T, c Config) *Store {
 	t.Helper()
 	s := openStore(t, c)
@@ -64,15 +64,15 @@ func TestCheckBackupCounts(t *testing.T) {
 	want[in] = counted
 	for _, r := range got.Realms {
 		if r != want[r.Realm] {
-			t.Errorf("has %+v, want %+v", r, want[r.Realm])
+			t.Errorf("realm summary = %+v, want %+v", r, want[r.Realm])
 		}
 	}
 	if len(got.Realms) != len(want) || got.Release != "v1.2.3" || got.Created.Before(began) || got.LatestWrite.Before(began) || got.LatestWrite.After(got.Created) {
-		t.Errorf("has %+v", got)
+		t.Errorf("the backup summary has the wrong realms, release or times: %+v", got)
 	}
 }
 
-// What is no good backup is refused by a check as by a restore, in the same words.
+// CheckBackup and Restore reject an invalid backup with the same error message.
 func TestCheckBackupJudgesAsRestore(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	c.BackupKey = bytes.Repeat([]byte{9}, 32)
@@ -98,17 +98,17 @@ func TestCheckBackupJudgesAsRestore(t *testing.T) {
 		at += length
 	}
 	if frames < 4 {
-		t.Fatalf("the backup has %d frames", frames)
+		t.Fatalf("the backup has %d frames, want at least 4", frames)
 	}
 	for name, file := range files {
 		_, checked := CheckBackup(bytes.NewReader(file), c.BackupKey)
 		restored := s.Restore(t.Context(), bytes.NewReader(file))
 		if checked == nil || restored == nil || restored.Error() != "restore: "+checked.Error() {
-			t.Errorf("%s: a check says %v, a restore %v", name, checked, restored)
+			t.Errorf("%s: CheckBackup = %v, Restore = %v, want the same error from both", name, checked, restored)
 		}
 	}
 	if _, err := CheckBackup(bytes.NewReader(backup), bytes.Repeat([]byte{8}, 32)); !errors.Is(err, ErrBackup) || !strings.Contains(err.Error(), "different cluster secret") {
-		t.Errorf("under another key: %v", err)
+		t.Errorf("CheckBackup with the wrong key = %v, want an error about a different cluster secret", err)
 	}
 	if _, err := CheckBackup(bytes.NewReader(backup), c.BackupKey); err != nil {
 		t.Error(err)

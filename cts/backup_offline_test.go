@@ -14,8 +14,8 @@ import (
 	"sojourn/cts/session"
 )
 
-// Of a cluster that lost its majority for good, one member's folder is left: a backup of it has
-// every write that was acknowledged, and leaves it as it is.
+// When a cluster has permanently lost its quorum, a backup of the one remaining data directory contains every
+// acknowledged write. Taking the backup does not modify the directory.
 func TestBackupOfTheLastFolder(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		key, backupKey := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
@@ -30,11 +30,11 @@ func TestBackupOfTheLastFolder(t *testing.T) {
 		left := *c.member(last).config
 		var backup bytes.Buffer
 		if err := BackupDataDir(t.Context(), left, t.TempDir(), &backup); err == nil || !strings.Contains(err.Error(), "in use") {
-			t.Errorf("while its member runs: %v", err)
+			t.Errorf("backup of a running member's data directory = %v, want an error that it is in use", err)
 		}
 
 		var alive, ended []session.ID
-		c.isolate(c.others(name)[1]) // so that the last one's log is needed for every write
+		c.isolate(c.others(name)[1]) // so that every write needs the last member's log
 		for n := range uint64(50) {
 			x, _ := login(t, leader, n)
 			alive = append(alive, x.ID)
@@ -44,7 +44,7 @@ func TestBackupOfTheLastFolder(t *testing.T) {
 		}
 		ended, alive = alive[:10], alive[10:]
 		left.Dir = filepath.Join(t.TempDir(), "killed")
-		if err := os.CopyFS(left.Dir, os.DirFS(dir)); err != nil { // what kill -9 leaves
+		if err := os.CopyFS(left.Dir, os.DirFS(dir)); err != nil { // the files as kill -9 would leave them
 			t.Fatal(err)
 		}
 
@@ -54,10 +54,10 @@ func TestBackupOfTheLastFolder(t *testing.T) {
 			t.Fatal(err)
 		}
 		if rest, err := os.ReadDir(temp); err != nil || len(rest) > 0 {
-			t.Errorf("left behind: %v, %v", rest, err)
+			t.Errorf("the backup left temporary files behind: %v, %v", rest, err)
 		}
 		if contents(t, left.Dir) != before {
-			t.Error("the folder has changed")
+			t.Error("the backup modified the data directory")
 		}
 
 		config := testConfig(t, t.TempDir())
@@ -68,21 +68,21 @@ func TestBackupOfTheLastFolder(t *testing.T) {
 		}
 		for _, id := range alive {
 			if _, err := fresh.Session(t.Context(), id, 0); err != nil {
-				t.Errorf("a session that was made: %v", err)
+				t.Errorf("an acknowledged session is missing after the restore: %v", err)
 			}
 		}
 		for _, id := range ended {
 			if _, err := fresh.Session(t.Context(), id, 0); !errors.Is(err, session.ErrNotFound) {
-				t.Errorf("a session that was ended: %v", err)
+				t.Errorf("lookup of a logged-out session after the restore = %v, want ErrNotFound", err)
 			}
 		}
-		if err := fresh.Close(); err != nil { // in the bubble
+		if err := fresh.Close(); err != nil { // must close inside the synctest bubble
 			t.Error(err)
 		}
 	})
 }
 
-// Whoever asks a member that is left without a majority is told so, and what to do.
+// A member that has lost the quorum reports that as the reason for failed readiness checks, reads and writes.
 func TestMajorityMissing(t *testing.T) {
 	inCluster(t, 2, "ab", func(t *testing.T, c *cluster) {
 		c.formed(2)
@@ -94,13 +94,13 @@ func TestMajorityMissing(t *testing.T) {
 		_, writing := left.Create(t.Context(), session.CreateRequest{Session: aSession(2, time.Now())})
 		for what, err := range map[string]error{"ready": left.Ready(), "a read": reading, "a write": writing} {
 			if !strings.HasPrefix(unavailableReason(err), "no quorum: 1 of 2 voting members are reachable, and 2 are required.") {
-				t.Errorf("%s: %v", what, err)
+				t.Errorf("%s: got %v, want a no-quorum error", what, err)
 			}
 		}
 	})
 }
 
-// contents sums up all files of a folder, with their names and times.
+// contents returns a hash of the paths, modification times and contents of all files in a directory.
 func contents(t *testing.T, dir string) string {
 	t.Helper()
 	sum := sha256.New()

@@ -10,7 +10,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// stalled takes nothing until it is released.
+// stalled is a writer that blocks until it is released.
 type stalled struct{ reached, released chan struct{} }
 
 func (w stalled) Write(p []byte) (int, error) {
@@ -22,8 +22,7 @@ func (w stalled) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A backup whose client does not take it keeps nobody waiting: neither who closes
-// the store nor, with that, who puts another in its place.
+// A backup whose client has stopped reading does not block Close, and so cannot block replacing the store either.
 func TestStalledBackupHoldsNothing(t *testing.T) {
 	s, err := Open(t.Context(), testConfig(t, t.TempDir()))
 	if err != nil {
@@ -50,10 +49,10 @@ func TestStalledBackupHoldsNothing(t *testing.T) {
 			t.Error(err)
 		}
 	case <-time.After(20 * time.Second):
-		t.Error("the store waits for the client of a backup")
+		t.Error("Close is blocked by the stalled client of a backup")
 	}
 	close(to.released)
 	if err := <-taken; err == nil {
-		t.Error("half a backup is said to be whole")
+		t.Error("an incomplete backup returned no error")
 	}
 }

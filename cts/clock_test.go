@@ -33,12 +33,12 @@ func TestLeaderWithWrongClockChangesNothing(t *testing.T) {
 	clock.advance(3 * time.Hour)
 	s.sweepExpired()
 	if _, err := s.Session(t.Context(), sess.ID, 0); !errors.Is(err, skew) || !errors.Is(s.Ready(), skew) {
-		t.Errorf("lookup: %v; readiness: %v", err, s.Ready())
+		t.Errorf("lookup: %v; readiness: %v; want the clock error from both", err, s.Ready())
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := s.Create(ctx, session.CreateRequest{Session: aSession(2, clock.now())}); err == nil {
-		t.Error("a session was created")
+		t.Error("a session was created although the clock is wrong")
 	}
 
 	clock.advance(-3 * time.Hour)

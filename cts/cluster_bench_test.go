@@ -8,8 +8,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// BenchmarkCluster measures writes one by one, in three members of one process
-// that share its disk, over a network in memory that dials for each call.
+// BenchmarkCluster measures sequential writes to three members that share one process and one disk. The in-memory
+// network opens a connection for each call.
 func BenchmarkCluster(b *testing.B) {
 	c := newCluster(b, 0, 3, "abc")
 	defer c.closeAll()

@@ -12,8 +12,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// A denial holds at every member when Deny returns, whatever happens to members,
-// and nobody is denied who was not.
+// Under random faults, a revocation applies on every member as soon as it is acknowledged, and no member reports a
+// session as revoked that never was.
 func TestDenialsUnderFaults(t *testing.T) {
 	for seed := range testenv.ChooseSize[uint64](3, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -22,7 +22,7 @@ func TestDenialsUnderFaults(t *testing.T) {
 				var all []*denial
 				var clients sync.WaitGroup
 				for client := range uint64(6) {
-					r := rand.New(rand.NewPCG(seed, client)) //nolint:gosec // a test's
+					r := rand.New(rand.NewPCG(seed, client)) //nolint:gosec // test randomness
 					clients.Go(func() {
 						c.each(r, stop, func(m *member, n uint64) {
 							if r.IntN(4) == 0 {
@@ -54,7 +54,7 @@ func TestDenialsUnderFaults(t *testing.T) {
 						}
 					}
 					if final < 50 {
-						t.Errorf("too little was done: %d denials", final)
+						t.Errorf("the test did too little work: %d revocations, want at least 50", final)
 					}
 				}
 			})
@@ -62,13 +62,13 @@ func TestDenialsUnderFaults(t *testing.T) {
 	}
 }
 
-// denial is a session that its holder keeps, and what clients were told of it.
+// denial is a client-side session, and what the clients know about its revocation.
 type denial struct {
 	session session.Session
-	ofUser  bool // all of its user's are denied
+	ofUser  bool // revoke all sessions of the user
 
 	mu              sync.Mutex
-	denying, denied bool // somebody has begun to deny it, and was told that it is
+	denying, denied bool // the revocation has started; it was acknowledged
 }
 
 func newDenial(n uint64, ofUser bool) *denial {
@@ -92,7 +92,7 @@ func (d *denial) deny(t *testing.T, m *member) {
 	}
 	if err != nil {
 		if unavailableReason(err) == "" {
-			t.Errorf("deny: %v", err)
+			t.Errorf("revocation = %v, want success or an unavailable error", err)
 		}
 		return
 	}
@@ -111,16 +111,15 @@ func (d *denial) read(t *testing.T, m *member) {
 	d.mu.Unlock()
 	switch {
 	case err != nil && unavailableReason(err) == "":
-		t.Errorf("denied: %v", err)
+		t.Errorf("IsRevoked = %v, want success or an unavailable error", err)
 	case err == nil && before && !got:
-		t.Errorf("%v: %s calls session %v valid that is denied (with all of its user: %v)", time.Now(), m.config.Name, d.session.ID, d.ofUser)
+		t.Errorf("%v: %s reports revoked session %v as valid (revoked for the whole user: %v)", time.Now(), m.config.Name, d.session.ID, d.ofUser)
 	case err == nil && !after && got:
-		t.Errorf("%v: %s calls session %v denied", time.Now(), m.config.Name, d.session.ID)
+		t.Errorf("%v: %s reports session %v as revoked, but it never was", time.Now(), m.config.Name, d.session.ID)
 	}
 }
 
-// One that was away, and is brought up to date by a snapshot, knows what is
-// denied.
+// A member that was down and catches up from a snapshot knows all revocations.
 func TestDenialsInASnapshot(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		c.change = func(config *Config) { config.segmentSize = 16 << 10 }
@@ -153,7 +152,7 @@ func TestDenialsInASnapshot(t *testing.T) {
 			d.read(t, back)
 		}
 		if n := back.Revocations.stats(); n.Sessions != 2 || n.Cutoffs != 1 {
-			t.Errorf("%d sessions and %d users are denied", n.Sessions, n.Cutoffs)
+			t.Errorf("got %d revoked sessions and %d user cutoffs, want 2 and 1", n.Sessions, n.Cutoffs)
 		}
 	})
 }

@@ -128,7 +128,7 @@ func TestDeviceFlowWaitsForTheUpgrade(t *testing.T) {
 		c.mu.Unlock()
 		time.Sleep(time.Second) // simulated time
 		if _, _, err := c.member("a").grants(keys).StartDeviceRequest(t.Context(), newDeviceStart()); unavailableReason(err) == "" {
-			t.Errorf("got %v, want an outage", err)
+			t.Errorf("got %v, want an unavailable error", err)
 		}
 	})
 }

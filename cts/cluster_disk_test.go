@@ -9,8 +9,8 @@ import (
 	"sojourn/cts/session"
 )
 
-// Whoever leads and is low on disk hands over to a member that has room, and does not lead while
-// it is low. No login fails meanwhile. Where all are low, the refusal names who leads.
+// A leader that is low on disk space transfers leadership to a member with free space, and does not lead while it
+// is low. No login fails meanwhile. If all reachable members are low, the error names the leader.
 func TestLeaderLowOnDisk(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		free := map[string]*atomic.Uint64{}
@@ -39,17 +39,17 @@ func TestLeaderLowOnDisk(t *testing.T) {
 				time.Sleep(10 * time.Millisecond)
 			}
 			if now, _ := c.leader(); now == name {
-				t.Fatalf("%s leads, with little room on its disk", name)
+				t.Fatalf("%s is still the leader although it is low on disk space", name)
 			}
 			for _, at := range []string{"a", "b", "c"} {
 				if err := c.member(at).CheckDiskSpace(); err != nil {
-					t.Errorf("%s while others have room: %v", at, err)
+					t.Errorf("CheckDiskSpace on %s = %v, want nil while other members have free space", at, err)
 				}
 			}
 		}
 
 		last, _ := c.leader()
-		c.isolate(last) // nobody who has room is left
+		c.isolate(last) // cut off the only member with free space
 		c.until("one of the others leads", func() bool {
 			return c.member(lean[0]).Metrics().Leader || c.member(lean[1]).Metrics().Leader
 		})
@@ -59,7 +59,7 @@ func TestLeaderLowOnDisk(t *testing.T) {
 			_, err := c.member(at).Create(t.Context(), session.CreateRequest{Session: aSession(logins, time.Now())})
 			for _, err := range []error{err, c.member(at).CheckDiskSpace()} {
 				if reason := unavailableReason(err); !strings.HasPrefix(reason, "the disk of ") || !strings.HasSuffix(reason, " is nearly full: new data is rejected") {
-					t.Errorf("at %s, while nobody has room: %v", at, err)
+					t.Errorf("on %s, with all members low on disk space: got %v, want a nearly-full error", at, err)
 				}
 			}
 		}

@@ -103,7 +103,7 @@ func TestDistantFollower(t *testing.T) {
 			t.Errorf("a logout took %v: %v", time.Since(start), err)
 		}
 		if _, err := far.Session(t.Context(), x.ID, index); !errors.Is(err, session.ErrNotFound) {
-			t.Errorf("the ended session at the distant member: %v", err)
+			t.Errorf("lookup of the logged-out session on the distant member = %v, want ErrNotFound", err)
 		}
 		c.isolate(far.config.Name)
 		if _, err := far.Session(t.Context(), x.ID, index); unavailableReason(err) == "" || far.Ready() == nil {

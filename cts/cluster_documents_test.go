@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// generation writes documents that all say the same number.
+// generation returns writes for 40 documents that all contain the number n.
 func generation(n int) []realm.DocumentWrite {
 	writes := make([]realm.DocumentWrite, 40)
 	for i := range writes {
@@ -25,7 +25,7 @@ func generation(n int) []realm.DocumentWrite {
 	return writes
 }
 
-// numbers are those that the documents say at one instant; -1 is none.
+// numbers returns the distinct bodies of the documents in one consistent view. A missing document counts as "".
 func numbers(t *testing.T, s *Store) map[string]bool {
 	found := map[string]bool{}
 	err := s.ViewDocuments(t.Context(), func(get realm.DocumentGetter) error {
@@ -44,8 +44,7 @@ func numbers(t *testing.T, s *Store) map[string]bool {
 	return found
 }
 
-// Documents that are written together are read together, at every member and while
-// they are being written.
+// A batch of document writes is atomic: on every member, a concurrent reader sees all of it or none of it.
 func TestWritesAreOneStep(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -59,7 +58,7 @@ func TestWritesAreOneStep(t *testing.T) {
 			readers.Go(func() {
 				for writing.Load() {
 					if found := numbers(t, s); len(found) != 1 {
-						t.Errorf("read together: %v", found)
+						t.Errorf("one view contains documents of different batches: %v", found)
 						return
 					}
 					time.Sleep(time.Millisecond)
@@ -72,7 +71,7 @@ func TestWritesAreOneStep(t *testing.T) {
 			}
 			for _, other := range c.others(name) {
 				if found := numbers(t, c.member(other).Store); !found[fmt.Sprint(n)] {
-					t.Errorf("after write %d, %s has %v", n, other, found)
+					t.Errorf("after write %d, %s does not have the new documents: %v", n, other, found)
 				}
 			}
 		}
@@ -81,8 +80,8 @@ func TestWritesAreOneStep(t *testing.T) {
 	})
 }
 
-// What a lockout knows of places lies inside members of an identity, where an earlier release
-// does not keep it: so it waits until there is none.
+// Account lockout stores known client IP addresses in nested fields of a user, which an earlier release would drop.
+// They are therefore recorded only after all members have been upgraded.
 func TestPlacesWithTheReleaseBefore(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -108,7 +107,7 @@ func TestPlacesWithTheReleaseBefore(t *testing.T) {
 				}
 			}
 			if known := len(who.KnownAddresses) > 0; known != (old == nil) {
-				t.Errorf("with members of protocols %v the user is known at %v", old, who.KnownAddresses)
+				t.Errorf("with old members %v, the user's known IP addresses are %v; want some if and only if no member is old", old, who.KnownAddresses)
 			}
 		}
 	})

@@ -18,7 +18,7 @@ import (
 	"sojourn/cts/session"
 )
 
-// terms is the highest term of any member.
+// terms returns the highest raft term of any member.
 func (c *cluster) terms() (term uint64) {
 	for _, name := range c.names() {
 		term = max(term, c.member(name).raft.CurrentTerm())
@@ -26,8 +26,8 @@ func (c *cluster) terms() (term uint64) {
 	return term
 }
 
-// When the leader's process dies, one member stands for election, and leads after a
-// few round trips. A logout waits for the dead one's own lease besides.
+// When the leader's process dies, exactly one election follows and takes only a few round trips. A logout also
+// waits for the dead leader's read lease to expire.
 func TestLeaderDies(t *testing.T) {
 	for _, members := range []string{"abc", "abcde"} {
 		t.Run(fmt.Sprintf("%d members", len(members)), func(t *testing.T) {
@@ -41,24 +41,24 @@ func TestLeaderDies(t *testing.T) {
 				c.crash(name)
 				login(t, asked, 2)
 				if took := time.Since(died); took > 60*time.Millisecond {
-					t.Errorf("the first login took %v", took)
+					t.Errorf("the first login took %v, want at most 60ms", took)
 				}
 				if _, _, err := asked.Delete(t.Context(), session.Logout, x.ID); err != nil {
 					t.Error(err)
 				}
 				if took := time.Since(died); took > 150*time.Millisecond {
-					t.Errorf("the first logout took %v", took)
+					t.Errorf("the first logout took %v, want at most 150ms", took)
 				}
 				if after := c.terms(); after != before+1 {
-					t.Errorf("%d elections", after-before)
+					t.Errorf("got %d elections, want 1", after-before)
 				}
 			})
 		})
 	}
 }
 
-// Who asked for votes with a log that is too short has deposed the leader, and wins
-// nothing. A better one stands long before raft's timers would have it stand.
+// A candidate whose log is too short deposes the leader but cannot win. A member with a complete log then starts an
+// election long before raft's election timeout.
 func TestElectionThatNobodyWins(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -75,12 +75,12 @@ func TestElectionThatNobodyWins(t *testing.T) {
 		c.until("a step down", func() bool { return leader.actor.LeaderTerm() == 0 })
 		login(t, leader, 2)
 		if took := time.Since(lost); took > replication.ElectionTimeout {
-			t.Errorf("the next login took %v", took)
+			t.Errorf("the next login took %v, want at most the election timeout", took)
 		}
 	})
 }
 
-// A leader that is frozen or cut off breaks no connection. Its silence tells.
+// A frozen or partitioned leader closes no connections, so the followers detect its failure by its silence.
 func TestLeaderIsSilent(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -90,15 +90,15 @@ func TestLeaderIsSilent(t *testing.T) {
 		c.isolate(name)
 		login(t, asked, 1)
 		if took := time.Since(silent); took < membership.SilenceTimeout/2 || took > membership.SilenceTimeout+60*time.Millisecond {
-			t.Errorf("the first login took %v", took)
+			t.Errorf("the first login took %v, want about the silence timeout", took)
 		}
 		if after := asked.raft.CurrentTerm(); after != before+1 {
-			t.Errorf("%d elections", after-before)
+			t.Errorf("got %d elections, want 1", after-before)
 		}
 	})
 }
 
-// A leader whose disk hangs can write nothing, and others do not wait for it.
+// A leader whose disk hangs cannot write, and the other members continue without it.
 func TestLeadersDiskHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stuck atomic.Value // the name of a member
@@ -135,51 +135,51 @@ func TestLeadersDiskHangs(t *testing.T) {
 			}
 		}
 		if took := time.Since(hung); took > 2500*time.Millisecond {
-			t.Errorf("logins went on after %v", took)
+			t.Errorf("logins resumed after %v, want at most 2.5s", took)
 		}
 		if _, _, err := c.member(c.others(name)[0]).Delete(t.Context(), session.Logout, x.ID); err != nil {
 			t.Error(err)
 		}
 		if _, err := was.Session(t.Context(), x.ID, index); err == nil {
-			t.Error("the member with that disk says that an ended session is valid")
+			t.Error("the member with the hung disk reports a logged-out session as valid")
 		}
 		mend()
 		time.Sleep(5 * time.Second)
 		login(t, was, 9)
 		if _, err := was.Session(t.Context(), x.ID, 0); !errors.Is(err, session.ErrNotFound) {
-			t.Errorf("the ended session, once the disk works again: %v", err)
+			t.Errorf("lookup of the logged-out session after the disk recovered = %v, want ErrNotFound", err)
 		}
 	})
 }
 
-// A firewall refuses connections with a leader that lives. One member that cannot
-// reach it changes nothing, and keeps the lease that it has.
+// A firewall refuses one follower's connections to a healthy leader. No election follows, and the follower keeps
+// its current read lease.
 func TestOneIsRefused(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, leader := c.leader()
 		x, index := login(t, leader, 0)
-		time.Sleep(100 * time.Millisecond) // until all have applied it
+		time.Sleep(100 * time.Millisecond) // until all members have applied the login
 		cut := c.member(c.others(name)[0])
 		before, lease := c.terms(), cut.leases.Remaining()
 		c.refuse(cut.config.Name, name)
 		for n := range uint64(20) {
 			login(t, leader, n+1)
 			if _, err := cut.Session(brief(t), x.ID, index); err != nil && lease > 0 {
-				t.Errorf("%v before the end of its lease: %v", lease, err)
+				t.Errorf("a read failed %v before the lease expires: %v", lease, err)
 			}
 			time.Sleep(30 * time.Millisecond)
-			lease -= 40 * time.Millisecond // more than that
+			lease -= 40 * time.Millisecond // more than the sleep, as a margin
 		}
 		if after := c.terms(); after != before {
-			t.Errorf("%d elections", after-before)
+			t.Errorf("got %d elections, want none", after-before)
 		}
 	})
 }
 
-// If all are refused, another leads. The old one lives on and reads for a moment: until
-// then no logout is acknowledged, though its connections were refused. One that was
-// elected just before has no lease of the leader before it, which would last longer.
+// If a firewall refuses all connections to the leader, another member takes over. The old leader is still alive and
+// briefly serves reads, so no logout may be acknowledged until its lease expires. A newly elected leader must not
+// keep the longer lease that it had as a follower.
 func TestAllAreRefused(t *testing.T) {
 	for _, fresh := range []bool{false, true} {
 		t.Run(fmt.Sprintf("just elected %t", fresh), func(t *testing.T) {
@@ -195,7 +195,7 @@ func TestAllAreRefused(t *testing.T) {
 				var ended atomic.Bool
 				read := make(chan int)
 				go func() { read <- old.readsOn(t, x, index, &ended) }()
-				time.Sleep(100 * time.Millisecond) // while it reads its lease is confirmed often
+				time.Sleep(100 * time.Millisecond) // a leader that serves reads renews its lease often
 				others := c.others(name)
 				for _, other := range others {
 					c.refuse(other, name)
@@ -206,7 +206,7 @@ func TestAllAreRefused(t *testing.T) {
 				}
 				ended.Store(true)
 				if reads := <-read; reads < 130 {
-					t.Errorf("only %d reads", reads)
+					t.Errorf("the old leader served only %d reads, want at least 130", reads)
 				}
 				c.heal()
 			})
@@ -214,14 +214,14 @@ func TestAllAreRefused(t *testing.T) {
 	}
 }
 
-// readsOn reads a session each millisecond for a second, and counts how often it is
-// valid: never, once it has ended.
+// readsOn reads a session every millisecond for one second, and returns how often it was valid. It fails the test
+// if the session is valid after ended is set.
 func (m *member) readsOn(t *testing.T, x session.Session, index uint64, ended *atomic.Bool) (valid int) {
 	for range 1000 {
 		late := ended.Load()
 		if _, err := m.Session(brief(t), x.ID, index); err == nil {
 			if valid++; late {
-				t.Errorf("%s calls a session valid that has ended", m.config.Name)
+				t.Errorf("%s reports a logged-out session as valid", m.config.Name)
 				return valid
 			}
 		}
@@ -230,8 +230,7 @@ func (m *member) readsOn(t *testing.T, x session.Session, index uint64, ended *a
 	return valid
 }
 
-// A write that reaches a member which is elected and cannot write yet waits there, but
-// not for ever.
+// A write that reaches an elected leader that is not yet ready for writes waits there, up to leaderWaitTimeout.
 func TestWritesWaitForTheOffice(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -244,17 +243,17 @@ func TestWritesWaitForTheOffice(t *testing.T) {
 		leader.actor.SetLeaderTerm(0)
 		time.AfterFunc(time.Second, func() { leader.actor.SetLeaderTerm(term) })
 		if err := ask(leader, 1); err != nil {
-			t.Errorf("in office after a second: %v", err)
+			t.Errorf("write to a leader that becomes ready after a second: %v", err)
 		}
 		leader.actor.SetLeaderTerm(0)
 		began := time.Now()
 		if err := ask(leader, 2); !record.IsNotLeader(err) || time.Since(began) != leaderWaitTimeout {
-			t.Errorf("never in office: %v after %v", err, time.Since(began))
+			t.Errorf("write to a leader that never becomes ready = %v after %v, want NotLeader after leaderWaitTimeout", err, time.Since(began))
 		}
 		follower := c.member(c.others(name)[0])
 		began = time.Now()
 		if err := ask(follower, 3); !record.IsNotLeader(err) || time.Since(began) > 0 || follower.raft.State() != raft.Follower {
-			t.Errorf("not elected: %v after %v", err, time.Since(began))
+			t.Errorf("write to a follower = %v after %v, want NotLeader immediately", err, time.Since(began))
 		}
 		leader.actor.SetLeaderTerm(term)
 	})

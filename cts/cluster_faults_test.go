@@ -14,8 +14,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// seedsVariable sets how many seeds TestFaults runs, firstVariable which is the
-// first.
+// seedsVariable names the environment variable for how many seeds TestFaults runs, firstVariable for the first
+// seed.
 const (
 	seedsVariable = "CTS_TEST_SEEDS"
 	firstVariable = "CTS_TEST_FIRST_SEED"
@@ -34,8 +34,8 @@ func number(t *testing.T, variable string, otherwise uint64) uint64 {
 	return n
 }
 
-// Under random faults no session is lost, none is valid after its end, and none
-// is said not to exist while it does.
+// Under random faults, no session is lost, no session is valid after its logout, and no existing session is
+// reported as not found.
 func TestFaults(t *testing.T) {
 	seeds, first := number(t, seedsVariable, testenv.ChooseSize[uint64](6, 2)), number(t, firstVariable, 1)
 	for seed := first; seed < first+seeds; seed++ {
@@ -46,9 +46,9 @@ func TestFaults(t *testing.T) {
 				stop := make(chan struct{})
 				var clients sync.WaitGroup
 				for client := range uint64(6) {
-					clients.Go(func() { c.client(t, h, rand.New(rand.NewPCG(seed, client)), client, stop) }) //nolint:gosec // a test's
+					clients.Go(func() { c.client(t, h, rand.New(rand.NewPCG(seed, client)), client, stop) }) //nolint:gosec // test randomness
 				}
-				c.suffer(rand.New(rand.NewPCG(seed, 99))) //nolint:gosec // a test's
+				c.suffer(rand.New(rand.NewPCG(seed, 99))) //nolint:gosec // test randomness
 				close(stop)
 				clients.Wait()
 				c.recover(t)
@@ -59,7 +59,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// suffer brings faults upon the cluster for some time.
+// suffer injects six random faults into the cluster, and recovers from each before the next.
 func (c *cluster) suffer(r *rand.Rand) {
 	all := []string{"a", "b", "c"}
 	for range 6 {
@@ -74,7 +74,7 @@ func (c *cluster) suffer(r *rand.Rand) {
 			c.kill(name)
 		case 3:
 			c.stop(name)
-		case 4: // whoever leads
+		case 4: // isolate the leader
 			for _, n := range c.names() {
 				if c.member(n).actor.LeaderTerm() != 0 {
 					name = n
@@ -103,12 +103,12 @@ func (c *cluster) recover(t *testing.T) {
 	c.formed(3)
 }
 
-// fate is what clients were told about a session.
+// fate is what the clients know about a session.
 type fate struct {
 	mu     sync.Mutex
 	index  uint64
-	ending bool // somebody has begun to end it
-	ended  bool // and was told that it is
+	ending bool // a logout has started
+	ended  bool // the logout was acknowledged
 }
 
 type history struct {
@@ -182,12 +182,12 @@ func (c *cluster) client(t *testing.T, h *history, r *rand.Rand, client uint64, 
 
 func (h *history) refuse(t *testing.T, what string, err error) {
 	if unavailableReason(err) == "" {
-		t.Errorf("%s: %v", what, err)
+		t.Errorf("%s: got %v, want success or an unavailable error", what, err)
 	}
 	h.count(&h.refused)
 }
 
-// read validates a session and compares with what may be said.
+// read looks up a session, and checks that the result is consistent with the session's history.
 func (h *history) read(t *testing.T, m *member, id session.ID, f *fate) {
 	f.mu.Lock()
 	endedBefore := f.ended
@@ -198,16 +198,16 @@ func (h *history) read(t *testing.T, m *member, id session.ID, f *fate) {
 	f.mu.Unlock()
 	switch {
 	case err == nil && endedBefore:
-		t.Errorf("%v: %s calls session %v valid that has ended", time.Now(), m.config.Name, id)
+		t.Errorf("%v: %s reports logged-out session %v as valid", time.Now(), m.config.Name, id)
 	case errors.Is(err, session.ErrNotFound) && !endingAfter:
-		t.Errorf("%v: %s says that session %v does not exist", time.Now(), m.config.Name, id)
+		t.Errorf("%v: %s reports live session %v as not found", time.Now(), m.config.Name, id)
 	case err != nil && !errors.Is(err, session.ErrNotFound):
 		h.refuse(t, "read", err)
 	}
 	h.count(&h.reads)
 }
 
-// check reads everything at every member, when all is well again.
+// check reads every session on every member after the cluster has recovered.
 func (h *history) check(t *testing.T, c *cluster) {
 	for _, name := range c.names() {
 		for _, id := range h.ids {
@@ -215,6 +215,6 @@ func (h *history) check(t *testing.T, c *cluster) {
 		}
 	}
 	if h.logins < 50 || h.logouts < 20 || h.reads < 200 {
-		t.Errorf("too little was done: %d logins, %d logouts, %d reads", h.logins, h.logouts, h.reads)
+		t.Errorf("the test did too little work: %d logins, %d logouts, %d reads", h.logins, h.logouts, h.reads)
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// grants are those of a member.
+// grants returns a grant service that uses the member's store.
 func (m *member) grants(keys *grant.Keys) *grant.Service {
 	return grant.New(grant.Config{
 		Store: m.Store, Keys: func() *grant.Keys { return keys }, CheckKeysCurrent: m.AwaitReadLease, Now: time.Now, Rand: rand.Reader,
@@ -26,7 +26,7 @@ func (m *member) grants(keys *grant.Keys) *grant.Service {
 	})
 }
 
-// applications are clients of a cluster that use what they are given in every wrong way.
+// applications simulates OAuth clients that reuse their codes and tokens.
 type applications struct {
 	*cluster
 	*testing.T
@@ -34,13 +34,12 @@ type applications struct {
 	keys *grant.Keys
 
 	mu                   sync.Mutex
-	over                 []string // access tokens that no member may call good any more
+	over                 []string // revoked access tokens, which no member may accept
 	signIns, races, ends int
 }
 
-// Whatever fails in between: of many who come with one code, or with one refresh token, one gets
-// tokens at most. If two came, nobody has any that are good. And what a logout has ended is good
-// nowhere from then on.
+// Under random faults, at most one of several requests with the same code or refresh token gets tokens. Reuse
+// revokes the tokens of the grant. After a logout, no member accepts the tokens of that session.
 func TestGrantsUnderFaults(t *testing.T) {
 	keys := newGrantKeys(t)
 	for seed := range testenv.ChooseSize[uint64](4, 1) {
@@ -49,7 +48,7 @@ func TestGrantsUnderFaults(t *testing.T) {
 				all := &applications{cluster: c, T: t, keys: keys}
 				var clients sync.WaitGroup
 				for client := range uint64(6) {
-					r := mathrand.New(mathrand.NewPCG(seed, client)) //nolint:gosec // a test's
+					r := mathrand.New(mathrand.NewPCG(seed, client)) //nolint:gosec // test randomness
 					clients.Go(func() { c.each(r, stop, func(m *member, _ uint64) { all.signIn(m, r) }) })
 				}
 				return func() {
@@ -57,9 +56,9 @@ func TestGrantsUnderFaults(t *testing.T) {
 					for _, text := range all.over {
 						all.isOver(text)
 					}
-					t.Logf("%d sign-ins, %d codes or tokens that came twice, %d logouts", all.signIns, all.races, all.ends)
+					t.Logf("%d sign-ins, %d reused codes or tokens, %d logouts", all.signIns, all.races, all.ends)
 					if all.signIns < 50 || all.races < 20 || all.ends < 20 {
-						t.Error("too little was done")
+						t.Error("the test did too little work: want at least 50 sign-ins, 20 reuses and 20 logouts")
 					}
 				}
 			})
@@ -67,7 +66,7 @@ func TestGrantsUnderFaults(t *testing.T) {
 	}
 }
 
-// signIn gives an application a code, which it uses, continues what it got, and logs out.
+// signIn issues a code, redeems it, refreshes the tokens twice, and logs out.
 func (a *applications) signIn(m *member, r *mathrand.Rand) {
 	ctx, cancel := context.WithTimeout(a.Context(), 5*time.Second)
 	defer cancel()
@@ -84,7 +83,7 @@ func (a *applications) signIn(m *member, r *mathrand.Rand) {
 	for turn := range uint64(3) {
 		t := grant.Token{Grant: g, Kind: grant.Refresh, Seq: turn, Expires: time.Now().Add(time.Minute)}
 		if got, came := a.race(ctx, t, 1+r.IntN(2)*r.IntN(6), r); got == 0 {
-			return // nobody has tokens, or nobody knows
+			return // no tokens were issued, or the outcome is unknown
 		} else if came {
 			a.isOver(access)
 			return
@@ -107,8 +106,8 @@ func (a *applications) signIn(m *member, r *mathrand.Rand) {
 	a.mu.Unlock()
 }
 
-// race uses a token at many members at once. It tells how many got tokens for it, and whether one
-// was told that it came too late.
+// race redeems a code or refresh token on several members concurrently. It returns how many requests got tokens,
+// and whether any request got ErrAlreadyUsed.
 func (a *applications) race(ctx context.Context, t grant.Token, many int, r *mathrand.Rand) (got int, late bool) {
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -138,7 +137,7 @@ func (a *applications) race(ctx context.Context, t grant.Token, many int, r *mat
 	}
 	all.Wait()
 	if got > 1 {
-		a.Errorf("%d of %d got tokens for turn %d", got, many, t.Seq)
+		a.Errorf("%d of %d requests got tokens for sequence number %d, want at most one", got, many, t.Seq)
 	}
 	if late {
 		a.mu.Lock()
@@ -148,7 +147,7 @@ func (a *applications) race(ctx context.Context, t grant.Token, many int, r *mat
 	return got, late
 }
 
-// isOver says that no member calls a token good.
+// isOver checks that no member accepts the access token.
 func (a *applications) isOver(text string) {
 	for _, name := range []string{"a", "b", "c"} {
 		m := a.member(name)
@@ -159,22 +158,22 @@ func (a *applications) isOver(text string) {
 		_, err := m.grants(a.keys).Open(ctx, grant.Access, text)
 		cancel()
 		if err == nil {
-			a.Errorf("%s calls a token good that was taken back", name)
+			a.Errorf("%s accepts a revoked token", name)
 		} else if !errors.Is(err, grant.ErrInvalidToken) {
 			a.refused(err)
 		}
 	}
 }
 
-// refused is what somebody may hear who did nothing wrong.
+// refused fails the test unless err is an unavailable error, the only error that a valid request may get.
 func (a *applications) refused(err error) {
 	if _, isOutage := errors.AsType[*unavailable.Error](err); !isOutage {
-		a.Errorf("%v", err)
+		a.Errorf("got %v, want an unavailable error", err)
 	}
 }
 
-// A member of the release before would log somebody out and leave what applications were given: so
-// they are given nothing while it is there, and codes stay good.
+// A member of an earlier release would log a user out without revoking the OAuth tokens. While such a member is in
+// the cluster, no tokens are issued, and codes stay valid.
 func TestGrantsWithTheReleaseBefore(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -185,7 +184,7 @@ func TestGrantsWithTheReleaseBefore(t *testing.T) {
 			time.Sleep(time.Second)
 			p := token.Put{Kind: token.Grant, ID: token.ID{1}, Expires: time.Now().Add(time.Hour)}
 			if _, won, err := c.member("a").PutToken(t.Context(), p); won != (old == nil) || (unavailableReason(err) == "") != won {
-				t.Errorf("with members of protocols %v: %v, %v", old, won, err)
+				t.Errorf("with old members %v: PutToken = %v, %v; want an unavailable error if a member is old, else success", old, won, err)
 			}
 		}
 	})

@@ -20,7 +20,7 @@ func TestCryptHashWaitsForTheUpgrade(t *testing.T) {
 			time.Sleep(time.Second) // the cluster runs on a simulated clock
 			err := c.member("a").PutIdentity(t.Context(), user, false)
 			if (err == nil) != (old == nil) || err != nil && unavailableReason(err) == "" {
-				t.Errorf("with members of protocols %v: %v", old, err)
+				t.Errorf("with old members %v: PutIdentity = %v; want an unavailable error if a member is old, else success", old, err)
 			}
 		}
 	})

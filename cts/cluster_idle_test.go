@@ -9,7 +9,7 @@ import (
 	"sojourn/cts/session"
 )
 
-// lastsIdle creates a session that ends after a minute without use.
+// lastsIdle creates a session with an idle timeout of one minute and the given touch interval.
 func lastsIdle(t *testing.T, at *member, every time.Duration) (session.Session, uint64) {
 	t.Helper()
 	x := aSession(1, time.Now())
@@ -24,12 +24,12 @@ func lastsIdle(t *testing.T, at *member, every time.Duration) (session.Session, 
 func (m *member) use(t *testing.T, x session.Session, index uint64) {
 	t.Helper()
 	if _, err := m.Session(t.Context(), x.ID, index); err != nil {
-		t.Fatalf("in use, after %v: %v", time.Since(x.Created), err)
+		t.Fatalf("lookup of an active session failed %v after its creation: %v", time.Since(x.Created), err)
 	}
 	m.Touch(x.ID, time.Now())
 }
 
-// agree checks what all members say of a session.
+// agree checks that a lookup of the session returns want on every member.
 func (c *cluster) agree(t *testing.T, x session.Session, want error) {
 	t.Helper()
 	for _, name := range c.names() {
@@ -39,8 +39,8 @@ func (c *cluster) agree(t *testing.T, x session.Session, want error) {
 	}
 }
 
-// Who uses a session all the time at one member is not idle at any, however seldom
-// that is written; who has stopped is, at all of them, on time.
+// A session that is in constant use on one member is not idle on any member, however rarely its access time is
+// written. Once use stops, the session expires on time on all members.
 func TestUsedElsewhere(t *testing.T) {
 	for _, every := range []time.Duration{time.Minute, 10 * time.Minute} {
 		t.Run(every.String(), func(t *testing.T) {
@@ -54,7 +54,7 @@ func TestUsedElsewhere(t *testing.T) {
 					user.use(t, x, index)
 				}
 				c.agree(t, x, nil)
-				time.Sleep(7 * time.Second) // such an access is not written at once
+				time.Sleep(7 * time.Second) // the next access is not written immediately
 				user.use(t, x, index)
 				time.Sleep(59 * time.Second)
 				c.agree(t, x, nil)
@@ -65,7 +65,7 @@ func TestUsedElsewhere(t *testing.T) {
 	}
 }
 
-// What only a member knows that stops is known to the others before.
+// A member that shuts down first passes on the access times that only it knows.
 func TestUsedBeforeARestart(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -82,8 +82,8 @@ func TestUsedBeforeARestart(t *testing.T) {
 	})
 }
 
-// While a member that may know of a later use cannot be asked, the session is not
-// called invalid.
+// While a member that may know a later access time is unreachable, a lookup returns an unavailable error instead of
+// reporting the session as expired.
 func TestNobodyToAsk(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -98,14 +98,15 @@ func TestNobodyToAsk(t *testing.T) {
 		if _, err := asked.Session(t.Context(), x.ID, index); unavailableReason(err) == "" {
 			t.Error(err)
 		}
-		time.Sleep(2 * time.Minute) // whatever was known has been written, or counts no more
+		time.Sleep(2 * time.Minute) // any access time has been written by now, or is too old to matter
 		if _, err := asked.Session(t.Context(), x.ID, index); !errors.Is(err, session.ErrNotFound) {
-			t.Errorf("later: %v", err)
+			t.Errorf("lookup two minutes later = %v, want ErrNotFound", err)
 		}
 	})
 }
 
-// The leader does not delete a session whose use it has not been told of.
+// The leader's sweep does not delete a session that is in use on a follower, even if the follower's access times
+// never reach the log.
 func TestSweepAsksFirst(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)

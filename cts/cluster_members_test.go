@@ -17,7 +17,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// A member alone becomes three without a restart, and serves all the while.
+// A single member grows to a cluster of three without a restart, and serves requests throughout.
 func TestGrowth(t *testing.T) {
 	inCluster(t, 0, "", func(t *testing.T, c *cluster) {
 		c.change = func(config *Config) { config.Join = config.Name != "a" }
@@ -36,7 +36,7 @@ func TestGrowth(t *testing.T) {
 				}
 				x, index := login(t, a, n)
 				if _, err := a.Session(t.Context(), x.ID, index); err != nil {
-					t.Errorf("while growing: %v", err)
+					t.Errorf("session lookup while the cluster grows: %v", err)
 				}
 				time.Sleep(5 * time.Millisecond)
 			}
@@ -45,9 +45,9 @@ func TestGrowth(t *testing.T) {
 		b := c.start("b")
 		c.start("c")
 		c.formed(3)
-		t.Logf("three after %v", time.Since(began))
+		t.Logf("grew to three members in %v", time.Since(began))
 		close(stop)
-		t.Logf("%d logins meanwhile", <-stopped)
+		t.Logf("%d logins while the cluster grew", <-stopped)
 		for _, name := range c.names() {
 			if _, err := c.member(name).Session(t.Context(), x.ID, index); err != nil {
 				t.Errorf("%s: %v", name, err)
@@ -59,7 +59,7 @@ func TestGrowth(t *testing.T) {
 	})
 }
 
-// All members stop and start again, at other addresses.
+// The cluster recovers after all members stop and restart at different addresses.
 func TestFullRestart(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -72,7 +72,7 @@ func TestFullRestart(t *testing.T) {
 			}
 		}
 		c.formed(3)
-		t.Logf("back after %v", time.Since(began))
+		t.Logf("the cluster serves again after %v", time.Since(began))
 		c.until("addresses in the configuration", func() bool {
 			config, _ := c.member("x").raft.AppliedConfiguration()
 			for _, server := range config.Servers {
@@ -90,7 +90,7 @@ func TestFullRestart(t *testing.T) {
 	})
 }
 
-// A member that lost its disk comes back as another one, in the old one's place.
+// A member that lost its disk returns with a new ID, and replaces its old ID in the raft configuration.
 func TestReplacedDisk(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -104,7 +104,7 @@ func TestReplacedDisk(t *testing.T) {
 		began := time.Now()
 		back := c.start(name)
 		if back.ID() == was {
-			t.Fatal("an empty disk has the id of the one before")
+			t.Fatal("the member kept its old ID although its disk is empty")
 		}
 		c.formed(3)
 		t.Logf("replaced after %v", time.Since(began))
@@ -114,14 +114,14 @@ func TestReplacedDisk(t *testing.T) {
 		config, _ := back.raft.AppliedConfiguration()
 		for _, server := range config.Servers {
 			if string(server.ID) == was {
-				t.Error("the lost one is still a member")
+				t.Error("the old member ID is still in the raft configuration")
 			}
 		}
 	})
 }
 
-// TestRemoveBeforeTheLeaderHears: who is dead for the member that was asked is removed when
-// the leader has heard of it as well.
+// Remove succeeds if the member that receives the request considers the target dead, and the leader notices the
+// failure only later.
 func TestRemoveBeforeTheLeaderHears(t *testing.T) {
 	inCluster(t, 3, "abcd", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -130,7 +130,7 @@ func TestRemoveBeforeTheLeaderHears(t *testing.T) {
 		asked, gone := c.member(others[0]), others[1]
 		id := c.member(gone).ID()
 		c.mu.Lock()
-		c.cut[[2]string{others[0], gone}] = true // by gossip alone
+		c.cut[[2]string{others[0], gone}] = true // only gossip is cut
 		c.mu.Unlock()
 		var dies sync.WaitGroup
 		defer dies.Wait()
@@ -144,7 +144,7 @@ func TestRemoveBeforeTheLeaderHears(t *testing.T) {
 	})
 }
 
-// Only a dead member is removed; it is taken in again when it comes back.
+// Only a dead member can be removed, and it is added again when it returns.
 func TestRemoveAndReturn(t *testing.T) {
 	inCluster(t, 3, "abcd", func(t *testing.T, c *cluster) {
 		c.until("four members", func() bool {
@@ -160,15 +160,15 @@ func TestRemoveAndReturn(t *testing.T) {
 		asked := c.member(c.others(name)[0])
 		all, err := asked.Cluster.Members(t.Context())
 		if err != nil || len(all) != 4 {
-			t.Fatalf("%d members, %v", len(all), err)
+			t.Fatalf("Members returned %d members, %v; want 4", len(all), err)
 		}
 		voters, nonvoter := 0, ""
 		for _, m := range all {
 			if !m.InConfiguration || !m.Alive || !m.Responded || m.Lease <= 0 || len(m.LivePeers) != 4 || m.Name == "" || m.Address == "" {
-				t.Errorf("member %+v", m)
+				t.Errorf("the status of a healthy member is incomplete: %+v", m)
 			}
 			if m.Leader != (m.ID == leader.ID()) || m.Self != (m.ID == asked.ID()) {
-				t.Errorf("leader or self wrong: %+v", m)
+				t.Errorf("Leader or Self is wrong in %+v", m)
 			}
 			if m.Voter {
 				voters++
@@ -177,19 +177,19 @@ func TestRemoveAndReturn(t *testing.T) {
 			}
 		}
 		if voters != 3 {
-			t.Errorf("%d voters", voters)
+			t.Errorf("got %d voters, want 3", voters)
 		}
 		if err := asked.Cluster.Remove(t.Context(), "nobody"); !errors.Is(err, ErrNoMember) {
-			t.Errorf("remove nobody = %v", err)
+			t.Errorf("Remove of an unknown member = %v, want ErrNoMember", err)
 		}
 		if err := asked.Cluster.Remove(t.Context(), nonvoter); !errors.Is(err, ErrRefused) {
-			t.Errorf("remove a living member = %v", err)
+			t.Errorf("Remove of a live member = %v, want ErrRefused", err)
 		}
 		if err := asked.Cluster.Promote(t.Context(), nonvoter); err != nil {
-			t.Errorf("promote = %v", err)
+			t.Errorf("Promote of a non-voter: %v", err)
 		}
 		if err := asked.Cluster.Promote(t.Context(), nonvoter); !errors.Is(err, ErrRefused) {
-			t.Errorf("promote a voter = %v", err)
+			t.Errorf("Promote of a voter = %v, want ErrRefused", err)
 		}
 		gone := ""
 		for _, n := range c.names() {
@@ -198,17 +198,17 @@ func TestRemoveAndReturn(t *testing.T) {
 			}
 		}
 		if gone == name || asked.ID() == nonvoter {
-			t.Skip("the member to be removed leads or is asked")
+			t.Skip("the member to be removed is the leader or receives the request")
 		}
 		c.kill(gone)
 		began := time.Now()
 		if err := asked.Cluster.Remove(t.Context(), nonvoter); err != nil {
-			t.Fatalf("remove = %v", err)
+			t.Fatalf("Remove of a dead member: %v", err)
 		}
 		t.Logf("removed after %v", time.Since(began))
 		config, _ := leader.raft.AppliedConfiguration()
 		if len(config.Servers) != 3 {
-			t.Errorf("%d members are left", len(config.Servers))
+			t.Errorf("%d members are left, want 3", len(config.Servers))
 		}
 		x, index := login(t, asked, 1)
 		back := c.start(gone)
@@ -219,7 +219,7 @@ func TestRemoveAndReturn(t *testing.T) {
 	})
 }
 
-// What an API call has changed is seen by every member when it returns.
+// When a write to a document, user or session property returns, every member sees the change.
 func TestChangesAreSeenEverywhere(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		told := map[string]int{}
@@ -239,7 +239,7 @@ func TestChangesAreSeenEverywhere(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := at.PutIdentity(t.Context(), who, true); !errors.Is(err, ErrExists) {
-				t.Errorf("created twice: %v", err)
+				t.Errorf("creating the user again = %v, want ErrExists", err)
 			}
 			x, _ := login(t, at, uint64(n))
 			if _, err := at.SetProperties(t.Context(), x.ID, map[string]string{"n": fmt.Sprint(n)}); err != nil {
@@ -249,13 +249,13 @@ func TestChangesAreSeenEverywhere(t *testing.T) {
 			for _, name := range names {
 				m := c.member(name)
 				if got, err := m.Document(t.Context(), realm.KindTree, "/", "Login"); err != nil || got.Rev != d.Rev {
-					t.Errorf("%s has document %+v, %v", name, got, err)
+					t.Errorf("%s has document %+v, %v; want the new revision", name, got, err)
 				}
 				if _, err := m.Identity(t.Context(), "/", who.Name); err != nil {
 					t.Errorf("%s: %v", name, err)
 				}
 				if got, err := m.Session(t.Context(), x.ID, 0); err != nil || got.Properties["n"] != fmt.Sprint(n) {
-					t.Errorf("%s has properties %v, %v", name, got.Properties, err)
+					t.Errorf("%s has properties %v, %v; want the new value", name, got.Properties, err)
 				}
 			}
 			if _, err := at.UpdateIdentity(t.Context(), "/", who.Name, identity.CountLogin{}); err != nil {
@@ -266,19 +266,18 @@ func TestChangesAreSeenEverywhere(t *testing.T) {
 			}
 			for _, name := range names {
 				if _, err := c.member(name).Identity(t.Context(), "/", who.Name); !errors.Is(err, identity.ErrNotFound) {
-					t.Errorf("%s still has it: %v", name, err)
+					t.Errorf("lookup of the deleted user on %s = %v, want ErrNotFound", name, err)
 				}
 			}
 			if err := at.DeleteIdentity(t.Context(), "/", who.Name); !errors.Is(err, identity.ErrNotFound) {
-				t.Errorf("deleted twice: %v", err)
+				t.Errorf("deleting the user again = %v, want ErrNotFound", err)
 			}
 		}
-		t.Logf("slowest five writes: %v", time.Duration(told["slowest"]))
+		t.Logf("slowest round of writes: %v", time.Duration(told["slowest"]))
 	})
 }
 
-// A follower that is further behind than the log reaches is sent the store, while
-// writes go on.
+// A follower that needs entries that the leader has already truncated receives a snapshot, while writes continue.
 func TestSnapshotOverTheNetwork(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		c.change = func(config *Config) { config.segmentSize, config.Key = 16<<10, bytes.Repeat([]byte{7}, 32) }
@@ -307,7 +306,7 @@ func TestSnapshotOverTheNetwork(t *testing.T) {
 			t.Fatal(err)
 		}
 		if from, err := leader.files.Log.FirstIndex(); err != nil || from <= reached+1 {
-			t.Fatalf("the log was not cut: it begins at %d, %v", from, err)
+			t.Fatalf("the log was not truncated: its first index is %d, %v", from, err)
 		}
 		stop, stopped := make(chan struct{}), make(chan struct{})
 		go func() {
@@ -337,7 +336,7 @@ func TestSnapshotOverTheNetwork(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if a, b := keys(t, m.Store), keys(t, leader.Store); fmt.Sprint(a) != fmt.Sprint(b) {
-			t.Errorf("the member has %v, the leader %v", a, b)
+			t.Errorf("the follower's keys %v differ from the leader's %v", a, b)
 		}
 		c.stop(lost)
 		c.start(lost)
@@ -348,8 +347,7 @@ func TestSnapshotOverTheNetwork(t *testing.T) {
 	})
 }
 
-// A member that is started anew in the middle of a restore does not say of a session that
-// there is none.
+// A member that restarts in the middle of a restore reports sessions as unavailable, not as missing.
 func TestRestartWhileRestoring(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -364,12 +362,12 @@ func TestRestartWhileRestoring(t *testing.T) {
 		back := c.start(other)
 		time.Sleep(time.Second)
 		if _, err := back.Session(t.Context(), x.ID, index); !strings.Contains(unavailableReason(err), "restore") {
-			t.Errorf("session = %v", err)
+			t.Errorf("Session = %v, want an unavailable error that mentions the restore", err)
 		}
 	})
 }
 
-// A backup is taken at any member; a restore happens everywhere.
+// Any member can take a backup. A restore runs on the leader and applies to all members.
 func TestBackupAndRestoreInCluster(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -385,7 +383,7 @@ func TestBackupAndRestoreInCluster(t *testing.T) {
 		}
 		dropped, _ := login(t, leader, 2)
 		if err := other.Restore(t.Context(), bytes.NewReader(backup.Bytes())); unavailableReason(err) == "" {
-			t.Errorf("restore at a follower = %v", err)
+			t.Errorf("Restore on a follower = %v, want an unavailable error", err)
 		}
 		if err := leader.Restore(t.Context(), bytes.NewReader(backup.Bytes())); err != nil {
 			t.Fatal(err)
@@ -396,7 +394,7 @@ func TestBackupAndRestoreInCluster(t *testing.T) {
 				t.Errorf("%s: %v", n, err)
 			}
 			if _, err := m.Session(t.Context(), dropped.ID, 0); !errors.Is(err, session.ErrNotFound) {
-				t.Errorf("%s has what was not in the backup: %v", n, err)
+				t.Errorf("lookup on %s of a session created after the backup = %v, want ErrNotFound", n, err)
 			}
 		}
 	})

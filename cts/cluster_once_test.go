@@ -25,7 +25,7 @@ func (m *member) update(t *testing.T, c identity.Change) identity.Identity {
 	return now
 }
 
-// keys counts the changes that a member remembers.
+// keys counts the idempotency keys of user changes that the member stores.
 func (m *member) keys(t *testing.T) (n int) {
 	t.Helper()
 	err := m.leases.LocalView(func(v state.View) error {
@@ -42,9 +42,8 @@ func (m *member) keys(t *testing.T) (n int) {
 	return n
 }
 
-// Changes are made once, though they are asked for until somebody answers, at
-// members that are cut off, and of leaders that die. What is remembered goes
-// when nobody can ask any more.
+// Each user change is applied exactly once, although clients retry it until it succeeds while leaders are
+// partitioned or killed. The idempotency keys are deleted once no retry is possible.
 func TestChangesAreMadeOnce(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -66,7 +65,7 @@ func TestChangesAreMadeOnce(t *testing.T) {
 						ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 						_, err := m.UpdateIdentity(ctx, "/", "u", change)
 						cancel()
-						if err == nil && try != 1 { // and once more though it was answered
+						if err == nil && try != 1 { // also retry some successful requests
 							break
 						}
 						again.Add(1)
@@ -87,14 +86,14 @@ func TestChangesAreMadeOnce(t *testing.T) {
 		_, leader := c.leader()
 		now := leader.update(t, changeOf(0, until, identity.CountLogin{}))
 		if now.LoginCount != writers*each || leader.keys(t) != writers*each {
-			t.Errorf("%d changes, asked for %d times more, came to %d, and %d keys",
+			t.Errorf("%d changes with %d retries gave a login count of %d and %d idempotency keys, want one of each per change",
 				writers*each, again.Load(), now.LoginCount, leader.keys(t))
 		}
-		t.Logf("%d changes were asked for %d times more", writers*each, again.Load())
+		t.Logf("%d changes, %d retries", writers*each, again.Load())
 		c.start(name)
 		c.formed(3)
 		if back := c.member(name); back.keys(t) != writers*each {
-			t.Errorf("the member that was away remembers %d", back.keys(t))
+			t.Errorf("the restarted member has %d idempotency keys, want one per change", back.keys(t))
 		}
 		time.Sleep(7 * time.Minute)
 		_, leader = c.leader()

@@ -13,15 +13,15 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// within is a creation of the n-th session of a user.
+// within returns a request to create a user's n-th session under the given quota.
 func within(n uint64, user string, limit int, action realm.QuotaAction) session.CreateRequest {
 	x := aSession(n, time.Now())
 	x.Principal.Username = user
 	return session.CreateRequest{Session: x, Quota: realm.Quota{Limit: limit, Action: action}}
 }
 
-// Many logins of one user at once, at five members: never more live
-// sessions than the quota, whoever is asked, and not fewer in the end.
+// With many concurrent logins of one user on five members, no member ever reports more live sessions than the
+// quota, and no more sessions are evicted than necessary.
 func TestQuotaIsExact(t *testing.T) {
 	for action, name := range map[realm.QuotaAction]string{
 		realm.DestroyNextExpiring: "next expiring", realm.DestroyOldest: "oldest", realm.DestroyAllOld: "all old", realm.DenyAccess: "deny",
@@ -57,17 +57,17 @@ func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
 			mu.Unlock()
 			for _, x := range one.Evicted {
 				if _, err := other.Session(t.Context(), x.ID, 0); !errors.Is(err, session.ErrNotFound) {
-					t.Errorf("a session that was ended to make room is read as %v", err)
+					t.Errorf("lookup of an evicted session = %v, want ErrNotFound", err)
 				}
 			}
 			if found, err := other.ListUserSessions(t.Context(), "/alpha", "demo", session.ID{}, logins); err != nil || len(found) > limit {
-				t.Errorf("%d sessions live, %v", len(found), err)
+				t.Errorf("got %d live sessions, %v; want at most the quota", len(found), err)
 			}
 		})
 	}
 	clients.Wait()
 	if len(made)+denied != logins || action == realm.DenyAccess && denied != logins-limit || action != realm.DenyAccess && denied != 0 {
-		t.Errorf("%d made, %d denied", len(made), denied)
+		t.Errorf("wrong totals for this quota action: %d sessions created, %d denied", len(made), denied)
 	}
 	for _, name := range names {
 		live := 0
@@ -81,13 +81,13 @@ func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
 			}
 		}
 		if action == realm.DestroyAllOld && (live < 1 || live > limit) || action != realm.DestroyAllOld && live != limit {
-			t.Errorf("%d sessions live at %s", live, name)
+			t.Errorf("%d sessions are live on %s, which does not match the quota", live, name)
 		}
 	}
 }
 
-// So it is while members come and go and leaders change. A login whose answer
-// was lost ends others once, and what a login has ended is valid nowhere.
+// The session quota also applies while members fail and leaders change. A login whose response was lost evicts
+// sessions only once, and no member accepts an evicted session.
 func TestQuotaUnderFaults(t *testing.T) {
 	const limit = 3
 	for seed := range testenv.ChooseSize[uint64](3, 1) {
@@ -97,7 +97,7 @@ func TestQuotaUnderFaults(t *testing.T) {
 				var mu sync.Mutex
 				logins, refused := 0, 0
 				for client := range uint64(6) {
-					r := rand.New(rand.NewPCG(seed, client)) //nolint:gosec // a test's
+					r := rand.New(rand.NewPCG(seed, client)) //nolint:gosec // test randomness
 					user := fmt.Sprint("user", client%2)
 					clients.Go(func() {
 						c.each(r, stop, func(m *member, n uint64) {
@@ -119,11 +119,11 @@ func TestQuotaUnderFaults(t *testing.T) {
 					clients.Wait()
 					for _, user := range []string{"user0", "user1"} {
 						for range 10 {
-							c.atMost(t, rand.New(rand.NewPCG(seed, 1)), user, limit, nil) //nolint:gosec // a test's
+							c.atMost(t, rand.New(rand.NewPCG(seed, 1)), user, limit, nil) //nolint:gosec // test randomness
 						}
 					}
 					if logins-refused < 100 {
-						t.Errorf("too little was done: %d logins, %d refused", logins, refused)
+						t.Errorf("the test did too little work: %d logins, %d refused", logins, refused)
 					}
 				}
 			})
@@ -131,8 +131,7 @@ func TestQuotaUnderFaults(t *testing.T) {
 	}
 }
 
-// atMost asks a member how many sessions a user has, and for some that have
-// ended.
+// atMost checks on a random member that the user has at most limit sessions, and that the ended ones are invalid.
 func (c *cluster) atMost(t *testing.T, r *rand.Rand, user string, limit int, ended []session.Session) {
 	m := c.member([]string{"a", "b", "c"}[r.IntN(3)])
 	if m == nil {
@@ -140,30 +139,30 @@ func (c *cluster) atMost(t *testing.T, r *rand.Rand, user string, limit int, end
 	}
 	found, err := m.ListUserSessions(t.Context(), "/alpha", user, session.ID{}, 100)
 	if err == nil && len(found) > limit {
-		t.Errorf("%v: %s has %d live sessions of %s", time.Now(), m.config.Name, len(found), user)
+		t.Errorf("%v: %s has %d live sessions of %s, more than the quota", time.Now(), m.config.Name, len(found), user)
 	}
 	for _, x := range ended {
 		if _, err := m.Session(t.Context(), x.ID, 0); err == nil {
-			t.Errorf("%v: %s calls session %v valid that has ended", time.Now(), m.config.Name, x.ID)
+			t.Errorf("%v: %s reports evicted session %v as valid", time.Now(), m.config.Name, x.ID)
 		}
 	}
 }
 
-// underFaults runs clients, which begin starts and the function that it returns
-// waits for, on three members that suffer, until all is well again.
+// underFaults runs clients against three members while it injects faults, until the cluster has recovered. begin
+// starts the clients, and returns a function that waits for them.
 func underFaults(t *testing.T, seed uint64, begin func(t *testing.T, c *cluster, stop <-chan struct{}) (wait func())) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		stop := make(chan struct{})
 		wait := begin(t, c, stop)
-		c.suffer(rand.New(rand.NewPCG(seed, 99))) //nolint:gosec // a test's
+		c.suffer(rand.New(rand.NewPCG(seed, 99))) //nolint:gosec // test randomness
 		c.recover(t)
 		close(stop)
 		wait()
 	})
 }
 
-// each calls do with a member, again and again until stop.
+// each repeatedly calls do with a random member until stop is closed.
 func (c *cluster) each(r *rand.Rand, stop <-chan struct{}, do func(m *member, n uint64)) {
 	for n := uint64(0); ; n++ {
 		select {
@@ -178,7 +177,7 @@ func (c *cluster) each(r *rand.Rand, stop <-chan struct{}, do func(m *member, n 
 	}
 }
 
-// When a limit is lowered far, more sessions end than one command takes.
+// The quota applies even if a much lower limit evicts more sessions than fit in one raft command.
 func TestQuotaOfFarFewer(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	const before = 2*500 + 20
@@ -195,10 +194,10 @@ func TestQuotaOfFarFewer(t *testing.T) {
 	clients.Wait()
 	made, err := s.Create(t.Context(), within(before, "demo", 5, realm.DestroyOldest))
 	if err != nil || len(made.Evicted) == 0 {
-		t.Errorf("Create = %d ended, %v", len(made.Evicted), err)
+		t.Errorf("Create evicted %d sessions, %v; want some", len(made.Evicted), err)
 	}
 	if found, err := s.ListUserSessions(t.Context(), "/alpha", "demo", session.ID{}, before); err != nil || len(found) != 5 {
-		t.Errorf("%d sessions live, %v", len(found), err)
+		t.Errorf("got %d live sessions, %v; want 5", len(found), err)
 	}
 	keys(t, s)
 }

@@ -8,7 +8,7 @@ import (
 	"sojourn/cts/record"
 )
 
-// While nobody reads, members say little to each other, and all may read all the same.
+// An idle cluster sends few lease messages, and yet every member stays ready to serve reads.
 func TestLeasesAtRest(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -38,25 +38,25 @@ func TestLeasesAtRest(t *testing.T) {
 			}
 		}
 		if n := terms.Load(); n < 100 || n > 200 {
-			t.Errorf("the leader asked %d times for terms in ten seconds", n)
+			t.Errorf("the leader sent %d term requests in ten seconds, want 100 to 200", n)
 		}
 		if n := renewals.Load(); n < 40 || n > 60 {
-			t.Errorf("leases were renewed %d times", n)
+			t.Errorf("leases were renewed %d times, want 40 to 60", n)
 		}
 		began := time.Now()
 		for _, name := range c.names() {
 			if !c.member(name).CanServeReads() {
-				t.Errorf("%s reads nothing", name)
+				t.Errorf("%s cannot serve reads", name)
 			}
 			if err := c.member(name).AwaitReadLease(t.Context()); err != nil || time.Since(began) > 20*time.Millisecond {
-				t.Errorf("%s reads after %v: %v", name, time.Since(began), err)
+				t.Errorf("%s waited %v for a read lease, want at most 20ms: %v", name, time.Since(began), err)
 			}
 		}
-		for range 50 { // as a load balancer looks, now and then
+		for range 50 { // occasional health checks, as from a load balancer
 			time.Sleep(330 * time.Millisecond)
 			for _, name := range c.names() {
 				if err := c.member(name).Ready(); err != nil {
-					t.Errorf("%s: %v", name, err)
+					t.Errorf("%s is not ready: %v", name, err)
 				}
 			}
 		}

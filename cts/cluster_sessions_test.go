@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// login creates a session at a member and returns it with its index.
+// login creates a session on a member, and returns the session and its raft index.
 func login(t *testing.T, at *member, n uint64) (session.Session, uint64) {
 	t.Helper()
 	made, err := at.Create(t.Context(), session.CreateRequest{Session: aSession(n, time.Now())})
@@ -23,14 +23,14 @@ func login(t *testing.T, at *member, n uint64) (session.Session, uint64) {
 	return made.Session, made.Index
 }
 
-// A session created at one member is valid at every other at once, and ended at
-// one it is valid nowhere when that is acknowledged.
+// A session that is created on one member is immediately valid on all members. Once its logout or replacement is
+// acknowledged, it is valid on none.
 func TestSessionsOnEveryMember(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		names := c.names()
 		for n := range uint64(30) {
-			time.Sleep(137 * time.Millisecond) // some of them find an idle log
+			time.Sleep(137 * time.Millisecond) // so that some logins find the log idle
 			at, other, third := c.member(names[n%3]), c.member(names[(n+1)%3]), c.member(names[(n+2)%3])
 			x, index := login(t, at, n)
 			for _, m := range []*member{at, other, third} {
@@ -49,15 +49,14 @@ func TestSessionsOnEveryMember(t *testing.T) {
 			}
 			for _, m := range []*member{third, at, other} {
 				if _, err := m.Session(t.Context(), x.ID, index); !errors.Is(err, session.ErrNotFound) {
-					t.Errorf("after logout %d: %v", n, err)
+					t.Errorf("lookup after logout %d = %v, want ErrNotFound", n, err)
 				}
 			}
 		}
 	})
 }
 
-// A member that has not applied a logout says that the session has ended, since
-// it has acknowledged that.
+// A follower that has acknowledged a logout rejects the session even before it has applied the log entry.
 func TestLogoutDoesNotWaitForTheLog(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -74,16 +73,16 @@ func TestLogoutDoesNotWaitForTheLog(t *testing.T) {
 		}
 		took := time.Since(began)
 		if applied := behind.Applied(); applied >= leader.Applied() {
-			t.Fatalf("the log was not behind: %d", applied)
+			t.Fatalf("the follower is not behind the leader: it has applied index %d", applied)
 		}
 		if _, err := behind.Session(t.Context(), x.ID, index); !errors.Is(err, session.ErrNotFound) {
-			t.Errorf("session = %v", err)
+			t.Errorf("Session on the lagging follower = %v, want ErrNotFound", err)
 		}
 		if found, err := behind.ListUserSessions(t.Context(), "/alpha", x.Principal.Username, session.ID{}, 9); err != nil || len(found) > 0 {
-			t.Errorf("sessions of the user = %v, %v", found, err)
+			t.Errorf("ListUserSessions = %v, %v; want no sessions", found, err)
 		}
 		if took > 10*time.Millisecond {
-			t.Errorf("took %v", took)
+			t.Errorf("the logout took %v, want at most 10ms", took)
 		}
 		time.Sleep(time.Second)
 		if n := behind.leases.TombstoneCount(); n != 0 {
@@ -92,8 +91,7 @@ func TestLogoutDoesNotWaitForTheLog(t *testing.T) {
 	})
 }
 
-// A logout waits for a member that does not answer, as long as it may answer
-// reads, and no longer.
+// A logout waits for an unreachable member until that member's read lease expires, and no longer.
 func TestLogoutWaitsForLeases(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -126,11 +124,11 @@ func TestLogoutWaitsForLeases(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 		if served < 100 {
-			t.Errorf("the member had no lease to wait for: it answered %d reads", served)
+			t.Errorf("the isolated member had no lease to wait for: it served only %d reads", served)
 		}
-		// From now on nobody may call it valid.
+		// From now on, no member may report the session as valid.
 		if _, err := c.member(lost).Session(t.Context(), x.ID, index); unavailableReason(err) == "" {
-			t.Errorf("the lost member = %v", err)
+			t.Errorf("Session on the isolated member = %v, want an unavailable error", err)
 		}
 		c.heal()
 		c.until("refusal", func() bool {
@@ -140,15 +138,15 @@ func TestLogoutWaitsForLeases(t *testing.T) {
 	})
 }
 
-// brief is a context that ends at once, for reads that are not to wait.
+// brief returns a canceled context, for reads that must not wait.
 func brief(t *testing.T) context.Context {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	return ctx
 }
 
-// The side without a majority stops to answer when its leases run out, and never
-// says that a session does not exist; the other side goes on.
+// In a partition, the minority stops serving reads when its leases expire, and never reports a session as not
+// found. The majority continues.
 func TestMinority(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -157,7 +155,7 @@ func TestMinority(t *testing.T) {
 		x, index := login(t, old, 1)
 		for range 100 {
 			if !old.CanServeReads() || !c.member(others[0]).CanServeReads() {
-				t.Fatal("a member in good standing says that it does not answer reads")
+				t.Fatal("CanServeReads is false on a healthy member")
 			}
 			time.Sleep(7 * time.Millisecond)
 		}
@@ -165,24 +163,24 @@ func TestMinority(t *testing.T) {
 		cut := time.Now()
 		newName, leader := c.leader(others...)
 		if newName == name {
-			t.Fatal("the isolated member leads")
+			t.Fatal("the isolated member is still the leader")
 		}
 		gap := time.Since(cut)
 		y, yIndex := login(t, leader, 2)
 		if _, _, err := leader.Delete(t.Context(), session.Logout, x.ID); err != nil {
 			t.Fatal(err)
 		}
-		t.Logf("next leader ready %v after the cut, logout acknowledged after %v", gap, time.Since(cut))
+		t.Logf("next leader ready %v after the partition, logout acknowledged after %v", gap, time.Since(cut))
 		for range 50 {
 			if old.CanServeReads() {
-				t.Fatal("the minority says that it answers reads")
+				t.Fatal("CanServeReads is true on the isolated member")
 			}
 			_, errX := old.Session(brief(t), x.ID, index)
 			_, errY := old.Session(brief(t), y.ID, yIndex)
 			_, errZ := old.Session(brief(t), session.ID{9}, 0)
 			for _, err := range []error{errX, errY, errZ, old.Ready()} {
 				if unavailableReason(err) == "" {
-					t.Fatalf("the minority answers %v", err)
+					t.Fatalf("the isolated member returned %v, want an unavailable error", err)
 				}
 			}
 			time.Sleep(20 * time.Millisecond)
@@ -190,20 +188,20 @@ func TestMinority(t *testing.T) {
 		began := time.Now()
 		_, err := old.Create(t.Context(), session.CreateRequest{Session: aSession(3, time.Now())})
 		if took := time.Since(began); unavailableReason(err) == "" || took > 3*time.Second {
-			t.Errorf("a write at the minority = %v after %v", err, took)
+			t.Errorf("a write on the isolated member = %v after %v, want an unavailable error within 3s", err, took)
 		}
 		c.heal()
 		c.until("the isolated member to be back", func() bool { return old.Ready() == nil })
 		if _, err := old.Session(t.Context(), x.ID, index); !errors.Is(err, session.ErrNotFound) {
-			t.Errorf("ended meanwhile: %v", err)
+			t.Errorf("lookup of the session that ended during the partition = %v, want ErrNotFound", err)
 		}
 		if _, err := old.Session(t.Context(), y.ID, yIndex); err != nil {
-			t.Errorf("created meanwhile: %v", err)
+			t.Errorf("lookup of the session that was created during the partition: %v", err)
 		}
 	})
 }
 
-// When the leader dies, writes go on at the next one, and callers only wait.
+// When the leader dies, writes continue on the next leader. Callers see a delay, but no error.
 func TestLeaderGone(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -245,7 +243,7 @@ func TestLeaderGone(t *testing.T) {
 	})
 }
 
-// A planned stop hands leadership over: nobody waits for an election.
+// A leader that shuts down gracefully transfers leadership, so no write waits for an election.
 func TestLeaderLeaves(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -262,14 +260,13 @@ func TestLeaderLeaves(t *testing.T) {
 			time.Sleep(5 * time.Millisecond)
 		}
 		if took := time.Since(began); took > 400*time.Millisecond {
-			t.Errorf("20 logins took %v", took)
+			t.Errorf("20 logins took %v, want at most 400ms", took)
 		}
 		<-stopped
 	})
 }
 
-// An answer to "which term?" that is held back proves nothing about the time
-// when it arrives.
+// A leader that gets no responses to its term requests cannot confirm its leadership, so it grants no read leases.
 func TestLeaderThatIsDeafGrantsNothing(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -284,20 +281,19 @@ func TestLeaderThatIsDeafGrantsNothing(t *testing.T) {
 		time.Sleep(coherence.LeaseDuration + coherence.LeaseDuration/2)
 		for _, n := range c.names() {
 			if left := c.member(n).leases.Remaining(); left > 0 {
-				t.Errorf("%s (leader %s) reads for %v more", n, name, left)
+				t.Errorf("%s (leader %s) still has a read lease for %v", n, name, left)
 			}
 		}
 		time.Sleep(coherence.LeaseGracePeriod)
 		for _, n := range c.names() {
 			if err := c.member(n).Ready(); unavailableReason(err) == "" {
-				t.Errorf("%s (leader %s) = %v", n, name, err)
+				t.Errorf("Ready on %s (leader %s) = %v, want an unavailable error", n, name, err)
 			}
 		}
 	})
 }
 
-// A member that has caught up lists the sessions that were made elsewhere before,
-// however far behind it was.
+// After CatchUp, a member lists all sessions that were created earlier on other members, however far behind it was.
 func TestCatchUp(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -305,7 +301,7 @@ func TestCatchUp(t *testing.T) {
 		behind := 0
 		for n := range uint64(20) {
 			time.Sleep(137 * time.Millisecond)
-			x, _ := login(t, at, n+1) // an id of zeroes is none to list
+			x, _ := login(t, at, n+1) // the zero ID is never listed
 			m := c.member(c.others(leader)[n%2])
 			listed := func() bool {
 				t.Helper()
@@ -326,13 +322,13 @@ func TestCatchUp(t *testing.T) {
 			}
 		}
 		if behind == 0 {
-			t.Error("no member was ever behind: nothing was shown")
+			t.Error("no member was ever behind, so the test proved nothing")
 		}
 		c.isolate(c.others(leader)[0])
 		time.Sleep(10 * time.Second)
 		var down *unavailable.Error
 		if err := c.member(c.others(leader)[0]).CatchUp(t.Context()); !errors.As(err, &down) {
-			t.Errorf("a member that is cut off has caught up: %v", err)
+			t.Errorf("CatchUp on an isolated member = %v, want an unavailable error", err)
 		}
 		c.heal()
 	})

@@ -21,8 +21,7 @@ import (
 	"sojourn/cts/internal/replication"
 )
 
-// A cluster is members in one process, on a simulated network and in virtual
-// time. What gossip would say, it says at once.
+// cluster is a set of members in one process, on a simulated network and in virtual time. Gossip has no delay.
 type cluster struct {
 	t   testing.TB
 	net *simnet.Network
@@ -30,15 +29,15 @@ type cluster struct {
 
 	expect  int
 	zones   map[string]string // by host; may be nil
-	change  func(*Config)     // of a member's configuration; may be nil
+	change  func(*Config)     // adjusts a member's configuration; may be nil
 	closing sync.WaitGroup
 
 	mu      sync.Mutex
 	members map[string]*member // by host
-	homes   map[string]string  // hosts by the store that was there last
-	cut     map[[2]string]bool // hosts that gossip does not see each other
-	refused map[[2]string]bool // connections, from one host to another
-	old     map[string]int     // hosts that say that they run an earlier release, and its protocol
+	homes   map[string]string  // the last host of each store ID
+	cut     map[[2]string]bool // pairs of hosts that cannot see each other in gossip
+	refused map[[2]string]bool // connections from one host to another that a firewall refuses
+	old     map[string]int     // the protocol version of hosts that announce an earlier release
 }
 
 type member struct {
@@ -47,7 +46,7 @@ type member struct {
 	network *simNetwork
 }
 
-// inCluster runs a test in a bubble, on a cluster with members of those names.
+// inCluster runs a test in a synctest bubble, on a cluster with one member for each letter in names.
 func inCluster(t *testing.T, expect int, names string, test func(t *testing.T, c *cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -69,7 +68,7 @@ func newCluster(t testing.TB, latency time.Duration, expect int, names string) *
 	return c
 }
 
-// start starts a member on the folder of its name.
+// start starts a member in the data directory that is named after it.
 func (c *cluster) start(name string) *member {
 	c.t.Helper()
 	m, err := c.open(name, name)
@@ -116,7 +115,7 @@ func (c *cluster) stop(name string) {
 	m.host.Crash()
 }
 
-// kill ends a member without a word to anybody.
+// kill stops a member abruptly, without notifying the others.
 func (c *cluster) kill(name string) {
 	m := c.leave(name)
 	m.host.Crash()
@@ -125,7 +124,7 @@ func (c *cluster) kill(name string) {
 	}
 }
 
-// crash is kill, but returns at once.
+// crash is like kill, but does not wait for the store to close.
 func (c *cluster) crash(name string) {
 	m := c.leave(name)
 	m.host.Crash()
@@ -162,7 +161,7 @@ func (c *cluster) names() []string {
 	return names
 }
 
-// isolate cuts a member off from the others, and gossip notices.
+// isolate partitions a member from the others, on the network and in gossip.
 func (c *cluster) isolate(name string) {
 	for _, other := range c.names() {
 		if other == name {
@@ -175,8 +174,8 @@ func (c *cluster) isolate(name string) {
 	}
 }
 
-// refuse has a firewall refuse all connections from one member to another, and end
-// those that there are. Gossip goes on, and so does what the other one opens.
+// refuse simulates a firewall that refuses new connections from one member to another and breaks existing ones.
+// Gossip and connections in the opposite direction still work.
 func (c *cluster) refuse(from, to string) {
 	c.mu.Lock()
 	c.refused[[2]string{from, to}] = true
@@ -192,7 +191,7 @@ func (c *cluster) heal() {
 	clear(c.refused)
 }
 
-// leader waits for the member that leads, writes and reads, among the given.
+// leader waits until one of the named members (default: all) is the leader and serves writes and reads.
 func (c *cluster) leader(names ...string) (string, *member) {
 	c.t.Helper()
 	if len(names) == 0 {
@@ -217,7 +216,7 @@ func (c *cluster) member(name string) *member {
 	return c.members[name]
 }
 
-// others are the names of all members but one.
+// others returns the names of all members except the given one.
 func (c *cluster) others(name string) []string {
 	return slices.DeleteFunc(c.names(), func(n string) bool { return n == name })
 }
@@ -226,13 +225,13 @@ func (c *cluster) until(what string, is func() bool) {
 	c.t.Helper()
 	for begin := time.Now(); !is(); {
 		if time.Since(begin) > time.Minute {
-			c.t.Fatalf("no %s", what)
+			c.t.Fatalf("timed out waiting for: %s", what)
 		}
-		time.Sleep(10 * time.Millisecond) // virtual but in benchmarks
+		time.Sleep(10 * time.Millisecond) // virtual time, except in benchmarks
 	}
 }
 
-// formed waits until all members vote and answer.
+// formed waits until all members are ready and in the raft configuration, with the given number of voters.
 func (c *cluster) formed(voters int) {
 	c.t.Helper()
 	c.until("cluster", func() bool {
@@ -258,11 +257,11 @@ const (
 	callPort = 2
 )
 
-// simNetwork is a Network on a simulated host. A call is a stream of its own.
+// simNetwork is a Network on a simulated host. Each call opens its own connection.
 type simNetwork struct {
 	of       *cluster
 	host     *simnet.Host
-	process  string // which no other one is named
+	process  string // a unique process ID
 	store    string
 	expect   int
 	mu       sync.Mutex
@@ -271,7 +270,7 @@ type simNetwork struct {
 	zone     string
 	draining bool
 	standby  bool
-	// lose, when set, says which calls are lost: their answers never come.
+	// lose, if set, selects calls to drop. They never get a response.
 	lose func(to string, body []byte) bool
 }
 
@@ -295,7 +294,7 @@ type notDoneError struct{ error }
 
 func (e notDoneError) Unwrap() error { return e.error }
 
-// home is the address of a port of a store's host, unless another store is there by now.
+// home returns the address of a port on a store's host. It fails if another store now runs on that host.
 func (n *simNetwork) home(store string, port int) (string, error) {
 	n.of.mu.Lock()
 	defer n.of.mu.Unlock()
@@ -381,7 +380,7 @@ func (n *simNetwork) serve(c net.Conn, h func(ctx context.Context, from string, 
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	go func() { // the caller gives up
+	go func() { // cancel the handler when the caller hangs up
 		defer cancel()
 		_, _ = c.Read(make([]byte, 1))
 	}()

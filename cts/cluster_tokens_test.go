@@ -14,18 +14,18 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// chain is what clients know of a token: who won which place in it.
+// chain is what the clients know about a token: which put won each sequence number.
 type chain struct {
 	mu     sync.Mutex
-	bodies map[uint64]string // by seq, of puts that were answered as won
-	latest token.Token       // of these, the one with the highest seq
+	bodies map[uint64]string // the bodies of acknowledged puts, by sequence number
+	latest token.Token       // the acknowledged put with the highest sequence number
 }
 
 func (k *chain) won(t *testing.T, now token.Token) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if body, taken := k.bodies[now.Seq]; taken && body != string(now.Body) {
-		t.Errorf("place %d was won by %q and by %q", now.Seq, body, string(now.Body))
+		t.Errorf("sequence number %d was won by both %q and %q", now.Seq, body, string(now.Body))
 	}
 	k.bodies[now.Seq] = string(now.Body)
 	if now.Seq > k.latest.Seq {
@@ -33,8 +33,8 @@ func (k *chain) won(t *testing.T, now token.Token) {
 	}
 }
 
-// Of those who go on from the same token one wins, whatever fails in between; what
-// is won is not lost, and read wherever its index is known.
+// Under random faults, only one of several puts that replace the same version of a token wins. A winning put is
+// never lost, and any member returns it when given its raft index.
 func TestTokensUnderFaults(t *testing.T) {
 	const tokens = 3
 	for seed := range testenv.ChooseSize[uint64](3, 1) {
@@ -46,7 +46,7 @@ func TestTokensUnderFaults(t *testing.T) {
 				}
 				var clients sync.WaitGroup
 				for client := range uint64(6) {
-					r := rand.New(rand.NewPCG(seed, client)) //nolint:gosec // a test's
+					r := rand.New(rand.NewPCG(seed, client)) //nolint:gosec // test randomness
 					clients.Go(func() {
 						c.each(r, stop, func(m *member, n uint64) {
 							i := r.IntN(tokens)
@@ -60,10 +60,10 @@ func TestTokensUnderFaults(t *testing.T) {
 						k := &chains[i]
 						got, err := c.member("b").Token(t.Context(), token.Journey, token.ID{byte(i)}, k.latest.Index)
 						if err != nil || got.Seq < k.latest.Seq || got.Seq == k.latest.Seq && !bytes.Equal(got.Body, k.latest.Body) {
-							t.Errorf("token %d is %d %q, %v; won was %d %q", i, got.Seq, string(got.Body), err, k.latest.Seq, string(k.latest.Body))
+							t.Errorf("token %d is at sequence number %d with body %q, %v; the last acknowledged put was %d %q", i, got.Seq, string(got.Body), err, k.latest.Seq, string(k.latest.Body))
 						}
 						if len(k.bodies) < 20 {
-							t.Errorf("too little was done: %d places won", len(k.bodies))
+							t.Errorf("the test did too little work: %d puts won, want at least 20", len(k.bodies))
 						}
 					}
 				}
@@ -86,7 +86,7 @@ func (c *cluster) step(t *testing.T, m *member, k *chain, id token.ID, body stri
 	case unavailableReason(err) != "":
 		return
 	default:
-		t.Errorf("%s read %d, %v; won before was %d", m.config.Name, was.Seq, err, known.Seq)
+		t.Errorf("%s read sequence number %d, %v; want at least the acknowledged %d", m.config.Name, was.Seq, err, known.Seq)
 		return
 	}
 	p := token.Put{Kind: token.Journey, ID: id, Seq: was.Seq, Expires: time.Now().Add(time.Hour), Body: []byte(body)}
@@ -95,20 +95,19 @@ func (c *cluster) step(t *testing.T, m *member, k *chain, id token.ID, body stri
 	case won:
 		k.won(t, now)
 	case err == nil && now.Seq <= p.Seq:
-		t.Errorf("%s refused place %d, and what is there is %d", m.config.Name, p.Seq+1, now.Seq)
+		t.Errorf("%s rejected sequence number %d although the stored one is %d", m.config.Name, p.Seq+1, now.Seq)
 	case err != nil && unavailableReason(err) == "":
 		t.Errorf("put: %v", err)
 	}
 }
 
-// A member that is behind never says of a token that there is none, though it is
-// asked without an index.
+// A lagging member never reports an existing token as not found, even if the read specifies no raft index.
 func TestATokenThatIsNotHereYet(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, leader := c.leader()
 		for n := range uint64(20) {
-			time.Sleep(137 * time.Millisecond) // some find an idle log
+			time.Sleep(137 * time.Millisecond) // so that some puts find the log idle
 			p := aToken(n, time.Now())
 			if _, _, err := leader.PutToken(t.Context(), p); err != nil {
 				t.Fatal(err)
@@ -121,16 +120,15 @@ func TestATokenThatIsNotHereYet(t *testing.T) {
 		}
 		asked := time.Now()
 		if _, err := c.member(c.others(name)[0]).Token(t.Context(), token.Suspended, token.ID{}, 0); !errors.Is(err, token.ErrNotFound) {
-			t.Errorf("of nothing: %v", err)
+			t.Errorf("lookup of an unknown token = %v, want ErrNotFound", err)
 		}
 		if took := time.Since(asked); took > time.Second {
-			t.Errorf("certainty took %v", took)
+			t.Errorf("the lookup of an unknown token took %v, want at most 1s", took)
 		}
 	})
 }
 
-// The latest of a token is what was acknowledged last at another member; what
-// another read returns may be older.
+// LatestToken returns the last version that any member has acknowledged, whereas Token may return an older one.
 func TestTheLatestToken(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -148,11 +146,11 @@ func TestTheLatestToken(t *testing.T) {
 				older++
 			}
 			if now, err := behind.LatestToken(t.Context(), p.Kind, p.ID); err != nil || now.Seq != n+1 {
-				t.Errorf("put %d: latest is %d, %v", n+1, now.Seq, err)
+				t.Errorf("after put %d, LatestToken returned sequence number %d, %v", n+1, now.Seq, err)
 			}
 		}
 		if older == 0 {
-			t.Error("the member was never behind: nothing was shown")
+			t.Error("the member was never behind, so the test proved nothing")
 		}
 	})
 }

@@ -23,7 +23,7 @@ func TestStoreConforms(t *testing.T) {
 	}
 }
 
-// A member that does not lead is a store like any other.
+// A follower passes the same conformance tests as a single store.
 func TestFollowerConforms(t *testing.T) {
 	conformance(t, func(t *testing.T, o options, test func(*testing.T, *cts.Store)) {
 		config := func(c *cts.Config) { c.Now = o.now }

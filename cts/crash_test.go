@@ -29,9 +29,8 @@ const (
 	childBoot  = "CTS_TEST_CHILD_BOOT"
 )
 
-// runChild is another process that creates sessions, ends every third of them,
-// and says what it does: "+" id created, "?" id about to end, "-" id ended, one a
-// line, until it is killed.
+// runChild is the main function of a child process that creates sessions and logs out every third one, until it is
+// killed. It prints one line for each event: "+" and the ID after a creation, "?" before a logout, "-" after it.
 func runChild(dir string) int {
 	first, err := strconv.ParseUint(os.Getenv(childFirst), 10, 64)
 	if err != nil {
@@ -73,7 +72,7 @@ func runChild(dir string) int {
 				}
 				say("?", x.ID)
 				_, _, err := s.Delete(context.Background(), session.Logout, x.ID)
-				if err == nil { // as if its holder kept it
+				if err == nil { // also revoke it, like a client-side session
 					err = s.Revoke(context.Background(), session.Logout, session.Revocation{ID: x.ID, Until: x.MaxExpires()})
 				}
 				if err != nil {
@@ -88,12 +87,12 @@ func runChild(dir string) int {
 	return 0
 }
 
-// acknowledged reads what a child said before it died.
+// acknowledged parses the output of a killed child, and records in alive which sessions must be valid or ended.
 func acknowledged(t *testing.T, out string, alive map[session.ID]bool) {
 	t.Helper()
 	for line := range strings.Lines(out) {
 		if !strings.HasSuffix(line, "\n") || len(line) != 34 {
-			continue // cut by the kill
+			continue // truncated by the kill
 		}
 		raw, err := hex.DecodeString(line[1:33])
 		if err != nil {
@@ -110,10 +109,10 @@ func acknowledged(t *testing.T, out string, alive map[session.ID]bool) {
 	}
 }
 
-// child runs a child until it has said so much, and kills it with signal 9.
+// child runs a child process until it has printed the given number of lines, and kills it with SIGKILL.
 func child(t *testing.T, dir, boot string, first, lines int, frozen func()) string {
 	t.Helper()
-	cmd := exec.Command(os.Args[0]) //nolint:gosec,noctx // this test, again
+	cmd := exec.Command(os.Args[0]) //nolint:gosec,noctx // runs the test binary itself
 	cmd.Env = append(os.Environ(), childDir+"="+dir, childFirst+"="+strconv.Itoa(first), childBoot+"="+boot)
 	cmd.Stderr = os.Stderr
 	stdout, err := cmd.StdoutPipe()
@@ -129,7 +128,7 @@ func child(t *testing.T, dir, boot string, first, lines int, frozen func()) stri
 		line, err := in.ReadString('\n')
 		out.WriteString(line)
 		if err != nil {
-			t.Fatalf("child ended: %v, %v", err, cmd.Wait())
+			t.Fatalf("the child exited early: %v, %v", err, cmd.Wait())
 		}
 	}
 	if frozen != nil {
@@ -139,7 +138,7 @@ func child(t *testing.T, dir, boot string, first, lines int, frozen func()) stri
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	// What it said before it was frozen counts too; afterwards it said nothing.
+	// The output that has not been read yet counts too. The child printed nothing after it was frozen.
 	rest, err := io.ReadAll(in)
 	if err != nil {
 		t.Fatal(err)
@@ -170,7 +169,7 @@ func check(t *testing.T, s *Store, alive map[session.ID]bool) {
 		}
 	}
 	if lost > 0 || risen > 0 {
-		t.Fatalf("of %d acknowledged: %d sessions lost, %d valid after their end", len(alive), lost, risen)
+		t.Fatalf("of %d acknowledged sessions, %d were lost and %d are valid after their logout", len(alive), lost, risen)
 	}
 }
 
@@ -184,7 +183,7 @@ func TestKill9(t *testing.T) {
 	for round := range rounds {
 		acknowledged(t, child(t, dir, "", round*1_000_000, 2000+500*round, nil), alive)
 		if round%3 == 1 {
-			continue // the next child finds the folder as this kill left it
+			continue // the next child gets the data directory as this kill left it
 		}
 		s, err := Open(t.Context(), testConfig(t, dir))
 		if err != nil {
@@ -217,12 +216,11 @@ func sh(t *testing.T, name string, args ...string) {
 	}
 }
 
-// A power cut loses what was not flushed, in an order of the kernel's choice.
-// The disk is an image; while the process stands still the newest table of the
-// state is flushed, the older ones are not, and the image is copied. No
-// acknowledged session may be missing on the copy.
+// A power failure loses unflushed data in an order that the kernel chooses. To simulate this, the test runs on a
+// disk image, freezes the process, flushes only Badger's newest memtable file, and copies the image. The copy must
+// contain every acknowledged session.
 func TestPowerCut(t *testing.T) {
-	testenv.SkipUnlessLong(t, "takes seconds a round")
+	testenv.SkipUnlessLong(t, "takes several seconds per round")
 	for round := range 3 {
 		t.Run(strconv.Itoa(round), func(t *testing.T) {
 			base := t.TempDir()

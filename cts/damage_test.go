@@ -19,7 +19,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// filled returns a closed data folder with n sessions.
+// filled creates n sessions in the data directory of c, and closes the store.
 func filled(t *testing.T, c Config, n uint64) {
 	t.Helper()
 	s, err := Open(t.Context(), c)
@@ -41,7 +41,7 @@ func only(t *testing.T, dir, pattern string) string {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(dir, pattern))
 	if err != nil || len(found) == 0 {
-		t.Fatalf("%s: %v, %v", pattern, found, err)
+		t.Fatalf("want a file that matches %s, got %v, %v", pattern, found, err)
 	}
 	return slices.Max(found)
 }
@@ -56,7 +56,7 @@ func zero(t *testing.T, path string, share float64) {
 	change(t, path, share, func(byte) byte { return 0 })
 }
 
-// change changes 64 bytes of what is used of a file.
+// change modifies 64 bytes of a file, starting at the given fraction of its used part.
 func change(t *testing.T, path string, share float64, to func(byte) byte) {
 	t.Helper()
 	data, err := os.ReadFile(path)
@@ -91,15 +91,15 @@ func removeFile(t *testing.T, path string) {
 	}
 }
 
-// A damaged folder is refused with the name of the file, or opens with
-// everything in it. It never opens with less.
+// Open either rejects a damaged data directory and names the file, or opens it with all data. It never silently
+// loses data.
 func TestDamagedFolder(t *testing.T) {
 	const sessions = 300
 	source := filepath.Join(t.TempDir(), "cts")
 	filled(t, testConfig(t, source), sessions)
 	tests := map[string]struct {
 		damage func(t *testing.T, dir string)
-		opens  bool // harmless: opens with everything
+		opens  bool // the damage is harmless: the store opens with all data
 	}{
 		"nothing":                 {func(*testing.T, string) {}, true},
 		"table, data":             {func(t *testing.T, dir string) { flip(t, only(t, dir, "state/*.sst"), 0.3) }, false},
@@ -118,12 +118,12 @@ func TestDamagedFolder(t *testing.T) {
 			removeFile(t, filepath.Join(dir, state.LogDir))
 			mkdir(t, filepath.Join(dir, state.LogDir))
 		}, false},
-		"log's last file missing": {func(t *testing.T, dir string) { removeFile(t, only(t, dir, "log/*.wal")) }, true}, // all is in the state
+		"log's last file missing": {func(t *testing.T, dir string) { removeFile(t, only(t, dir, "log/*.wal")) }, true}, // Badger has all the data
 		"log's list missing":      {func(t *testing.T, dir string) { removeFile(t, only(t, dir, "log/wal-meta.db")) }, false},
 		"log's list cut":          {func(t *testing.T, dir string) { cut(t, only(t, dir, "log/wal-meta.db"), 1<<40) }, false},
 		"log, last file":          {func(t *testing.T, dir string) { flip(t, only(t, dir, "log/*.wal"), 0.5) }, true}, // before the checkpoint
 		"checkpoint flipped":      {func(t *testing.T, dir string) { flip(t, only(t, dir, "CHECKPOINT"), 0.5) }, false},
-		"checkpoint missing":      {func(t *testing.T, dir string) { removeFile(t, only(t, dir, "CHECKPOINT")) }, true}, // all is in the log still
+		"checkpoint missing":      {func(t *testing.T, dir string) { removeFile(t, only(t, dir, "CHECKPOINT")) }, true}, // the log still has all the data
 		"FORMAT missing":          {func(t *testing.T, dir string) { removeFile(t, only(t, dir, "FORMAT")) }, false},
 		"FORMAT flipped":          {func(t *testing.T, dir string) { flip(t, only(t, dir, "FORMAT"), 0.1) }, false},
 		"FORMAT of a later release": {func(t *testing.T, dir string) {
@@ -145,8 +145,8 @@ func TestDamagedFolder(t *testing.T) {
 	}
 }
 
-// The same for a folder as a kill leaves it: nothing is in a table yet, and all
-// is in the log.
+// Like TestDamagedFolder, but for a data directory after kill -9: Badger has written no table yet, and the log has
+// all the data.
 func TestDamagedFolderAfterKill(t *testing.T) {
 	const sessions = 300
 	source := filepath.Join(t.TempDir(), "cts")
@@ -171,7 +171,7 @@ func TestDamagedFolderAfterKill(t *testing.T) {
 		opens  bool
 	}{
 		"nothing":              {func(*testing.T, string) {}, true},
-		"newest table, late":   {func(t *testing.T, dir string) { zero(t, only(t, dir, "state/*.mem"), 0.9) }, true}, // healed from the log
+		"newest table, late":   {func(t *testing.T, dir string) { zero(t, only(t, dir, "state/*.mem"), 0.9) }, true}, // recovered from the log
 		"newest table, early":  {func(t *testing.T, dir string) { zero(t, only(t, dir, "state/*.mem"), 0.2) }, false},
 		"newest table missing": {func(t *testing.T, dir string) { removeFile(t, only(t, dir, "state/*.mem")) }, false},
 		"newest table empty":   {func(t *testing.T, dir string) { cut(t, only(t, dir, "state/*.mem"), 1<<40) }, false},
@@ -193,8 +193,8 @@ func TestDamagedFolderAfterKill(t *testing.T) {
 	}
 }
 
-// damageAndOpen opens a damaged folder as a small store, which is read before it
-// serves, and as a large one.
+// damageAndOpen damages and opens two copies of a data directory: one as a small store, which is verified before it
+// serves requests, and one as a large store, which is verified in the background.
 func damageAndOpen(t *testing.T, source string, sessions uint64, damage func(t *testing.T, dir string), opens bool) {
 	t.Helper()
 	for _, beside := range []uint64{0, 1} {
@@ -217,7 +217,7 @@ func openDamaged(t *testing.T, c Config, sessions uint64, opens bool) {
 		var damaged *DamagedError
 		if opens || !errors.As(err, &damaged) || !strings.HasPrefix(damaged.Path, dir) ||
 			!strings.Contains(err.Error(), damaged.Path) {
-			t.Errorf("Open = %v", err)
+			t.Errorf("Open = %v, want success for harmless damage, else a DamagedError that names the file", err)
 		}
 		t.Log(err)
 		return
@@ -228,7 +228,7 @@ func openDamaged(t *testing.T, c Config, sessions uint64, opens bool) {
 		}
 	}()
 	if !opens {
-		t.Error("opens as if nothing had happened")
+		t.Error("the store opened although it is damaged")
 	}
 	for i := range sessions {
 		if _, err := s.Session(t.Context(), aSession(i, time.Now()).ID, 0); err != nil {
@@ -255,7 +255,7 @@ func TestFolderIsLocked(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	openStore(t, c)
 	if s, err := Open(t.Context(), c); err == nil {
-		t.Error("opened twice", s.Close())
+		t.Error("the data directory was opened twice; Close returned", s.Close())
 	} else if !strings.Contains(err.Error(), "in use") {
 		t.Error(err)
 	}
@@ -274,7 +274,7 @@ func TestKeys(t *testing.T) {
 		data, err := os.ReadFile(path)
 		for _, secret := range []string{"/alpha", "id=user,ou=user", "AMCtxId", "user1"} {
 			if bytes.Contains(data, []byte(secret)) {
-				t.Errorf("%s shows %q", path, secret)
+				t.Errorf("%s contains %q in plaintext", path, secret)
 			}
 		}
 		return err
@@ -286,12 +286,12 @@ func TestKeys(t *testing.T) {
 		c.Key = other
 		var damaged *DamagedError
 		if _, err := Open(t.Context(), c); !errors.As(err, &damaged) || !strings.Contains(err.Error(), want) {
-			t.Errorf("want %q: %v", want, err)
+			t.Errorf("want a DamagedError that contains %q, got %v", want, err)
 		}
 	}
 	c.Key = []byte("short")
 	if _, err := Open(t.Context(), c); err == nil {
-		t.Error("a short key is taken")
+		t.Error("Open accepted a key that is too short")
 	}
 	c.Key = key
 	s := openStore(t, c)
@@ -304,7 +304,7 @@ func TestKeys(t *testing.T) {
 	plain.Key = key
 	var damaged *DamagedError
 	if _, err := Open(t.Context(), plain); !errors.As(err, &damaged) {
-		t.Errorf("a key for a plain folder: %v", err)
+		t.Errorf("Open of an unencrypted data directory with a key = %v, want a DamagedError", err)
 	}
 }
 
@@ -312,7 +312,7 @@ func TestConfigFaults(t *testing.T) {
 	_, err := Open(t.Context(), Config{BackupKey: []byte("short")})
 	for _, want := range []string{"a data directory is required", "a logger is required", "backup key"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("faults = %v, want %q among them", err, want)
+			t.Errorf("Open = %v, want an error that contains %q", err, want)
 		}
 	}
 }
@@ -338,7 +338,7 @@ func TestBackupAndRestore(t *testing.T) {
 				t.Fatal(err)
 			}
 			if shows := bytes.Contains(backup.Bytes(), []byte("AMCtxId")); shows != (key == nil) {
-				t.Errorf("the backup can be read: %v", shows)
+				t.Errorf("the backup contains plaintext: %v; want plaintext if and only if there is no key", shows)
 			}
 
 			told := make(chan realm.Name, 10)
@@ -352,40 +352,40 @@ func TestBackupAndRestore(t *testing.T) {
 			}
 			for n := 0; n < backup.Len(); n += 1 + backup.Len()/50 {
 				if err := to.Restore(t.Context(), bytes.NewReader(backup.Bytes()[:n])); !errors.Is(err, ErrBackup) {
-					t.Fatalf("the first %d bytes: %v", n, err)
+					t.Fatalf("Restore of the first %d bytes = %v, want ErrBackup", n, err)
 				}
 			}
 			if _, err := to.Session(t.Context(), kept.ID, 0); err != nil || to.Ready() != nil {
-				t.Fatalf("a file that is not whole changed the store: %v", err)
+				t.Fatalf("restoring a truncated backup changed the store: %v", err)
 			}
 			if err := to.Restore(t.Context(), bytes.NewReader(backup.Bytes())); err != nil {
 				t.Fatal(err)
 			}
 			if r := <-told; r != "" {
-				t.Errorf("told of %q, want all", r)
+				t.Errorf("OnDocument was called for realm %q, want the empty name for all realms", r)
 			}
 			if _, err := to.Session(t.Context(), kept.ID, 0); !errors.Is(err, session.ErrNotFound) {
-				t.Errorf("what was there before the restore: %v", err)
+				t.Errorf("lookup of a session from before the restore = %v, want ErrNotFound", err)
 			}
 			for i := range uint64(2000) {
-				// Its token's index is beyond the log of this store.
+				// The raft index in the session's token is beyond the end of this store's log.
 				if _, err := to.Session(t.Context(), aSession(i, now).ID, 1<<40); err != nil {
 					t.Fatalf("session %d: %v", i, err)
 				}
 			}
 			if got, err := to.Document(t.Context(), realm.KindTree, "/alpha", "Login"); err != nil || string(got.Body) != "{}" {
-				t.Errorf("document %+v, %v", got, err)
+				t.Errorf("the restored document is %+v, %v", got, err)
 			}
 			var again bytes.Buffer
 			if err := to.Backup(t.Context(), &again); err != nil || again.Len() != backup.Len() {
-				t.Errorf("a backup of it has %d bytes, not %d: %v", again.Len(), backup.Len(), err)
+				t.Errorf("a backup of the restored store has %d bytes, want %d: %v", again.Len(), backup.Len(), err)
 			}
 		})
 	}
 }
 
-// A restore that is cut off leaves a store that says so, also after a restart,
-// until one succeeds.
+// After an interrupted restore, the store is unavailable and reports why, even after a restart, until a restore
+// succeeds.
 func TestInterruptedRestore(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	s, err := Open(t.Context(), c)
@@ -403,19 +403,19 @@ func TestInterruptedRestore(t *testing.T) {
 	cutOff, cancel := context.WithCancel(t.Context())
 	file := &afterTwoReads{bytes.NewReader(backup.Bytes()), 0, cancel}
 	if err := s.replicateBackup(cutOff, &spooledBackup{src: file}); err == nil {
-		t.Fatal("replay went through")
+		t.Fatal("the interrupted restore returned no error")
 	}
 	refuses := func(s *Store) {
 		t.Helper()
 		var down *unavailable.Error
 		if _, err := s.Session(t.Context(), x.ID, 0); !errors.As(err, &down) || !strings.Contains(down.Reason, "restore") {
-			t.Errorf("Session = %v", err)
+			t.Errorf("Session = %v, want an unavailable error that mentions the restore", err)
 		}
 		if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(2, time.Now())}); !errors.As(err, &down) {
-			t.Errorf("Create = %v", err)
+			t.Errorf("Create = %v, want an unavailable error", err)
 		}
 		if err := s.Ready(); !errors.As(err, &down) {
-			t.Errorf("Ready = %v", err)
+			t.Errorf("Ready = %v, want an unavailable error", err)
 		}
 	}
 	refuses(s)
@@ -428,11 +428,11 @@ func TestInterruptedRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := s.Session(t.Context(), x.ID, 0); err != nil || s.Ready() != nil {
-		t.Errorf("after a restore: %v, %v", err, s.Ready())
+		t.Errorf("after a complete restore: Session = %v, Ready = %v", err, s.Ready())
 	}
 }
 
-// afterTwoReads ends its context in the middle of a file.
+// afterTwoReads is a reader that cancels a context and fails after two reads, in the middle of the file.
 type afterTwoReads struct {
 	*bytes.Reader
 	reads  int

@@ -63,19 +63,19 @@ func TestDiskLevels(t *testing.T) {
 	free.Store(400 << 20)
 	s.files.SpaceMonitor.Refresh()
 	if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(3, now)}); unavailableReason(err) == "" {
-		t.Errorf("Create when nearly full = %v", err)
+		t.Errorf("Create on a nearly full disk = %v, want an unavailable error", err)
 	}
 	if _, err := s.Session(t.Context(), a.ID, 0); err != nil {
-		t.Errorf("read when nearly full = %v", err)
+		t.Errorf("read on a nearly full disk: %v", err)
 	}
 	if found, _, err := s.Delete(t.Context(), session.Logout, a.ID); err != nil || !found[0] {
-		t.Errorf("logout when nearly full = %v, %v", found, err)
+		t.Errorf("logout on a nearly full disk = %v, %v; want success", found, err)
 	}
 	if _, err := s.UpdateIdentity(t.Context(), "/", "demo", identity.CountLogin{}); err != nil {
-		t.Errorf("counting when nearly full = %v", err)
+		t.Errorf("counting a login on a nearly full disk: %v", err)
 	}
 	if answers, room := s.Ready(), s.CheckDiskSpace(); answers != nil || !strings.Contains(unavailableReason(room), "nearly full") {
-		t.Errorf("when nearly full: Ready = %v, Room = %v", answers, room)
+		t.Errorf("on a nearly full disk: Ready = %v, CheckDiskSpace = %v; want nil and a nearly-full error", answers, room)
 	}
 
 	unlock, err := s.actor.locks.lock(t.Context(), record.IdentityKey("/", "demo"))
@@ -84,30 +84,30 @@ func TestDiskLevels(t *testing.T) {
 	}
 	free.Store(200 << 20)
 	s.files.SpaceMonitor.Refresh()
-	// Who writes may wait for room now. Nobody waits for them.
+	// The holder of the lock could now be waiting for disk space. Other writes must fail instead of waiting for it.
 	if _, err := s.UpdateIdentity(t.Context(), "/", "demo", identity.CountLogin{}); !strings.Contains(unavailableReason(err), "the disk is full") {
-		t.Errorf("a write after one that waits for room = %v", err)
+		t.Errorf("a write behind one that waits for disk space = %v, want a disk-full error", err)
 	}
 	unlock()
 	if _, _, err := s.Delete(t.Context(), session.Logout, b.ID); unavailableReason(err) == "" {
-		t.Errorf("logout on a full disk = %v", err)
+		t.Errorf("logout on a full disk = %v, want an unavailable error", err)
 	}
 	if _, err := s.Session(t.Context(), b.ID, 0); err != nil {
 		t.Errorf("read on a full disk = %v", err)
 	}
 	if err := s.Ready(); err == nil {
-		t.Error("ready on a full disk")
+		t.Error("the store is ready although the disk is full")
 	}
 
 	free.Store(1 << 30)
 	s.files.SpaceMonitor.Refresh()
 	if _, _, err := s.Delete(t.Context(), session.Logout, b.ID); err != nil {
-		t.Errorf("logout after room was made = %v", err)
+		t.Errorf("logout after space was freed: %v", err)
 	}
 }
 
-// What is in the log when the disk fills is held, not lost and not half done:
-// the caller is told that it is not known, and it is there when room is made.
+// An entry that is already in the log when the disk fills up is neither lost nor partly applied. The caller gets an
+// unknown outcome, and the entry is applied once space is freed.
 func TestFullDiskHoldsWhatIsCommitted(t *testing.T) {
 	var free, looks atomic.Uint64
 	free.Store(1 << 30)
@@ -124,8 +124,8 @@ func TestFullDiskHoldsWhatIsCommitted(t *testing.T) {
 		}
 	}
 	s := openStore(t, c)
-	// The level is still the one of the last look when the write is let in; the
-	// look before it is applied finds the disk full.
+	// The write is admitted based on the last disk space check. The next check, before the write is applied, finds
+	// the disk full.
 	close(full)
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
@@ -133,7 +133,7 @@ func TestFullDiskHoldsWhatIsCommitted(t *testing.T) {
 	_, err := s.Create(ctx, session.CreateRequest{Session: x})
 	var down *unavailable.Error
 	if !errors.As(err, &down) || (!down.Unknown && s.files.SpaceMonitor.Level() == 0) {
-		t.Fatalf("Create = %v", err)
+		t.Fatalf("Create = %v, want an unavailable error for the full disk", err)
 	}
 	unknown := down.Unknown
 	if err := s.Close(); err != nil {
@@ -143,12 +143,12 @@ func TestFullDiskHoldsWhatIsCommitted(t *testing.T) {
 	c.DiskMin = 64 << 20
 	s = openStore(t, c)
 	if _, err := s.Session(t.Context(), x.ID, 0); unknown && err != nil {
-		t.Errorf("held and lost: %v", err)
+		t.Errorf("the committed session was lost: %v", err)
 	}
 }
 
-// On a real file system that fills up: writes are refused in time, reads go on,
-// the process lives, and writes come back when room is made.
+// When a real file system fills up, the store rejects writes in time, keeps serving reads and does not crash.
+// Writes work again once space is freed.
 func TestFullDiskOnTmpfs(t *testing.T) {
 	testenv.SkipUnlessLong(t, "writes hundreds of megabytes")
 	dir := t.TempDir()
@@ -174,7 +174,7 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 		_, err := os.Stat(filepath.Join(c.Dir, "ballast"))
 		return err == nil
 	})
-	// Eight writers of large sessions, until all are refused.
+	// Eight writers create large sessions until all of them are rejected.
 	var n, stored atomic.Uint64
 	var writers sync.WaitGroup
 	for range 8 {
@@ -183,7 +183,7 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 				x := aSession(n.Add(1), now)
 				noise := make([]byte, 20_000)
 				for i := range noise {
-					noise[i] = byte('a' + rand.IntN(26)) //nolint:gosec // a test's
+					noise[i] = byte('a' + rand.IntN(26)) //nolint:gosec // test randomness
 				}
 				x.Properties["noise"] = string(noise)
 				_, err := s.Create(t.Context(), session.CreateRequest{Session: x})
@@ -199,35 +199,35 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 		})
 	}
 	writers.Wait()
-	// Something else takes most of what is left.
+	// Another file uses up most of the remaining space.
 	hog := filepath.Join(dir, "hog")
 	until(t, "full", func() bool {
 		fillUp(t, hog, 60<<20)
 		return s.Ready() != nil
 	})
 	if _, err := os.Stat(filepath.Join(c.Dir, "ballast")); err == nil {
-		t.Error("the ballast is still there")
+		t.Error("the ballast file was not released on a full disk")
 	}
 	t.Logf("%d sessions stored, %d MiB free", stored.Load(), s.files.SpaceMonitor.FreeBytes()>>20)
 	if _, err := s.Session(t.Context(), first.ID, 0); err != nil {
 		t.Errorf("read on a full disk: %v", err)
 	}
 	if _, _, err := s.Delete(t.Context(), session.Logout, aSession(1, now).ID); unavailableReason(err) == "" {
-		t.Errorf("logout on a full disk: %v", err)
+		t.Errorf("logout on a full disk = %v, want an unavailable error", err)
 	}
 	if err := os.Remove(hog); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "ready", func() bool { return s.Ready() == nil })
 	if _, _, err := s.Delete(t.Context(), session.Logout, first.ID); err != nil {
-		t.Errorf("logout after room was made: %v", err)
+		t.Errorf("logout after space was freed: %v", err)
 	}
 	if _, err := s.Session(t.Context(), first.ID, 0); !errors.Is(err, session.ErrNotFound) {
 		t.Error(err)
 	}
 }
 
-// fillUp appends to a file until only so much is free.
+// fillUp appends to a file until at most left bytes are free.
 func fillUp(t *testing.T, path string, left uint64) {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
@@ -256,9 +256,9 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	c.DiskFree = func(string) (uint64, error) { return 1 << 20, nil }
 	if _, err := Open(t.Context(), c); err == nil {
-		t.Error("opened with a megabyte left")
+		t.Error("Open succeeded with only 1 MiB free")
 	}
-	// Enough to open and read, too little to write: the store opens, not ready.
+	// With enough space to open and read but too little to write, the store opens but is not ready.
 	var free atomic.Uint64
 	free.Store(1 << 30)
 	c.DiskFree = func(string) (uint64, error) { return free.Load(), nil }
@@ -267,7 +267,7 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	c.DiskMin = 200 << 20
 	s := openStore(t, c)
 	if err := s.Ready(); err == nil {
-		t.Error("ready on a full disk")
+		t.Error("the store is ready although the disk is full")
 	}
 	free.Store(1 << 30)
 	until(t, "ready", func() bool { return s.Ready() == nil })

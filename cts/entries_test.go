@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// In a cluster many writers share log entries: sixteen that did not wait for each
-// other would put eight commands in one. A single writer waits for nobody.
+// Group commit makes concurrent writers share log entries. Without its delay, sixteen writers would put only eight
+// commands in each entry. A single writer is never delayed.
 func TestWritersShareEntries(t *testing.T) {
 	tests := []struct {
 		name    string
 		writers int
-		least   float64 // commands in an entry
+		least   float64 // commands per entry
 		most    time.Duration
 	}{
 		{"one", 1, 1, 2 * time.Millisecond},
@@ -34,7 +34,7 @@ func TestWritersShareEntries(t *testing.T) {
 				writers.Go(func() {
 					for i := range uint64(rounds) {
 						login(t, leader, first+i)
-						time.Sleep(time.Millisecond) // its client
+						time.Sleep(time.Millisecond) // the client's think time
 					}
 				})
 			}
@@ -42,18 +42,17 @@ func TestWritersShareEntries(t *testing.T) {
 			after := leader.Metrics()
 			share := float64(after.Commands-before.Commands) / float64(after.Entries-before.Entries)
 			each := time.Since(began)/rounds - time.Millisecond
-			t.Logf("%s: %.1f commands in an entry, %v each", tt.name, share, each)
+			t.Logf("%s: %.1f commands per entry, %v per write", tt.name, share, each)
 			if share < tt.least || each > tt.most {
-				t.Errorf("%s: %.1f commands in an entry, %v each; want %v and at most %v", tt.name, share, each, tt.least, tt.most)
+				t.Errorf("%s: %.1f commands per entry, %v per write; want at least %v and at most %v", tt.name, share, each, tt.least, tt.most)
 			}
 		}
 	})
 }
 
-// Writers who come at the same moment share an entry, though it is long until they come
-// again.
+// Writes that arrive at the same moment share a log entry, even if the bursts are far apart.
 func TestWritersWhoComeTogether(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // else it is up to the machine who comes together
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // otherwise the scheduler decides which writes coincide
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		_, leader := c.leader("a", "b", "c")
@@ -69,7 +68,7 @@ func TestWritersWhoComeTogether(t *testing.T) {
 		}
 		after := leader.Metrics()
 		if share := float64(after.Commands-before.Commands) / float64(after.Entries-before.Entries); share < 2.5 {
-			t.Errorf("%.1f commands in an entry, want nearly all four", share)
+			t.Errorf("%.1f commands per entry, want nearly 4", share)
 		}
 	})
 }

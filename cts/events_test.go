@@ -11,7 +11,7 @@ import (
 	"sojourn/cts/session"
 )
 
-// told is a Config.OnSession that keeps what it is told.
+// told records the events that Config.OnSession receives.
 type told struct {
 	mu  sync.Mutex
 	all []session.Event
@@ -23,7 +23,7 @@ func (l *told) hear(e session.Event) {
 	l.all = append(l.all, e)
 }
 
-// texts are the events, one text for each.
+// texts returns one string for each recorded event.
 func (l *told) texts() (texts []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -37,8 +37,7 @@ func (l *told) texts() (texts []string) {
 	return texts
 }
 
-// Everything that becomes of sessions is told on every member, in the same order,
-// and one of them is told to act.
+// Every member receives all session events in the same order, and only the leader's events are marked as Local.
 func TestEvents(t *testing.T) {
 	heard := map[string]*told{}
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
@@ -69,7 +68,7 @@ func TestEvents(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		for range 2 { // the second time it is known
+		for range 2 { // the repeated revocation causes no event
 			denial := session.Revocation{ID: session.ID{9}, Until: time.Now().Add(time.Hour)}
 			if err := at.Revoke(t.Context(), session.Logout, denial); err != nil {
 				t.Fatal(err)
@@ -88,31 +87,31 @@ func TestEvents(t *testing.T) {
 				}
 			}
 			if got := log.texts(); !slices.Equal(got, want) {
-				t.Errorf("%s was told %q, want %q", name, got, want)
+				t.Errorf("%s received %q, want %q", name, got, want)
 			}
 		}
 		last := uint64(0)
 		for i, e := range heard["a"].all {
 			if e.Index < last || e.Index != heard["b"].all[i].Index {
-				t.Errorf("%+v after index %d, with index %d elsewhere", e, last, heard["b"].all[i].Index)
+				t.Errorf("event %+v is out of order: the previous index is %d, and member b has index %d", e, last, heard["b"].all[i].Index)
 			}
 			last = e.Index
 		}
 		ended := heard[leader].all[3]
 		if ended.Session.Properties["p"] != "v" || !ended.At.Equal(y.Created) {
-			t.Errorf("the replaced session ended as %+v", ended)
+			t.Errorf("the end event of the replaced session has the wrong properties or time: %+v", ended)
 		}
 		if denied := heard[leader].all[7].Session; denied.ID != (session.ID{9}) || !denied.ClientSide {
-			t.Errorf("the denied session is %+v", denied)
+			t.Errorf("the event of the revoked session has %+v, want its ID and ClientSide", denied)
 		}
 	})
 }
 
-// Nobody is told: nothing is spent on it.
+// Without an OnSession callback, a session event allocates nothing.
 func TestEventsOfNobodyCostNothing(t *testing.T) {
 	s := &Store{storeDeps: storeDeps{config: &Config{}}}
 	x := aSession(1, time.Now())
 	if n := testing.AllocsPerRun(100, func() { s.notifySessionEnded(record.SessionDeleted{Session: x}) }); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("got %v allocations, want 0", n)
 	}
 }

@@ -6,8 +6,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Follower runs a test on a member that does not lead, in a cluster of three. It
-// is this member that tells told of documents.
+// Follower runs a test on a follower in a cluster of three. Only that follower calls told when a document changes.
 func Follower(t *testing.T, change func(*Config), told func(realm.DocumentKind, realm.Name), test func(*testing.T, *Store)) {
 	t.Helper()
 	inCluster(t, 3, "", func(t *testing.T, all *cluster) {

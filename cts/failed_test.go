@@ -9,8 +9,8 @@ import (
 	"sojourn/cts/session"
 )
 
-// An entry that cannot be applied, here one that is no command, ends the store:
-// what it answered from then on could be wrong.
+// A log entry that cannot be applied (here, an invalid command) stops the store, because any later response could
+// be wrong.
 func TestFailed(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	x := aSession(1, time.Now())
@@ -19,7 +19,7 @@ func TestFailed(t *testing.T) {
 	}
 	select {
 	case <-s.Failed():
-		t.Fatalf("a store that is well has failed: %v", s.Failure())
+		t.Fatalf("a healthy store reports a failure: %v", s.Failure())
 	default:
 	}
 	if err := s.Failure(); err != nil {
@@ -30,15 +30,15 @@ func TestFailed(t *testing.T) {
 	}
 	<-s.Failed()
 	if err := s.Failure(); err == nil || !strings.Contains(err.Error(), "cannot replay the raft log: entry ") {
-		t.Errorf("Failure = %v", err)
+		t.Errorf("Failure = %v, want an error that names the log entry", err)
 	}
 	if err := s.Ready(); unavailableReason(err) == "" {
-		t.Errorf("Ready = %v", err)
+		t.Errorf("Ready = %v, want an unavailable error", err)
 	}
 	if _, err := s.Session(t.Context(), x.ID, 0); unavailableReason(err) == "" || errors.Is(err, session.ErrNotFound) {
-		t.Errorf("Session = %v", err)
+		t.Errorf("Session = %v, want an unavailable error", err)
 	}
 	if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(2, time.Now())}); unavailableReason(err) == "" {
-		t.Errorf("Create = %v", err)
+		t.Errorf("Create = %v, want an unavailable error", err)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"sojourn/cts/session"
 )
 
-// Files that systems leave in every folder keep no member from starting, wherever
-// they lie.
+// Stray files that operating systems create, such as .DS_Store, do not prevent startup, wherever they are in the
+// data directory.
 func TestStrayFiles(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	x := aSession(1, time.Now())
@@ -58,8 +58,8 @@ func TestStrayFiles(t *testing.T) {
 	}
 }
 
-// A folder that is somebody else's is none for a member, though there is nothing
-// in it that shows; one that only a system has touched is empty.
+// Open rejects a directory that contains unrelated files, even if all of them are hidden. A directory with only
+// stray operating system files counts as empty.
 func TestForeignFolder(t *testing.T) {
 	for name, taken := range map[string]bool{
 		"thesis.txt": false, ".bashrc": false, ".ssh/": false, ".git/": false, "photos/": false, "000001.vlog": false,
@@ -81,7 +81,7 @@ func TestForeignFolder(t *testing.T) {
 				err = s.Close()
 			}
 			if _, foreign := errors.AsType[*DamagedError](err); foreign == taken || taken && err != nil {
-				t.Errorf("%v", err)
+				t.Errorf("Open = %v, want success for operating system files and a DamagedError for others", err)
 			}
 		})
 	}

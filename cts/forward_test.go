@@ -7,7 +7,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// What may have been done is asked for again only if that does no harm.
+// A write that may have been applied is retried only if it is idempotent.
 func TestAgain(t *testing.T) {
 	once := record.UpdateIdentity{Change: identity.CountLogin{}}
 	for name, test := range map[string]struct {
@@ -24,7 +24,7 @@ func TestAgain(t *testing.T) {
 		"not there":                   {record.DeleteSessions{}, record.ErrNoMember, false},
 	} {
 		if got := isRetryable(test.operation, test.err); got != test.want {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: isRetryable = %v, want the opposite", name, got)
 		}
 	}
 }

@@ -14,11 +14,11 @@ import (
 	"sojourn/cts/session"
 )
 
-// Members that see each other only in part found one cluster, not two.
+// Members that can each see only some of the others bootstrap one cluster, not two.
 func TestOneClusterIsFounded(t *testing.T) {
 	inCluster(t, 3, "abcde", func(t *testing.T, c *cluster) {
 		c.mu.Lock()
-		for _, pair := range []string{"ad", "ae", "bd", "be"} { // c sees all
+		for _, pair := range []string{"ad", "ae", "bd", "be"} { // c sees all members
 			a, b := pair[:1], pair[1:]
 			c.net.Cut(a, b)
 			c.cut[[2]string{a, b}], c.cut[[2]string{b, a}] = true, true
@@ -39,12 +39,12 @@ func TestOneClusterIsFounded(t *testing.T) {
 			ids[id] = true
 		}
 		if len(ids) != 1 {
-			t.Errorf("%d clusters", len(ids))
+			t.Errorf("the members formed %d clusters, want 1", len(ids))
 		}
 	})
 }
 
-// A promise is kept over a restart, and never made to two.
+// A member never gives its bootstrap vote to a second candidate, even after a restart.
 func TestPromiseIsKept(t *testing.T) {
 	inCluster(t, 2, "b", func(t *testing.T, c *cluster) {
 		b := c.member("b")
@@ -56,25 +56,25 @@ func TestPromiseIsKept(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := ask("Z2"); !errors.Is(err, ErrRefused) {
-			t.Errorf("a second candidate: %v", err)
+			t.Errorf("vote for a second candidate = %v, want ErrRefused", err)
 		}
 		c.stop("b")
 		c.start("b")
 		if err := ask("Z2"); !errors.Is(err, ErrRefused) || c.member("b").ID() != b.ID() {
-			t.Errorf("a second candidate after a restart: %v", err)
+			t.Errorf("vote for a second candidate after a restart = %v, want ErrRefused and the same member ID", err)
 		}
 		if err := ask("Z1"); err != nil {
-			t.Errorf("the first candidate again: %v", err)
+			t.Errorf("repeated vote for the first candidate: %v", err)
 		}
 		data, err := os.ReadFile(filepath.Join(c.dir, "b", state.PromiseFile))
 		if err != nil || string(data) != `{"Version":1,"To":"Z1"}` {
-			t.Errorf("the file is %s, %v", data, err)
+			t.Errorf("the vote file contains %s, %v; want the first candidate", data, err)
 		}
 	})
 }
 
-// A cluster that is being founded takes nothing before it is complete, over a
-// restart too, and a member of a cluster promises nothing.
+// A new cluster serves no requests until it has all expected members, even after a restart. A member that is in a
+// cluster refuses to cast a bootstrap vote.
 func TestFoundingWaitsForAll(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		var founder string
@@ -97,7 +97,7 @@ func TestFoundingWaitsForAll(t *testing.T) {
 			_, readErr := m.Session(t.Context(), session.ID{1}, 0)
 			for _, err := range []error{err, readErr, m.Ready()} {
 				if !strings.Contains(unavailableReason(err), "is waiting for 3 members") {
-					t.Errorf("%s: %v", when, err)
+					t.Errorf("%s: got %v, want an error that the cluster is waiting for 3 members", when, err)
 				}
 			}
 		}
@@ -112,17 +112,17 @@ func TestFoundingWaitsForAll(t *testing.T) {
 		c.formed(3)
 		login(t, m, 1)
 		if _, err := m.handlePeerRequest(t.Context(), "", record.BootstrapVoteRequest{Candidate: "A", ExpectedMembers: 3}); !errors.Is(err, ErrRefused) {
-			t.Errorf("a member of a cluster promises: %v", err)
+			t.Errorf("bootstrap vote of a member that is in a cluster = %v, want ErrRefused", err)
 		}
 		for _, name := range c.names() {
 			if _, err := os.Stat(filepath.Join(c.dir, name, state.PromiseFile)); !errors.Is(err, os.ErrNotExist) {
-				t.Errorf("%s keeps its promise: %v", name, err)
+				t.Errorf("%s still has its bootstrap vote file: %v", name, err)
 			}
 		}
 	})
 }
 
-// A member with other timings gets no lease and no vote, and says why.
+// A member with different lease durations gets no lease, does not become a voter, and reports why.
 func TestDifferentTimings(t *testing.T) {
 	inCluster(t, 2, "ab", func(t *testing.T, c *cluster) {
 		c.formed(2)
@@ -130,22 +130,21 @@ func TestDifferentTimings(t *testing.T) {
 		other := c.start("c")
 		time.Sleep(5 * time.Second)
 		if err := other.Ready(); !strings.Contains(unavailableReason(err), "different lease durations") {
-			t.Errorf("the member with other timings = %v", err)
+			t.Errorf("Ready = %v, want an error about different lease durations", err)
 		}
 		for _, name := range []string{"a", "b"} {
 			m := c.member(name)
 			if config, _ := m.raft.AppliedConfiguration(); len(replication.Voters(config)) != 2 || len(config.Servers) != 3 || m.Ready() != nil {
-				t.Errorf("%s has %d voters, %v", name, len(replication.Voters(config)), m.Ready())
+				t.Errorf("%s has %d voters and Ready = %v; want 2 voters of 3 members, and nil", name, len(replication.Voters(config)), m.Ready())
 			}
 			if _, err := m.handlePeerRequest(t.Context(), "", record.TermRequest{LeaseDuration: time.Second}); !strings.Contains(unavailableReason(err), "different lease durations") {
-				t.Errorf("it answers another leader's question: %v", err)
+				t.Errorf("term request with another lease duration = %v, want an error about different lease durations", err)
 			}
 		}
 	})
 }
 
-// The folder of a member that was started alone, before there was a network, is
-// that of a member of a cluster.
+// A member that first ran alone, without a network, can start a cluster from the same data directory.
 func TestFolderOfOneMember(t *testing.T) {
 	dir := t.TempDir()
 	s := openStore(t, testConfig(t, dir))
@@ -170,7 +169,7 @@ func TestFolderOfOneMember(t *testing.T) {
 		}
 		c.formed(3)
 		if c.member("a").ID() != id {
-			t.Error("another id")
+			t.Error("the member's ID has changed")
 		}
 		for _, name := range c.names() {
 			if _, err := c.member(name).Session(t.Context(), x.ID, 0); err != nil {

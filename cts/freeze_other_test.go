@@ -9,5 +9,5 @@ import (
 
 func freeze(t *testing.T, _ *os.Process) {
 	t.Helper()
-	t.Skip("only Linux tells when a process stands still")
+	t.Skip("only Linux reports when a process has stopped")
 }

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// What an entry waits for follows from the entries before: who meets, and how
-// often commands come.
+// The target batch size follows from earlier log entries: how many writes ran concurrently, and how often commands
+// arrived.
 func TestPace(t *testing.T) {
 	const near, far = maxCommandGap / 4, 2 * maxCommandGap
 	type entries struct {
-		n              int // of them
+		n              int // the number of entries
 		apart          time.Duration
 		commands, most int
 	}

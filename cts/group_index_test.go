@@ -120,7 +120,7 @@ func TestGroupKeyMatchesEqualFold(t *testing.T) {
 	for _, a := range names {
 		for _, b := range names {
 			if got := realm.GroupKey(a) == realm.GroupKey(b); got != strings.EqualFold(a, b) {
-				t.Errorf("%q and %q: same key is %v", a, b, got)
+				t.Errorf("%q and %q: equality of the group keys is %v, but EqualFold disagrees", a, b, got)
 			}
 		}
 	}

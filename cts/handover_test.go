@@ -12,7 +12,7 @@ import (
 	"sojourn/cts/session"
 )
 
-// retire closes a member as a network sees it that tells of its end only afterwards.
+// retire closes a member, and only then removes it from gossip.
 func (c *cluster) retire(name string) {
 	c.t.Helper()
 	m := c.member(name)
@@ -23,8 +23,8 @@ func (c *cluster) retire(name string) {
 	m.host.Crash()
 }
 
-// Whoever leads is restarted, twice, while others log in and out. Nothing is
-// refused, and nobody waits for an election or for the lease of the one that left.
+// The leader is restarted twice while clients log in and out. No request fails, and none waits for an election or
+// for the old leader's read lease.
 func TestRestartInTurn(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -42,7 +42,7 @@ func TestRestartInTurn(t *testing.T) {
 						begun := time.Now()
 						do()
 						if took := time.Since(begun); took > calm {
-							t.Errorf("a %s took %v while %s left", what, took, name)
+							t.Errorf("a %s took %v while %s shut down", what, took, name)
 						}
 					}
 					for !stop.Load() {
@@ -50,7 +50,7 @@ func TestRestartInTurn(t *testing.T) {
 						quick("login", func() { x, _ = login(t, m, logins.Add(1)) })
 						quick("logout", func() {
 							if _, _, err := m.Delete(t.Context(), session.Logout, x.ID); err != nil {
-								t.Errorf("a logout while %s left: %v", name, err)
+								t.Errorf("a logout failed while %s shut down: %v", name, err)
 							}
 						})
 						time.Sleep(5 * time.Millisecond)
@@ -60,7 +60,7 @@ func TestRestartInTurn(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 			c.retire(name)
 			if !slices.ContainsFunc(others, func(other string) bool { return c.member(other).actor.LeaderTerm() != 0 }) {
-				t.Errorf("nobody leads when %s has ended", name)
+				t.Errorf("there is no leader after %s has shut down", name)
 			}
 			time.Sleep(50 * time.Millisecond)
 			stop.Store(true)
@@ -71,8 +71,8 @@ func TestRestartInTurn(t *testing.T) {
 	})
 }
 
-// A leader that has just written hands over as quickly as one that rests, though the
-// next leader may not have said yet that it has everything.
+// A leader transfers leadership as quickly right after a write as when it is idle, although the successor may not
+// have confirmed yet that it has the whole log.
 func TestHandOverAfterAWrite(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		c.net = simnet.New(1, simnet.Options{Latency: time.Millisecond, Jitter: 10 * time.Millisecond})
@@ -82,19 +82,19 @@ func TestHandOverAfterAWrite(t *testing.T) {
 		c.formed(3)
 		for n := range uint64(10) {
 			_, leader := c.leader()
-			time.Sleep(time.Second) // until the others have asked for leases
+			time.Sleep(time.Second) // until the followers have requested leases
 			login(t, leader, n)
 			begun := time.Now()
 			leader.Cluster.TransferLeadership(t.Context())
 			if took := time.Since(begun); took > 150*time.Millisecond || leader.raft.IsLeader() {
-				t.Errorf("it took %v", took)
+				t.Errorf("the leadership transfer failed or was slow: it took %v, want at most 150ms", took)
 			}
 		}
 	})
 }
 
-// A member that has handed over asks the next leader for a lease until that is ready to
-// give one, and not only when its readers wait already: its own ends a moment later.
+// After a leadership transfer, the old leader's read lease expires soon. It therefore keeps requesting a lease from
+// the new leader right away, instead of only when reads are already waiting.
 func TestReadersOfAFormerLeader(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -104,7 +104,7 @@ func TestReadersOfAFormerLeader(t *testing.T) {
 				for until := time.Now().Add(d); time.Now().Before(until); time.Sleep(time.Millisecond) {
 					begun := time.Now()
 					if err := old.AwaitReadLease(t.Context()); err != nil || time.Since(begun) > patience {
-						t.Fatalf("%s a reader waits for %v: %v", what, time.Since(begun), err)
+						t.Fatalf("%s, a read waited %v for a lease: %v", what, time.Since(begun), err)
 					}
 				}
 			}

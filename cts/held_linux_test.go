@@ -13,7 +13,7 @@ import (
 	"sojourn/cts/session"
 )
 
-// BenchmarkHeldSessions is what a store costs that holds many sessions, beside one with few.
+// BenchmarkHeldSessions compares the memory use and speed of a store with many sessions and a store with few.
 func BenchmarkHeldSessions(b *testing.B) {
 	for _, held := range []uint64{1_000, 1_000_000} {
 		b.Run(fmt.Sprint(held), func(b *testing.B) {
@@ -25,11 +25,11 @@ func BenchmarkHeldSessions(b *testing.B) {
 }
 
 func holdSessions(b *testing.B, held uint64) {
-	debug.FreeOSMemory() // of the run before
+	debug.FreeOSMemory() // left over from the previous run
 	c, empty := testConfig(b, b.TempDir()), resident(b)
 	s := openStore(b, c)
 	createSessions(b, s, 0, held)
-	time.Sleep(3 * burstCheckInterval) // what a flood of writes took goes back
+	time.Sleep(3 * burstCheckInterval) // until the memory of the write burst is released
 	b.ReportMetric(float64(resident(b)-empty)/1e6, "MB")
 	if err := s.Close(); err != nil {
 		b.Fatal(err)
@@ -53,7 +53,7 @@ func holdSessions(b *testing.B, held uint64) {
 	}
 }
 
-// createSessions creates some as 64 clients do.
+// createSessions creates many sessions from 64 concurrent clients.
 func createSessions(b *testing.B, s *Store, first, many uint64) {
 	var next atomic.Uint64
 	var clients sync.WaitGroup
@@ -71,7 +71,7 @@ func createSessions(b *testing.B, s *Store, first, many uint64) {
 	clients.Wait()
 }
 
-// resident is the memory of this process, in bytes.
+// resident returns the resident memory of this process, in bytes.
 func resident(b *testing.B) int64 {
 	var size, pages int64
 	text, err := os.ReadFile("/proc/self/statm")

@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A leader whose first entry is refused, here since it is asked to hand over to a
-// member that is gone, tries again: it leads on, so nobody else writes.
+// A new leader retries its first log entry if raft rejects it, here because of a leadership transfer to a dead
+// member. It is still the leader, so without the retry no member could write.
 func TestFirstEntryIsTriedAgain(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -19,13 +19,13 @@ func TestFirstEntryIsTriedAgain(t *testing.T) {
 			r.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 				if o.Data == raft.Leader {
 					go r.LeadershipTransferToServer(gone, raft.ServerAddress(old.config.Address))
-					time.Sleep(time.Microsecond) // until raft has that beside its first entry
+					time.Sleep(time.Microsecond) // until raft has both the transfer and the first entry queued
 				}
 				return false
 			}))
 		}
 		c.kill(name)
-		for n := range uint64(8) { // in every other round raft takes the entry first
+		for n := range uint64(8) { // in about half of the rounds, raft handles the entry first
 			_, now := c.leader()
 			login(t, now, n)
 			now.Cluster.TransferLeadership(t.Context())

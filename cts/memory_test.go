@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// Memory is given back once after many writes, when they are over, and never because of
-// the few that always come.
+// Memory is released once after each write burst has ended, and never because of steady background writes.
 func TestFloodIsOverOnce(t *testing.T) {
 	var writes burstDetector
 	commands, over := uint64(0), 0
@@ -21,16 +20,16 @@ func TestFloodIsOverOnce(t *testing.T) {
 		if writes.burstEnded(commands) {
 			over++
 			if interval != 9 && interval != 21 {
-				t.Errorf("over in interval %d", interval)
+				t.Errorf("a burst ended in interval %d, want only 9 and 21", interval)
 			}
 		}
 	}
 	if over != 2 {
-		t.Errorf("over %d times, want twice", over)
+		t.Errorf("%d bursts ended, want 2", over)
 	}
 }
 
-// Sessions in memory leave as much room for garbage as there is without them.
+// Cached sessions do not increase the amount of garbage that accumulates between collections.
 func TestGarbagePercent(t *testing.T) {
 	const mib = 1 << 20
 	for _, tt := range []struct {
@@ -45,23 +44,23 @@ func TestGarbagePercent(t *testing.T) {
 		{usual: 50, live: 1000 * mib, sessions: 0, want: 50},
 	} {
 		if got := computeGCPercent(tt.usual, tt.live, tt.sessions); got != tt.want {
-			t.Errorf("%+v: %d", tt, got)
+			t.Errorf("%+v: computeGCPercent = %d", tt, got)
 		}
 	}
 }
 
-// The setting of the process is as it was when the sessions are gone.
+// Resetting the tuner restores the GC percentage that the process had before.
 func TestCollectorEnds(t *testing.T) {
 	before := debug.SetGCPercent(90)
 	defer debug.SetGCPercent(before)
 	var c gcTuner
 	c.adjust(1 << 30)
 	if now := debug.SetGCPercent(50); now >= 90 {
-		t.Errorf("%d %% with a GiB of sessions", now)
+		t.Errorf("the GC percentage is %d%% with 1 GiB of sessions, want less than 90", now)
 	}
 	c.reset()
 	if now := debug.SetGCPercent(90); now != 90 {
-		t.Errorf("%d %% afterwards", now)
+		t.Errorf("the GC percentage is %d%% after reset, want 90", now)
 	}
 }
 
@@ -73,12 +72,12 @@ func TestHotSessions(t *testing.T) {
 		most   int
 	}{
 		{1_000_000, math.MaxInt64, 1_000_000, 1_000_000},
-		{1_000_000, 192 << 20, 150_000, 250_000}, // of a container with 256 MiB
+		{1_000_000, 192 << 20, 150_000, 250_000}, // the limit in a container with 256 MiB
 		{1000, 192 << 20, 1000, 1000},
 		{1000, 0, 1, 1},
 	} {
 		if got := sessionCacheSize(tt.wanted, tt.limit); got < tt.least || got > tt.most {
-			t.Errorf("%d sessions within %d bytes: %d", tt.wanted, tt.limit, got)
+			t.Errorf("sessionCacheSize(%d, %d) = %d, outside the expected range", tt.wanted, tt.limit, got)
 		}
 	}
 }

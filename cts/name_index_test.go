@@ -78,7 +78,7 @@ func TestNameIndexStaysWithinItsLimit(t *testing.T) {
 	putUsers(t, s, userWith("bob", "cn", strings.Repeat("b", 40)+" c d e f"))
 	for range 2 {
 		if _, err := s.FindIdentities(t.Context(), "/", "lee", "", 5); !errors.Is(err, identity.ErrSearchUnsupported) {
-			t.Errorf("got %v", err)
+			t.Errorf("search beyond the index limit = %v, want ErrSearchUnsupported", err)
 		}
 		s.resetUserIndexes()
 	}

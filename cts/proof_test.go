@@ -14,9 +14,8 @@ import (
 	"sojourn/cts/session"
 )
 
-// A store that serves before all of it was read ends when something is missing. The
-// next process goes back to the checkpoint, and finds all that was acknowledged, or
-// refuses a folder whose checkpoint is not whole either.
+// A store that is verified in the background fails when it finds a missing key. The next process recovers all
+// acknowledged writes from the checkpoint and the log, or refuses to open if the checkpoint lacks the key too.
 func TestHoleIsFoundBesideService(t *testing.T) {
 	const sessions = 300
 	for name, whole := range map[string]bool{"behind the checkpoint": true, "before the checkpoint": false} {
@@ -53,10 +52,10 @@ func TestHoleIsFoundBesideService(t *testing.T) {
 			}
 			<-damaged.Failed()
 			if err := damaged.Failure(); !strings.Contains(err.Error(), c.Dir) || !strings.Contains(err.Error(), "check failed") {
-				t.Errorf("Failure = %v", err)
+				t.Errorf("Failure = %v, want a failed check that names the data directory", err)
 			}
 			if _, err := damaged.Session(t.Context(), aSession(7, now).ID, 0); unavailableReason(err) == "" {
-				t.Errorf("the session that is missing: %v", err)
+				t.Errorf("lookup of the missing session = %v, want an unavailable error", err)
 			}
 			if err := damaged.Close(); err != nil {
 				t.Error(err)
@@ -65,7 +64,7 @@ func TestHoleIsFoundBesideService(t *testing.T) {
 			again, err := Open(t.Context(), c)
 			if !whole {
 				if err == nil || !strings.Contains(err.Error(), "check failed") {
-					t.Errorf("the checkpoint has a hole: %v", err)
+					t.Errorf("Open with an incomplete checkpoint = %v, want a failed check", err)
 				}
 				return
 			}
@@ -86,7 +85,7 @@ func TestHoleIsFoundBesideService(t *testing.T) {
 	}
 }
 
-// loseKey deletes a key behind the store's back, as of an index.
+// loseKey deletes a key directly in Badger, at the given raft index, without the store's knowledge.
 func loseKey(t *testing.T, dir string, key []byte, index uint64) {
 	t.Helper()
 	db, err := badger.OpenManaged(badger.DefaultOptions(dir).WithLogger(nil).WithMemTableSize(8 << 20).WithValueLogFileSize(16 << 20))
@@ -105,8 +104,7 @@ func loseKey(t *testing.T, dir string, key []byte, index uint64) {
 	}
 }
 
-// A copy of a store that is read beside its service waits for that. Afterwards there are
-// checkpoints again.
+// A backup waits until background verification has finished. After that, the store takes checkpoints again.
 func TestBackupWaitsForProof(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	filled(t, c, 300)
@@ -116,7 +114,7 @@ func TestBackupWaitsForProof(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !s.fsm.IntegrityVerified() {
-		t.Error("a backup of a store that was not read through")
+		t.Error("the backup was taken before the store was verified")
 	}
 	if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(1000, time.Now())}); err != nil {
 		t.Fatal(err)

@@ -9,8 +9,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// BenchmarkCreateWithin is a login of 64 clients without a quota, within one, and
-// beyond one, which ends another session each time.
+// BenchmarkCreateWithin measures logins of 64 clients without a quota, below the quota, and at the quota, where
+// each login evicts a session.
 func BenchmarkCreateWithin(b *testing.B) {
 	for name, limit := range map[string]int{"no quota": 0, "room": 1 << 20, "full": 1} {
 		b.Run(name, func(b *testing.B) {

@@ -2,5 +2,5 @@
 
 package cts
 
-// manySessions is what a start is measured with.
+// manySessions is the number of sessions with which startup time is measured.
 const manySessions = 100_000

@@ -2,6 +2,6 @@
 
 package cts
 
-// manySessions is what a start is measured with; the race detector makes their
-// creation slow.
+// manySessions is the number of sessions with which startup time is measured. It is small because the race detector
+// slows their creation.
 const manySessions = 5_000

@@ -59,7 +59,7 @@ func TestRevocationsBeyondTheFilterCapacity(t *testing.T) {
 		t.Errorf("a replaced cutoff is %v (%v)", cutoff, err)
 	}
 	if stats := s.Revocations.stats(); stats.Cutoffs != 400 || stats.Fill < 1 || stats.FilterBytes > 16 || stats.DiskReads != before.DiskReads {
-		t.Errorf("%+v, and before a repeated lookup %+v", stats, before)
+		t.Errorf("wrong counts, or a repeated lookup read the disk: stats are %+v, and were %+v before it", stats, before)
 	}
 }
 
@@ -103,14 +103,14 @@ func TestRevocationsBeforeTheFirstScan(t *testing.T) {
 	revokeLogouts(t, s, 30, end)
 	checkLogouts(t, s, 30)
 	if stats := s.Revocations.stats(); stats.Counted {
-		t.Errorf("before the scan: %+v", stats)
+		t.Errorf("revocations are marked as counted before the scan: %+v", stats)
 	}
 	if err := scan.run(t.Context(), true); err != nil {
 		t.Fatal(err)
 	}
 	checkLogouts(t, s, 30)
 	if stats := s.Revocations.stats(); stats.Cutoffs != 30 {
-		t.Errorf("after the scan: %+v", stats)
+		t.Errorf("after the scan: %+v, want 30 cutoffs", stats)
 	}
 }
 
@@ -150,11 +150,11 @@ func TestUnreadableRevocationIsUnavailable(t *testing.T) {
 	checkUnavailable := func(when string) {
 		t.Helper()
 		if cutoff, err := s.RevokedBefore(t.Context(), logoutKey(0)); unavailableReason(err) == "" {
-			t.Errorf("%s: the cutoff is %v (%v)", when, cutoff, err)
+			t.Errorf("%s: the cutoff is %v (%v), want an unavailable error", when, cutoff, err)
 		}
 	}
 	commit(record.Wipe{})
-	s.gate.Set(coherence.Restoring, "") // as it is between the commit of the wipe and its effects
+	s.gate.Set(coherence.Restoring, "") // the state between the commit of the wipe and its effects
 	checkUnavailable("after a restore emptied the store")
 	commit(record.RestoreChunk{Pairs: []record.KeyValue{{Key: record.CutoffKey(record.HashRevocationKey(logoutKey(0))), Value: []byte{1}}}})
 	commit(record.RestoreDone{Totals: s.fsm.Meta().Totals})
@@ -180,11 +180,11 @@ func TestRevocationLimitsApplyOnlyWithOlderMembers(t *testing.T) {
 				leader.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}, Until: end}),
 			} {
 				if old == nil && err != nil || old != nil && !strings.Contains(unavailableReason(err), "finish the rolling upgrade") {
-					t.Errorf("with members of protocols %v: %v", old, err)
+					t.Errorf("with old members %v: got %v; want an upgrade error if a member is old, else success", old, err)
 				}
 			}
 			if fill := leader.Revocations.stats().Fill; fill >= 1 != (old != nil) {
-				t.Errorf("with members of protocols %v, the fill level is %v", old, fill)
+				t.Errorf("with old members %v, the fill level is %v; want 1 or more if and only if a member is old", old, fill)
 			}
 		}
 	})

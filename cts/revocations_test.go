@@ -15,7 +15,7 @@ import (
 	"sojourn/cts/token"
 )
 
-// denySome denies n sessions, and one user for each hundred of them.
+// denySome revokes n sessions, and one user for every hundred sessions.
 func denySome(t testing.TB, s *Store, n uint64, until time.Time) {
 	t.Helper()
 	var some []session.Revocation
@@ -35,8 +35,7 @@ func denySome(t testing.TB, s *Store, n uint64, until time.Time) {
 	}
 }
 
-// Nothing is left of denials and tokens when their time is over: not on disk, not
-// in memory.
+// Expired revocations and tokens are removed completely, from disk and from memory.
 func TestDenialsShrinkToNothing(t *testing.T) {
 	clock := clockAt(time.Now())
 	c := testConfig(t, t.TempDir())
@@ -51,21 +50,21 @@ func TestDenialsShrinkToNothing(t *testing.T) {
 	}
 	all := s.Revocations.stats()
 	if got := keys(t, s); got['n'] != n || got['b'] != 16 || got['k'] != 50 || all.Sessions != n || all.Cutoffs != 16 {
-		t.Fatalf("%v, in memory %+v", got, all)
+		t.Fatalf("wrong counts before expiry: keys on disk %v, stats in memory %+v", got, all)
 	}
 	clock.advance(59 * time.Minute)
 	if yes, err := s.IsRevoked(t.Context(), newDenial(3, false).session); err != nil || !yes {
-		t.Errorf("before the end: denied %v, %v", yes, err)
+		t.Errorf("IsRevoked before expiry = %v, %v; want true", yes, err)
 	}
 	clock.advance(time.Hour)
 	until(t, "everything swept", func() bool { return len(keys(t, s)) == 0 })
 	until(t, "the counts to drop to zero", func() bool { all = s.Revocations.stats(); return all.Sessions == 0 && all.Cutoffs == 0 })
 	if yes, err := s.IsRevoked(t.Context(), newDenial(3, false).session); err != nil || yes {
-		t.Errorf("after all: denied %v, %v", yes, err)
+		t.Errorf("IsRevoked after expiry = %v, %v; want false", yes, err)
 	}
 }
 
-// A restart and a restore keep what is denied, and tokens.
+// Revocations and tokens survive a restart and a restore.
 func TestDenialsSurvive(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	s, err := Open(t.Context(), c)
@@ -85,15 +84,15 @@ func TestDenialsSurvive(t *testing.T) {
 	same := func(what string, s *Store) {
 		t.Helper()
 		if all := s.Revocations.stats(); all.Sessions != 200 || all.Cutoffs != 2 {
-			t.Errorf("%s: %d sessions and %d users are denied", what, all.Sessions, all.Cutoffs)
+			t.Errorf("%s: got %d revoked sessions and %d user cutoffs, want 200 and 2", what, all.Sessions, all.Cutoffs)
 		}
 		one := newDenial(100, false).session
 		one.ID, one.Created = session.ID{1}, time.Now().Add(-time.Hour)
 		if yes, err := s.IsRevoked(t.Context(), one); err != nil || !yes {
-			t.Errorf("%s: with all of its user: denied %v, %v", what, yes, err)
+			t.Errorf("%s: IsRevoked for a session of a revoked user = %v, %v; want true", what, yes, err)
 		}
 		if now, err := s.Token(t.Context(), p.Kind, p.ID, 0); err != nil || now.Seq != 1 || !bytes.Equal(now.Body, p.Body) {
-			t.Errorf("%s: token %d, %v", what, now.Seq, err)
+			t.Errorf("%s: the token has sequence number %d, %v; want 1 and the original body", what, now.Seq, err)
 		}
 	}
 	same("started again", openStore(t, c))
@@ -111,31 +110,30 @@ func TestDenyRefuses(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	before := s.Applied()
 	if err := s.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}}); !errors.Is(err, ErrNoExpiry) {
-		t.Errorf("without an end: %v", err)
+		t.Errorf("Revoke without an expiry = %v, want ErrNoExpiry", err)
 	}
 	if err := s.RevokeBefore(t.Context(), session.UserKey("/", "u"), time.Now(), time.Time{}); !errors.Is(err, ErrNoExpiry) {
-		t.Errorf("a user's without an end: %v", err)
+		t.Errorf("RevokeBefore without an expiry = %v, want ErrNoExpiry", err)
 	}
 	if err := s.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}, Until: time.Now().Add(-time.Hour)}); err != nil {
-		t.Errorf("what has ended: %v", err)
+		t.Errorf("Revoke of an expired session: %v", err)
 	}
 	if s.Applied() != before {
-		t.Error("something was written")
+		t.Error("an invalid or expired revocation was written to the log")
 	}
 	if err := s.RevokeBefore(t.Context(), session.UserKey("/", string(make([]byte, record.MaxNameBytes+1))), time.Now(), time.Now().Add(time.Hour)); !errors.Is(err, ErrLimit) {
-		t.Errorf("a user's with a long name: %v", err)
+		t.Errorf("RevokeBefore with an overlong user name = %v, want ErrLimit", err)
 	}
 	if _, _, err := s.PutToken(t.Context(), token.Put{Kind: token.Journey, Expires: time.Now().Add(time.Hour), Body: make([]byte, token.MaxBodyBytes+1)}); !errors.Is(err, ErrLimit) {
-		t.Errorf("a long token: %v", err)
+		t.Errorf("PutToken with an oversized body = %v, want ErrLimit", err)
 	}
 }
 
-// While a snapshot takes the store's place, the tombstones of what it has are gone
-// and its denials are not there yet: whoever has begun to look is not told that
-// nothing is denied.
+// While a snapshot is being installed, the tombstones that it covers are gone and its revocations are not loaded
+// yet. A lookup that is already running must fail instead of returning "not revoked".
 func TestDeniedDuringASnapshot(t *testing.T) {
 	c := testConfig(t, t.TempDir())
-	var began atomic.Pointer[func()] // what happens when the clock is looked at, once
+	var began atomic.Pointer[func()] // runs once, at the next clock reading
 	c.Boottime = func() time.Duration {
 		if f := began.Swap(nil); f != nil {
 			(*f)()
@@ -144,23 +142,22 @@ func TestDeniedDuringASnapshot(t *testing.T) {
 	}
 	s := openStore(t, c)
 	x := newDenial(1, false).session
-	s.leases.EndUnlimitedLease() // so that the clock is looked at
+	s.leases.EndUnlimitedLease() // so that a lookup reads the clock
 	if err := s.AwaitReadLease(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	install := func() { s.onSnapshotInstall(true) }
 	began.Store(&install)
 	if yes, err := s.IsRevoked(t.Context(), x); yes || unavailableReason(err) == "" || began.Load() != nil {
-		t.Errorf("a snapshot comes: denied %t, %v, the clock was not looked at: %t", yes, err, began.Load() != nil)
+		t.Errorf("IsRevoked during a snapshot = %t, %v, want an unavailable error; the hook did not run: %t", yes, err, began.Load() != nil)
 	}
 	s.onSnapshotInstall(false)
 	if yes, err := s.IsRevoked(t.Context(), x); yes || err != nil {
-		t.Errorf("afterwards: denied %t, %v", yes, err)
+		t.Errorf("IsRevoked after the snapshot = %t, %v; want false", yes, err)
 	}
 }
 
-// BenchmarkDenied is the question that each request with a client-side session
-// asks, answered no.
+// BenchmarkDenied measures the revocation check of every request with a client-side session, for a valid session.
 func BenchmarkDenied(b *testing.B) {
 	s := openStore(b, testConfig(b, b.TempDir()))
 	denySome(b, s, 100_000, time.Now().Add(time.Hour))
@@ -173,16 +170,16 @@ func BenchmarkDenied(b *testing.B) {
 	}
 }
 
-// Whoever looked at denials that a snapshot of another member has replaced meanwhile is
-// not told that nothing is denied.
+// A lookup fails instead of returning "not revoked" if a snapshot replaced the revocation index while it was
+// reading.
 func TestReplacedWhileRead(t *testing.T) {
 	d := newRevocations(storeDeps{gate: coherence.NewGate(func() error { return nil }), config: &Config{}}, nil)
 	all := d.index.Load()
 	if err := d.checkIndexCurrent(all); err != nil {
-		t.Errorf("nothing has happened: %v", err)
+		t.Errorf("checkIndexCurrent with an unchanged index: %v", err)
 	}
 	d.index.Store(memory.NewRevocationIndex(8))
 	if err := d.checkIndexCurrent(all); err == nil {
-		t.Error("a snapshot came, and went unnoticed")
+		t.Error("checkIndexCurrent did not detect the replaced index")
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// linkedUsers is a store with so many users, each with a value of an attribute that it does not index.
+// linkedUsers opens a store with n users, each with a value for an attribute that has no index on disk.
 func linkedUsers(tb testing.TB, n int) *Store {
 	s := openStore(tb, testConfig(tb, tb.TempDir()))
 	var writers sync.WaitGroup
@@ -31,7 +31,7 @@ func linkedUsers(tb testing.TB, n int) *Store {
 	return s
 }
 
-// hurried ends after it has been asked so many times.
+// hurried is a context that expires after a given number of calls to Err.
 type hurried struct {
 	context.Context
 
@@ -45,7 +45,8 @@ func (h hurried) Err() error {
 	return nil
 }
 
-// A realm that cannot be read within one request is read by several, and nobody is told "not found" meanwhile.
+// If one request cannot scan the whole realm in time, later requests continue the scan. Until it is complete,
+// searches return ErrUnavailable instead of "not found".
 func TestSearchGoesOn(t *testing.T) {
 	s := linkedUsers(t, 100)
 	for tries := 1; tries < 20; tries++ {
@@ -53,12 +54,12 @@ func TestSearchGoesOn(t *testing.T) {
 		switch {
 		case errors.Is(err, identity.ErrUnavailable):
 		case err != nil || got.Name != "user99" || tries < 5:
-			t.Fatalf("try %d: %q, %v", tries, got.Name, err)
+			t.Fatalf("attempt %d returned %q, %v; want user99, after at least 4 unavailable attempts", tries, got.Name, err)
 		default:
 			return
 		}
 	}
-	t.Error("each search begins anew")
+	t.Error("the search never completed: each attempt restarts the scan")
 }
 
 func BenchmarkSearch(b *testing.B) {

@@ -22,7 +22,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// movable is a clock that tests move.
+// movable is a fake clock that tests advance.
 type movable struct{ nanos atomic.Int64 }
 
 func clockAt(t time.Time) *movable {
@@ -34,7 +34,7 @@ func clockAt(t time.Time) *movable {
 func (c *movable) now() time.Time          { return time.Unix(0, c.nanos.Load()) }
 func (c *movable) advance(d time.Duration) { c.nanos.Add(int64(d)) }
 
-// keys counts what is stored, by the kind of key, and checks count and sum.
+// keys counts the stored keys by their prefix, and verifies the store's key count and checksum.
 func keys(t testing.TB, s *Store) map[byte]int {
 	t.Helper()
 	kinds := map[byte]int{}
@@ -54,7 +54,7 @@ func keys(t testing.TB, s *Store) map[byte]int {
 		})
 	})
 	if err == nil && got != want {
-		t.Fatalf("the store has %+v, and should have %+v", got, want)
+		t.Fatalf("the actual key count and checksum are %+v, but the metadata records %+v", got, want)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -62,8 +62,8 @@ func keys(t testing.TB, s *Store) map[byte]int {
 	return kinds
 }
 
-// The sweeper empties any backlog, and nothing is left of sessions and their
-// journeys when all their limits have passed.
+// The sweeper clears any backlog. Once all time limits have passed, nothing remains of sessions and their login
+// records.
 func TestSweepCatchesUp(t *testing.T) {
 	clock := clockAt(time.Now())
 	c := testConfig(t, t.TempDir())
@@ -82,18 +82,19 @@ func TestSweepCatchesUp(t *testing.T) {
 	}
 	writers.Wait()
 	if got := keys(t, s); !maps.Equal(got, map[byte]int{'s': n, 'u': n, 'e': n, 'j': n}) {
-		t.Fatalf("keys = %v", got)
+		t.Fatalf("keys by prefix = %v, want one each of s, u, e and j per session", got)
 	}
-	clock.advance(35 * time.Minute) // idle, and the slack of the sweep
+	clock.advance(35 * time.Minute) // the idle timeout plus the sweeper's slack
 	until(t, "sessions swept", func() bool { return keys(t, s)['s'] == 0 })
 	if got := keys(t, s); !maps.Equal(got, map[byte]int{'e': n, 'j': n}) {
-		t.Errorf("keys = %v; the journeys are remembered until the longest life is over", got)
+		t.Errorf("keys by prefix = %v, want only e and j: login records are retained for the maximum session lifetime", got)
 	}
 	clock.advance(2 * time.Hour)
 	until(t, "journeys swept", func() bool { return len(keys(t, s)) == 0 })
 }
 
-// A late sweep makes no session live longer, an early one ends none.
+// Session expiry does not depend on when the sweeper runs: a late sweep extends no session, and an early one ends
+// none.
 func TestSweepMindsTouches(t *testing.T) {
 	clock := clockAt(time.Now())
 	c := testConfig(t, t.TempDir())
@@ -116,14 +117,13 @@ func TestSweepMindsTouches(t *testing.T) {
 	}
 	clock.advance(30 * time.Minute)
 	if _, err := s.Session(t.Context(), x.ID, 0); !errors.Is(err, session.ErrNotFound) {
-		t.Errorf("an idle session = %v", err)
+		t.Errorf("lookup of an idle session = %v, want ErrNotFound", err)
 	}
 	clock.advance(3 * time.Minute)
 	until(t, "swept", func() bool { return keys(t, s)['s'] == 0 })
 }
 
-// A latest access is written once per interval, survives Close, and survives
-// being forgotten by the memory.
+// The last access time is written once per interval, and survives Close and eviction from the cache.
 func TestTouchIsWritten(t *testing.T) {
 	clock := clockAt(time.Now().Truncate(time.Second))
 	c := testConfig(t, t.TempDir())
@@ -133,7 +133,7 @@ func TestTouchIsWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	x := aSession(1, clock.now())
-	for _, one := range []session.Session{x, aSession(2, clock.now())} { // the second pushes the first out
+	for _, one := range []session.Session{x, aSession(2, clock.now())} { // the second evicts the first from the cache
 		if _, err := s.Create(t.Context(), session.CreateRequest{Session: one}); err != nil {
 			t.Fatal(err)
 		}
@@ -143,7 +143,7 @@ func TestTouchIsWritten(t *testing.T) {
 		s.Touch(x.ID, clock.now())
 	}
 	if s.Sessions.stats().PendingTouches != 1 {
-		t.Errorf("%d accesses wait to be written", s.Sessions.stats().PendingTouches)
+		t.Errorf("%d access times are pending, want 1", s.Sessions.stats().PendingTouches)
 	}
 	if got, err := s.Session(t.Context(), x.ID, 0); err != nil || !got.LastAccess.Equal(clock.now()) {
 		t.Errorf("latest access %v, %v, want %v", got.LastAccess, err, clock.now())
@@ -158,23 +158,23 @@ func TestTouchIsWritten(t *testing.T) {
 	}
 	m := s.Metrics()
 	if m.Touches > 0 {
-		t.Errorf("%d accesses written after a restart", m.Touches)
+		t.Errorf("%d access times were written after the restart, want 0", m.Touches)
 	}
 }
 
-// A member that has not applied the index of a token waits; an index that was
-// never written is told from one that is on its way.
+// A lookup waits until the member has applied the raft index in the session token. It distinguishes an index that
+// was never written from one that has not arrived yet.
 func TestSessionWaitsForItsIndex(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	if _, err := s.Session(t.Context(), session.ID{1}, 1<<40); !errors.Is(err, session.ErrNotFound) {
-		t.Errorf("an index beyond the log = %v", err)
+		t.Errorf("lookup with an index beyond the log = %v, want ErrNotFound", err)
 	}
-	// As on a member that follows and lags: it cannot know where the log ends.
+	// Act as a lagging follower, which cannot know where the log ends.
 	s.actor.SetLeaderTerm(0)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := s.Session(ctx, session.ID{1}, s.Applied()+1); unavailableReason(err) == "" {
-		t.Errorf("an index that does not come = %v", err)
+		t.Errorf("lookup with an index that never arrives = %v, want an unavailable error", err)
 	}
 	term := s.raft.CurrentTerm()
 	x := aSession(1, time.Now())
@@ -189,7 +189,7 @@ func TestSessionWaitsForItsIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := <-found; err != nil {
-		t.Errorf("a session that came while its reader waited = %v", err)
+		t.Errorf("lookup of a session that was created during the wait: %v", err)
 	}
 }
 
@@ -201,16 +201,17 @@ func TestWriteThatTakesTooLongIsUnknown(t *testing.T) {
 	_, err := s.Create(ctx, session.CreateRequest{Session: x})
 	var down *unavailable.Error
 	if err != nil && (!errors.As(err, &down) || !down.Unknown) {
-		t.Fatalf("Create = %v", err)
+		t.Fatalf("Create = %v, want success or an unknown outcome", err)
 	}
-	// Asked again, the same journey has its one session.
+	// A retry for the same login leaves exactly one session.
 	if _, err = s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 		t.Error(err)
 	}
 	if got := keys(t, s); got['s'] != 1 {
-		t.Errorf("keys = %v", got)
+		t.Errorf("keys by prefix = %v, want one session", got)
 	}
-	// A lock is not given up with the wait.
+	// A write holds its lock until it completes, even if the caller stops waiting. A later write still gets the
+	// lock.
 	for range 50 {
 		_, _ = s.SetProperties(ctx, x.ID, map[string]string{"a": "1"})
 	}
@@ -232,7 +233,7 @@ func TestClosedStoreSaysUnavailable(t *testing.T) {
 	_, listErr := s.Documents(t.Context(), realm.KindTree, realm.Root)
 	for what, err := range map[string]error{"Session": sessionErr, "Create": createErr, "Documents": listErr} {
 		if unavailableReason(err) == "" {
-			t.Errorf("%s = %v", what, err)
+			t.Errorf("%s = %v, want an unavailable error", what, err)
 		}
 	}
 	if err := s.Close(); err != nil {
@@ -245,10 +246,10 @@ func TestStaleDecisionIsNotCarriedOut(t *testing.T) {
 	x := aSession(1, time.Now())
 	_, err := s.actor.Commit(t.Context(), writeOptions{term: s.actor.LeaderTerm() + 1, addsData: true}, record.PutSession{Session: x})
 	if unavailableReason(err) == "" {
-		t.Errorf("a decision of another term = %v", err)
+		t.Errorf("commit of a write prepared in another term = %v, want an unavailable error", err)
 	}
 	if _, err := s.Session(t.Context(), x.ID, 0); !errors.Is(err, session.ErrNotFound) {
-		t.Errorf("it was carried out: %v", err)
+		t.Errorf("lookup of the session from the stale write = %v, want ErrNotFound", err)
 	}
 }
 
@@ -276,14 +277,14 @@ func TestLimits(t *testing.T) {
 	}
 	d.Body = d.Body[:realm.MaxDocumentBytes]
 	if _, _, err := s.PutDocument(t.Context(), d, realm.Precondition{}); err != nil {
-		t.Errorf("the largest document = %v", err)
+		t.Errorf("PutDocument of the maximum size: %v", err)
 	}
 	if _, _, err := s.Delete(t.Context(), session.Logout, make([]session.ID, record.MaxDelete+1)...); err == nil {
-		t.Error("too many deletes at once are taken")
+		t.Error("Delete accepted more than MaxDelete sessions")
 	}
 }
 
-// Readers, writers and a checkpoint at once; then a restart finds the same.
+// Reads, writes and checkpoints run concurrently, and a restart then finds the same data.
 func TestConcurrentUse(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	c.HotSessions, c.SweepInterval, c.FlushInterval = 50, 20*time.Millisecond, 5*time.Millisecond
@@ -312,7 +313,7 @@ func TestConcurrentUse(t *testing.T) {
 						t.Error(err)
 					}
 					if _, err := s.Session(t.Context(), x.ID, 0); !errors.Is(err, session.ErrNotFound) {
-						t.Errorf("read after delete: %v", err)
+						t.Errorf("read after delete = %v, want ErrNotFound", err)
 					}
 				}
 			}
@@ -337,8 +338,7 @@ func TestConcurrentUse(t *testing.T) {
 	}
 }
 
-// Ready in well under a second with 100,000 sessions, also after a kill and
-// after a power cut.
+// A store with 100,000 sessions starts quickly, even after kill -9 or a power failure.
 func TestStartWithManySessions(t *testing.T) {
 	testenv.SkipUnlessLong(t, "creates 150,000 sessions")
 	killed := filepath.Join(t.TempDir(), "cts")
@@ -351,7 +351,7 @@ func TestStartWithManySessions(t *testing.T) {
 		}
 	}
 	if want < manySessions {
-		t.Fatalf("%d sessions", want)
+		t.Fatalf("the child created only %d live sessions", want)
 	}
 	for _, boot := range []string{"", "another kernel"} {
 		dir := filepath.Join(t.TempDir(), "cts")
@@ -370,7 +370,7 @@ func TestStartWithManySessions(t *testing.T) {
 			t.Errorf("%d sessions, want at least %d", got, want)
 		}
 		if boot == "" && took > 5*time.Second { // under a second on an idle machine
-			t.Errorf("ready after %v", took)
+			t.Errorf("ready after %v, want at most 5s", took)
 		}
 	}
 }

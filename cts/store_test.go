@@ -34,7 +34,7 @@ func openStore(t testing.TB, c Config) *Store {
 	return s
 }
 
-// aSession returns the n-th session of a journey of its own.
+// aSession returns the n-th test session. Each one comes from a different login.
 func aSession(n uint64, now time.Time) session.Session {
 	x := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
@@ -79,7 +79,7 @@ func BenchmarkCreate(b *testing.B) {
 	}
 }
 
-// BenchmarkCountLogin compares a count with one that is made once.
+// BenchmarkCountLogin compares counting a login with and without an idempotency key.
 func BenchmarkCountLogin(b *testing.B) {
 	for _, once := range []bool{false, true} {
 		b.Run(fmt.Sprintf("once=%t", once), func(b *testing.B) {

@@ -10,7 +10,7 @@ import (
 func (s *suite) denied(t *testing.T, what string, x session.Session, want bool) {
 	t.Helper()
 	if got, err := s.IsRevoked(t.Context(), x); err != nil || got != want {
-		t.Errorf("%s: denied = %v, %v", what, got, err)
+		t.Errorf("%s: IsRevoked = %v, %v; want the opposite and no error", what, got, err)
 	}
 }
 
@@ -18,7 +18,7 @@ func (s *suite) denials(t *testing.T) {
 	now := s.clock.Now()
 	a, b, c := oneOf(1, now), oneOf(2, now), oneOf(3, now)
 	end := now.Add(2 * time.Hour)
-	for range 2 { // again it is the same
+	for range 2 { // revoking is idempotent
 		if err := s.Revoke(t.Context(), session.Logout, session.Revocation{ID: a.ID, Until: end}, session.Revocation{ID: b.ID, Until: end}); err != nil {
 			t.Fatal(err)
 		}
@@ -29,13 +29,13 @@ func (s *suite) denials(t *testing.T) {
 	s.clock.Advance(2*time.Hour + 30*time.Second)
 	s.denied(t, "until a clock that is behind has come to its end", a, true)
 	if err := s.Revoke(t.Context(), session.Logout); err != nil {
-		t.Errorf("of none: %v", err)
+		t.Errorf("Revoke of no sessions: %v", err)
 	}
 }
 
 func (s *suite) userDenials(t *testing.T) {
 	now := s.clock.Now()
-	before, after := oneOf(1, now), oneOf(4, now.Add(time.Minute)) // both are User1's
+	before, after := oneOf(1, now), oneOf(4, now.Add(time.Minute)) // both belong to User1
 	of, realm := oneOf(2, now), oneOf(1, now)
 	realm.Principal.Realm = "/beta"
 	if err := s.RevokeBefore(t.Context(), session.UserKey("/alpha", "USER1"), now.Add(time.Minute), now.Add(3*time.Hour)); err != nil {

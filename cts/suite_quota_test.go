@@ -11,14 +11,14 @@ import (
 	"sojourn/internal/realm"
 )
 
-// within is a creation of the n-th of a family of sessions, all of one user.
+// within returns a request to create the n-th session of one user under the given quota.
 func (s *suite) within(n uint64, limit int, action realm.QuotaAction) session.CreateRequest {
 	x := oneOf(n, s.clock.Now())
 	x.Principal.Username = "One"
 	return session.CreateRequest{Session: x, Quota: realm.Quota{Limit: limit, Action: action}}
 }
 
-// live are the numbers of the user's live sessions.
+// live returns the numbers of the user's live sessions.
 func (s *suite) live(t *testing.T) string {
 	t.Helper()
 	found, err := s.ListUserSessions(t.Context(), "/alpha", "one", session.ID{}, 100)
@@ -33,7 +33,7 @@ func (s *suite) live(t *testing.T) string {
 }
 
 func (s *suite) quotas(t *testing.T) {
-	for n := range uint64(3) { // 1, 2 and 3; the third ends first
+	for n := range uint64(3) { // sessions 1, 2 and 3; the third expires first
 		c := s.within(n, 3, realm.DenyAccess)
 		c.Session.Policy.MaxIdle -= time.Duration(n) * 3 * time.Minute
 		if _, err := s.Create(t.Context(), c); err != nil {
@@ -42,10 +42,10 @@ func (s *suite) quotas(t *testing.T) {
 		s.clock.Advance(time.Minute)
 	}
 	if _, err := s.Create(t.Context(), s.within(9, 3, realm.DenyAccess)); !errors.Is(err, session.ErrQuotaExceeded) || err.Error() != session.ErrQuotaExceeded.Error() {
-		t.Errorf("one too many = %v", err)
+		t.Errorf("Create beyond the quota = %v, want ErrQuotaExceeded", err)
 	}
 	if got := s.live(t); got != "[1 2 3]" {
-		t.Errorf("after a denial %s live", got)
+		t.Errorf("after a denied login, the live sessions are %s, want [1 2 3]", got)
 	}
 	create := func(c session.CreateRequest, want string, ended ...int) {
 		t.Helper()
@@ -56,10 +56,10 @@ func (s *suite) quotas(t *testing.T) {
 			got = append(got, int(x.ID[15]))
 		}
 		if err != nil || made.Existed || fmt.Sprint(got) != fmt.Sprint(ended) {
-			t.Fatalf("Create = ended %v, %v; want %v", got, err, ended)
+			t.Fatalf("Create evicted %v, %v; want %v", got, err, ended)
 		}
 		if live := s.live(t); live != want {
-			t.Errorf("%s live, want %s", live, want)
+			t.Errorf("the live sessions are %s, want %s", live, want)
 		}
 	}
 	create(s.within(3, 3, realm.DestroyNextExpiring), "[1 2 4]", 3)
@@ -77,11 +77,10 @@ func (s *suite) quotas(t *testing.T) {
 	create(s.within(10, 3, realm.DestroyOldest), "[7 8 11]", 2, 5, 6) // the limit was lowered
 	create(s.within(11, 2, realm.DestroyAllOld), "[12]", 7, 8, 11)
 	s.clock.Advance(30 * time.Minute)
-	create(s.within(12, 1, realm.DenyAccess), "[13]", 12) // it has ended by itself
+	create(s.within(12, 1, realm.DenyAccess), "[13]", 12) // session 12 has already expired
 }
 
-// A Create that is asked for again ends nothing, and one whose session has ended
-// makes none.
+// quotaAgain checks that a retried Create evicts nothing, and does not recreate a session that has ended.
 func (s *suite) quotaAgain(t *testing.T) {
 	first := s.within(1, 2, realm.DestroyOldest)
 	for _, c := range []session.CreateRequest{first, s.within(2, 2, realm.DestroyOldest), s.within(3, 2, realm.DestroyOldest)} {
@@ -93,18 +92,18 @@ func (s *suite) quotaAgain(t *testing.T) {
 	for _, n := range []uint64{2, 3} {
 		made, err := s.Create(t.Context(), s.within(n, 2, realm.DestroyOldest))
 		if err != nil || !made.Existed || len(made.Evicted) > 0 {
-			t.Errorf("again = %+v, %v", made, err)
+			t.Errorf("retried Create = %+v, %v; want the existing session and no eviction", made, err)
 		}
 	}
 	if made, err := s.Create(t.Context(), first); !made.Existed || !errors.Is(err, session.ErrNotFound) {
-		t.Errorf("again, after it was ended = %+v, %v", made, err)
+		t.Errorf("retried Create of an evicted session = %+v, %v; want ErrNotFound", made, err)
 	}
 	if got := s.live(t); got != "[3 4]" {
-		t.Errorf("%s live", got)
+		t.Errorf("the live sessions are %s, want [3 4]", got)
 	}
 }
 
-// Of many at once no more are made than the quota allows.
+// quotaRace checks that concurrent logins do not exceed the quota.
 func (s *suite) quotaRace(t *testing.T) {
 	const limit = 5
 	for _, action := range []realm.QuotaAction{realm.DenyAccess, realm.DestroyOldest} {
@@ -132,7 +131,7 @@ func (s *suite) quotaRace(t *testing.T) {
 			t.Errorf("action %d: %d sessions live, %v; want %d", action, len(found), err, limit)
 		}
 		if action == realm.DenyAccess && made != limit || action == realm.DestroyOldest && made != 40 {
-			t.Errorf("action %d: %d made, %d denied", action, made, denied)
+			t.Errorf("action %d: wrong totals: %d sessions created, %d denied", action, made, denied)
 		}
 	}
 }

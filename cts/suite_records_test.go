@@ -30,10 +30,10 @@ func (s *suite) identities(t *testing.T) {
 		t.Errorf("identity = %#v, %v\nwant       %#v", got, err, demo)
 	}
 	if err := s.PutIdentity(t.Context(), identity.Identity{Realm: "/alpha", Name: "dEmO"}, true); !errors.Is(err, cts.ErrExists) {
-		t.Errorf("a second one = %v", err)
+		t.Errorf("creating a user with the same name = %v, want ErrExists", err)
 	}
 	if _, err := s.Identity(t.Context(), "/", "demo"); !errors.Is(err, identity.ErrNotFound) {
-		t.Errorf("in another realm = %v", err)
+		t.Errorf("lookup in another realm = %v, want ErrNotFound", err)
 	}
 	for _, i := range []identity.Identity{{Realm: "/alpha", Name: "bob"}, {Realm: "/alpha", Name: "Amy"}, {Realm: "/alpha/eu", Name: "carl"}} {
 		if err := s.PutIdentity(t.Context(), i, true); err != nil {
@@ -52,16 +52,16 @@ func (s *suite) identities(t *testing.T) {
 		return text
 	}
 	if got := names("", 10) + "| " + names("AMY", 1) + "| " + names("demo", 10); got != "Amy bob Demo | bob | " {
-		t.Errorf("lists = %q", got)
+		t.Errorf("wrong pages of users: %q", got)
 	}
 	if err := s.DeleteIdentity(t.Context(), "/alpha", "demo"); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.DeleteIdentity(t.Context(), "/alpha", "demo"); !errors.Is(err, identity.ErrNotFound) {
-		t.Errorf("second delete = %v", err)
+		t.Errorf("second delete = %v, want ErrNotFound", err)
 	}
 	if _, err := s.SearchIdentity(t.Context(), "/alpha", "mail", "demo@example.com"); !errors.Is(err, identity.ErrNotFound) {
-		t.Errorf("found by mail after delete: %v", err)
+		t.Errorf("search by email address after the delete = %v, want ErrNotFound", err)
 	}
 }
 
@@ -101,9 +101,9 @@ func (s *suite) searches(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := s.SearchIdentity(t.Context(), "/", "mail", "team@example.com"); err != nil || got.Name != "carl" {
-		t.Errorf("after bob has left the team: %q, %v", got.Name, err)
+		t.Errorf("search for the address that bob gave up = %q, %v; want carl", got.Name, err)
 	}
-	// An index in memory follows what is changed after it was made.
+	// An in-memory index reflects changes that are made after it was built.
 	for _, step := range []struct {
 		user, number, want string
 		err                error
@@ -112,14 +112,14 @@ func (s *suite) searches(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := s.SearchIdentity(t.Context(), "/", "employeeNumber", "7"); got.Name != step.want || !errors.Is(err, step.err) {
-			t.Errorf("after %s has got number %s: %q, %v; want %q, %v", step.user, step.number, got.Name, err, step.want, step.err)
+			t.Errorf("after %s got number %s: search = %q, %v; want %q, %v", step.user, step.number, got.Name, err, step.want, step.err)
 		}
 	}
 	if err := s.DeleteIdentity(t.Context(), "/", "carl"); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := s.SearchIdentity(t.Context(), "/", "employeeNumber", "7"); !errors.Is(err, identity.ErrNotFound) {
-		t.Errorf("after carl is gone: %q, %v", got.Name, err)
+		t.Errorf("search after carl was deleted = %q, %v; want ErrNotFound", got.Name, err)
 	}
 }
 
@@ -143,12 +143,12 @@ func (s *suite) updates(t *testing.T) {
 		t.Errorf("counted %d of %d, %v", got.LoginCount, 8*each, err)
 	}
 	if _, err := s.UpdateIdentity(t.Context(), "/", "nobody", identity.CountLogin{}); !errors.Is(err, identity.ErrNotFound) {
-		t.Errorf("update of nobody = %v", err)
+		t.Errorf("update of an unknown user = %v, want ErrNotFound", err)
 	}
 }
 
-// A change under a key is made once, whoever asks again, and is told what it
-// left the first time.
+// changesOnce checks that a change with an idempotency key is applied once, and that a retry returns the original
+// result.
 func (s *suite) changesOnce(t *testing.T) {
 	if err := s.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "demo"}, true); err != nil {
 		t.Fatal(err)
@@ -176,17 +176,17 @@ func (s *suite) changesOnce(t *testing.T) {
 	}
 	askers.Wait()
 	if now := once(1, identity.CountLogin{}); now.LoginCount != 6 {
-		t.Errorf("6 logins, told 8 times each, came to %d", now.LoginCount)
+		t.Errorf("the login count is %d after 6 logins with retries, want 6", now.LoginCount)
 	}
 	retry := identity.CountRetry{Node: "n", Limit: 2}
 	for i, want := range []int{1, 2, 0, 1} {
 		if got := once(10+byte(i), retry).Retries["n"]; got != want {
-			t.Errorf("pass %d left %d, want %d", i, got, want)
+			t.Errorf("pass %d: the retry count is %d, want %d", i, got, want)
 		}
 	}
 	for i, want := range []int{1, 2, 0, 1} {
 		if got := once(10+byte(i), retry).Retries["n"]; got != want {
-			t.Errorf("pass %d, asked again, left %d, want %d", i, got, want)
+			t.Errorf("pass %d, repeated: the retry count is %d, want %d", i, got, want)
 		}
 	}
 	lockout := realm.Lockout{Enabled: true, Failures: 2, Duration: time.Hour, Multiplier: 1}
@@ -194,14 +194,14 @@ func (s *suite) changesOnce(t *testing.T) {
 	first := once(20, failure)
 	locked := once(21, failure)
 	if first.Failures.Count != 1 || !locked.Locked(failure.At) {
-		t.Errorf("failures = %+v, then %+v", first.Failures, locked.Failures)
+		t.Errorf("failures = %+v, then %+v; want one failure, then a locked account", first.Failures, locked.Failures)
 	}
 	if again := once(20, failure); again.Locked(failure.At) || again.Failures != first.Failures {
-		t.Errorf("the first failure, asked again, left %+v", again.Failures)
+		t.Errorf("repeating the first failure returned %+v, want the original result", again.Failures)
 	}
 	once(30, identity.SetAttributes{Attributes: map[string][]string{"sn": {"Lee"}}})
 	if now := once(30, identity.SetAttributes{}); now.Attributes["sn"] == nil {
-		t.Errorf("attributes = %v", now.Attributes)
+		t.Errorf("attributes after a repeated change = %v, want sn", now.Attributes)
 	}
 }
 
@@ -216,7 +216,7 @@ func (s *suite) documents(t *testing.T) {
 	a, errA := strconv.ParseUint(first.Rev, 10, 64)
 	b, errB := strconv.ParseUint(second.Rev, 10, 64)
 	if err != nil || created || errA != nil || errB != nil || b <= a {
-		t.Errorf("revisions %q, %q: %v, %v", first.Rev, second.Rev, created, err)
+		t.Errorf("revisions %q, then %q (created: %v, %v); want an update with a higher revision", first.Rev, second.Rev, created, err)
 	}
 	got, err := s.Document(t.Context(), realm.KindTree, "/alpha", "Login")
 	if err != nil || got.Rev != second.Rev || string(got.Body) != `{"a":2}` {
@@ -239,12 +239,12 @@ func (s *suite) documents(t *testing.T) {
 		t.Errorf("DeleteDocument = %+v, %v", was, err)
 	}
 	if _, err := s.Document(t.Context(), realm.KindTree, "/alpha", "Login"); !errors.Is(err, realm.ErrNoDocument) {
-		t.Errorf("after delete: %v", err)
+		t.Errorf("Document after the delete = %v, want ErrNoDocument", err)
 	}
 	again, created, err := s.PutDocument(t.Context(), d, realm.Precondition{})
 	c, errC := strconv.ParseUint(again.Rev, 10, 64)
 	if err != nil || !created || errC != nil || c <= b {
-		t.Errorf("put back: revision %q after %q, %v, %v", again.Rev, second.Rev, created, err)
+		t.Errorf("the recreated document has revision %q, want above %q (created: %v, %v)", again.Rev, second.Rev, created, err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -252,7 +252,7 @@ func (s *suite) documents(t *testing.T) {
 		"tree/alpha", "tree/alpha", "tree/alpha", "node/alpha", "tree/alpha/eu", "tree/alpha", "tree/alpha",
 	}
 	if !slices.Equal(s.changed, want) {
-		t.Errorf("changes told = %v, want %v", s.changed, want)
+		t.Errorf("reported changes = %v, want %v", s.changed, want)
 	}
 }
 
@@ -263,33 +263,33 @@ func (s *suite) preconditions(t *testing.T) {
 		return stored, err
 	}
 	if _, err := put(realm.Precondition{IfMatch: "*"}); !errors.Is(err, realm.ErrConflict) {
-		t.Errorf("any, of none = %v", err)
+		t.Errorf("put with IfMatch * of a missing document = %v, want ErrConflict", err)
 	}
 	first, err := put(realm.Precondition{IfNoneMatch: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := put(realm.Precondition{IfNoneMatch: true}); !errors.Is(err, realm.ErrConflict) {
-		t.Errorf("none, of one = %v", err)
+		t.Errorf("put with IfNoneMatch of an existing document = %v, want ErrConflict", err)
 	}
 	second, err := put(realm.Precondition{IfMatch: first.Rev})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := put(realm.Precondition{IfMatch: first.Rev}); !errors.Is(err, realm.ErrConflict) {
-		t.Errorf("an old revision = %v", err)
+		t.Errorf("put with an old revision = %v, want ErrConflict", err)
 	}
 	stale := realm.Precondition{IfMatch: first.Rev}
 	if _, err := s.DeleteDocument(t.Context(), d.Kind, d.Realm, d.ID, stale); !errors.Is(err, realm.ErrConflict) {
-		t.Errorf("delete of an old revision = %v", err)
+		t.Errorf("delete with an old revision = %v, want ErrConflict", err)
 	}
 	if _, err := s.DeleteDocument(t.Context(), d.Kind, d.Realm, d.ID, realm.Precondition{IfMatch: second.Rev}); err != nil {
 		t.Error(err)
 	}
 	if _, err := s.DeleteDocument(t.Context(), d.Kind, d.Realm, d.ID, realm.Precondition{}); !errors.Is(err, realm.ErrNoDocument) {
-		t.Errorf("delete of none = %v", err)
+		t.Errorf("delete of a missing document = %v, want ErrNoDocument", err)
 	}
-	// Of many writers with one revision in hand, one wins.
+	// Exactly one of several writers with the same revision wins.
 	base, err := put(realm.Precondition{})
 	if err != nil {
 		t.Fatal(err)
@@ -308,11 +308,11 @@ func (s *suite) preconditions(t *testing.T) {
 	}
 	writers.Wait()
 	if wins.Load() != 1 {
-		t.Errorf("%d writers won", wins.Load())
+		t.Errorf("%d writers won, want 1", wins.Load())
 	}
 }
 
-// writes are several documents that are written in one step.
+// writes checks writing several documents in one batch.
 func (s *suite) writes(t *testing.T) {
 	document := func(id, body string) realm.Document {
 		return realm.Document{Kind: realm.KindNode, Realm: "/alpha", ID: id, Body: json.RawMessage(body)}
@@ -336,12 +336,12 @@ func (s *suite) writes(t *testing.T) {
 	err = s.ViewDocuments(t.Context(), func(get realm.DocumentGetter) error {
 		for _, id := range []string{"new", "old"} {
 			if d, err := get(realm.KindNode, "/alpha", id); err != nil || string(d.Body) != "2" || d.Rev == old.Rev {
-				t.Errorf("%s = %+v, %v", id, d, err)
+				t.Errorf("document %s = %+v, %v; want the new body and a new revision", id, d, err)
 			}
 		}
 		for _, id := range []string{"gone", "never"} {
 			if _, err := get(realm.KindNode, "/alpha", id); !errors.Is(err, realm.ErrNoDocument) {
-				t.Errorf("%s: %v", id, err)
+				t.Errorf("document %s: got %v, want ErrNoDocument", id, err)
 			}
 		}
 		return nil
@@ -350,6 +350,6 @@ func (s *suite) writes(t *testing.T) {
 		t.Error(err)
 	}
 	if existed, err := s.WriteDocuments(t.Context(), nil); err != nil || len(existed) != 0 {
-		t.Errorf("nothing to write: %v, %v", existed, err)
+		t.Errorf("WriteDocuments of an empty batch = %v, %v; want no results", existed, err)
 	}
 }

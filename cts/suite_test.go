@@ -18,8 +18,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// oneOf returns the n-th of a family of sessions, created at now by a journey
-// of its own for one of three users of realm /alpha.
+// oneOf returns the n-th test session, created at now for one of three users in realm /alpha. Each one comes from a
+// different login.
 func oneOf(n uint64, now time.Time) session.Session {
 	s := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
@@ -32,13 +32,13 @@ func oneOf(n uint64, now time.Time) session.Session {
 	return s
 }
 
-// options are those of a store that the suite needs.
+// options are the store settings that the suite needs.
 type options struct {
 	now        func() time.Time
 	onDocument func(realm.DocumentKind, realm.Name)
 }
 
-// conformance checks a store: run makes an empty one and calls test with it.
+// conformance runs the conformance suite on a store. run must create an empty store and call test with it.
 func conformance(t *testing.T, run func(t *testing.T, o options, test func(*testing.T, *cts.Store))) {
 	for name, test := range map[string]func(*suite, *testing.T){
 		"a session lives until its limits": (*suite).lives,
@@ -81,8 +81,7 @@ type suite struct {
 	changed []string
 }
 
-// Create returns when this member has applied it, for readers that do not have the index of
-// a token.
+// Create waits until this member has applied the session, because the tests read it without a raft index.
 func (s *suite) Create(ctx context.Context, c session.CreateRequest) (session.StoreResult, error) {
 	made, err := s.Store.Create(ctx, c)
 	if err == nil {
@@ -132,13 +131,13 @@ func (s *suite) journeys(t *testing.T) {
 	again.AuthLevel = 99
 	made, err := s.Create(t.Context(), session.CreateRequest{Session: again})
 	if err != nil || !made.Existed || made.Index == 0 || made.Session.AuthLevel != first.AuthLevel {
-		t.Errorf("again = %+v, %v", made, err)
+		t.Errorf("retried Create = %+v, %v; want the existing session", made, err)
 	}
 	if _, _, err := s.Delete(t.Context(), session.Logout, first.ID); err != nil {
 		t.Fatal(err)
 	}
 	if made, err := s.Create(t.Context(), session.CreateRequest{Session: again}); !made.Existed || !errors.Is(err, session.ErrNotFound) {
-		t.Errorf("after logout = %v, %v", made.Existed, err)
+		t.Errorf("retried Create after logout: existed = %v, %v; want true and ErrNotFound", made.Existed, err)
 	}
 	s.gone(t, first.ID)
 }
@@ -169,21 +168,21 @@ func (s *suite) replaces(t *testing.T) {
 
 func (s *suite) touches(t *testing.T) {
 	x := s.create(t, 1)
-	for range 4 { // 100 minutes in all, each step within the idle limit
+	for range 4 { // 100 minutes in total, each step within the idle timeout
 		s.clock.Advance(25 * time.Minute)
 		s.Touch(x.ID, s.clock.Now())
 		got, err := s.Session(t.Context(), x.ID, 0)
 		if err != nil || !got.LastAccess.Equal(s.clock.Now()) {
-			t.Fatalf("after touch: latest access %v, %v", got.LastAccess, err)
+			t.Fatalf("after Touch, the last access is %v, %v; want now", got.LastAccess, err)
 		}
 	}
 	s.Touch(x.ID, s.clock.Now().Add(-time.Hour))
 	if got, err := s.Session(t.Context(), x.ID, 0); err != nil || !got.LastAccess.Equal(s.clock.Now()) {
-		t.Errorf("an old touch moves the latest access to %v, %v", got.LastAccess, err)
+		t.Errorf("a Touch with an earlier time moved the last access to %v, %v", got.LastAccess, err)
 	}
-	s.Touch(session.ID{0xff}, s.clock.Now()) // nobody: nothing
+	s.Touch(session.ID{0xff}, s.clock.Now()) // touching an unknown session has no effect
 	s.gone(t, session.ID{0xff})
-	s.clock.Advance(20 * time.Minute) // the longest life ends, touched or not
+	s.clock.Advance(20 * time.Minute) // the maximum lifetime ends despite the touches
 	s.gone(t, x.ID)
 }
 
@@ -200,7 +199,7 @@ func (s *suite) properties(t *testing.T) {
 		t.Errorf("session = %+v, %v", got, err)
 	}
 	if _, err := s.SetProperties(t.Context(), session.ID{0xff}, nil); !errors.Is(err, session.ErrNotFound) {
-		t.Errorf("properties of nothing = %v", err)
+		t.Errorf("SetProperties of an unknown session = %v, want ErrNotFound", err)
 	}
 	var writers sync.WaitGroup
 	for i := range 20 {
@@ -212,7 +211,7 @@ func (s *suite) properties(t *testing.T) {
 	}
 	writers.Wait()
 	if got, err = s.Session(t.Context(), x.ID, 0); err != nil || len(got.Properties) != 21 {
-		t.Errorf("after 20 writers: %d properties, %v", len(got.Properties), err)
+		t.Errorf("after 20 writers: %d properties, %v; want 21", len(got.Properties), err)
 	}
 }
 
@@ -251,11 +250,11 @@ func (s *suite) lists(t *testing.T) {
 	}
 	s.clock.Advance(time.Hour)
 	if got := ids(s.ListRealmSessions(t.Context(), "/alpha", session.ID{}, 100)); got != "" {
-		t.Errorf("ended sessions are listed: %s", got)
+		t.Errorf("expired sessions are listed: %s", got)
 	}
 	all := ids(s.ListAllUserSessions(t.Context(), "/alpha", "USER1", session.ID{}, 2)) + "; " +
 		ids(s.ListAllUserSessions(t.Context(), "/alpha", "user1", oneOf(4, s.clock.Now()).ID, 10))
 	if of := ids(s.ListUserSessions(t.Context(), "/alpha", "user1", session.ID{}, 10)); of != "" || all != "2 5 ; 8 " {
-		t.Errorf("of a user are listed %q, and to be ended %q", of, all)
+		t.Errorf("ListUserSessions = %q and ListAllUserSessions = %q, want expired sessions only in the latter", of, all)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"sojourn/cts/token"
 )
 
-// aPut is a first put of a token that lives for ten minutes.
+// aPut returns the first put of a token that expires in ten minutes.
 func (s *suite) aPut(n byte, body string) token.Put {
 	return token.Put{
 		Kind: token.Journey, ID: token.ID{n}, Expires: s.clock.Now().Add(10 * time.Minute), Body: []byte(body),
@@ -36,10 +36,10 @@ func (s *suite) tokens(t *testing.T) {
 		t.Errorf("token = %+v, %v", got, err)
 	}
 	if again, won, err := s.PutToken(t.Context(), p); err != nil || !won || again.Seq != 1 || again.Index != first.Index {
-		t.Errorf("asked for again = %+v, %v, %v", again, won, err)
+		t.Errorf("retried PutToken = %+v, %v, %v; want the original result", again, won, err)
 	}
 	if _, err := s.Token(t.Context(), token.Suspended, p.ID, 0); !errors.Is(err, token.ErrNotFound) {
-		t.Errorf("the id among tokens of another kind = %v", err)
+		t.Errorf("lookup of the ID with another token kind = %v, want ErrNotFound", err)
 	}
 
 	p.Seq, p.Body, p.Expires = 1, []byte("two"), s.clock.Now().Add(20*time.Minute)
@@ -48,35 +48,35 @@ func (s *suite) tokens(t *testing.T) {
 	for _, seq := range []uint64{0, 1, 3} {
 		late.Seq = seq
 		if now, won, err := s.PutToken(t.Context(), late); err != nil || won || now.Seq != 2 || string(now.Body) != "two" {
-			t.Errorf("put over seq %d = %+v, %v, %v; want what is there", seq, now, won, err)
+			t.Errorf("put over sequence number %d = %+v, %v, %v; want it to lose and return the stored token", seq, now, won, err)
 		}
 	}
 
 	s.clock.Advance(20*time.Minute - 1)
 	if got, err := s.Token(t.Context(), p.Kind, p.ID, 0); err != nil || got.Seq != 2 {
-		t.Errorf("until its end = %+v, %v", got, err)
+		t.Errorf("Token just before expiry = %+v, %v; want sequence number 2", got, err)
 	}
 	s.clock.Advance(1)
 	if got, err := s.Token(t.Context(), p.Kind, p.ID, 0); !errors.Is(err, token.ErrNotFound) {
-		t.Errorf("at its end = %+v, %v", got, err)
+		t.Errorf("Token at expiry = %+v, %v; want ErrNotFound", got, err)
 	}
 	p.Seq = 2
 	if now, won, err := s.PutToken(t.Context(), p); !errors.Is(err, token.ErrNotFound) {
-		t.Errorf("put over what has ended = %+v, %v, %v", now, won, err)
+		t.Errorf("put over an expired token = %+v, %v, %v; want ErrNotFound", now, won, err)
 	}
 	if now, won, err := s.PutToken(t.Context(), token.Put{Kind: token.Journey, ID: token.ID{9}, Seq: 1, Expires: p.Expires}); !errors.Is(err, token.ErrNotFound) {
-		t.Errorf("put over nothing = %+v, %v, %v", now, won, err)
+		t.Errorf("put over an unknown token = %+v, %v, %v; want ErrNotFound", now, won, err)
 	}
 	long := s.aPut(2, "")
 	long.Body = make([]byte, token.MaxBodyBytes+1)
 	if _, _, err := s.PutToken(t.Context(), long); err == nil {
-		t.Error("a body beyond the limit was taken")
+		t.Error("PutToken accepted an oversized body")
 	}
 	long.Body = long.Body[1:]
 	s.put(t, long)
 }
 
-// Of many who go on from the same token one wins, step after step.
+// winners checks that exactly one of several puts that replace the same version of a token wins, in each round.
 func (s *suite) winners(t *testing.T) {
 	now := s.put(t, s.aPut(1, "start"))
 	for step := range 10 {
@@ -88,7 +88,7 @@ func (s *suite) winners(t *testing.T) {
 				p.Seq = now.Seq
 				after, won, err := s.PutToken(t.Context(), p)
 				if err != nil || after.Seq != now.Seq+1 || won != bytes.Equal(after.Body, p.Body) {
-					t.Errorf("writer %d = %+v, %v, %v", w, after, won, err)
+					t.Errorf("writer %d: PutToken = %+v, %v, %v; want the winner's token", w, after, won, err)
 				}
 				if won {
 					wins.Add(1)
@@ -97,7 +97,7 @@ func (s *suite) winners(t *testing.T) {
 		}
 		writers.Wait()
 		if wins.Load() != 1 {
-			t.Fatalf("step %d has %d winners", step, wins.Load())
+			t.Fatalf("step %d has %d winners, want 1", step, wins.Load())
 		}
 		now.Seq++
 	}

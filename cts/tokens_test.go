@@ -10,7 +10,7 @@ import (
 	"sojourn/cts/token"
 )
 
-// aToken is a first put of the n-th token, of about the size of a journey.
+// aToken returns the first put of the n-th token, which is about as large as the state of a login.
 func aToken(n uint64, now time.Time) token.Put {
 	p := token.Put{Kind: token.Journey, Expires: now.Add(5 * time.Minute), Body: make([]byte, 700)}
 	binary.BigEndian.PutUint64(p.ID[:], n*0x9E3779B97F4A7C15)
@@ -18,8 +18,8 @@ func aToken(n uint64, now time.Time) token.Put {
 	return p
 }
 
-// BenchmarkPutToken is a step of a journey: its token is read and replaced, every
-// fifth time it is a new one.
+// BenchmarkPutToken measures one step of a login, which reads and replaces its token. Every fifth step creates a
+// new token.
 func BenchmarkPutToken(b *testing.B) {
 	for _, parallel := range []int{1, 64} {
 		b.Run(fmt.Sprintf("parallel=%d", parallel), func(b *testing.B) {
@@ -61,7 +61,7 @@ func BenchmarkPutToken(b *testing.B) {
 	}
 }
 
-// BenchmarkToken is the read of a step.
+// BenchmarkToken measures the token read of a login step.
 func BenchmarkToken(b *testing.B) {
 	s := openStore(b, testConfig(b, b.TempDir()))
 	const n = 1000

@@ -12,9 +12,8 @@ import (
 	"sojourn/cts/internal/replication"
 )
 
-// A member that was cut off, for however long, has all that was written meanwhile
-// and answers again within a second of its return; also when the log no longer
-// reaches it and it is sent a snapshot.
+// However long a member was partitioned, it catches up and serves again within a second of its return, even if it
+// needs a snapshot because the log was truncated.
 func TestBackWithinASecond(t *testing.T) {
 	for name, written := range map[string]uint64{"entries": 10, "snapshot": 150} {
 		t.Run(name, func(t *testing.T) {
@@ -42,18 +41,18 @@ func TestBackWithinASecond(t *testing.T) {
 						return m.Applied() >= leader.Applied() && m.Ready() == nil
 					})
 					if took := time.Since(healed); took > time.Second {
-						t.Errorf("after %v away it took %v", absence, took)
+						t.Errorf("after a partition of %v, catching up took %v, want at most 1s", absence, took)
 					}
 				}
 				if installed := c.member(away).files.Checkpoints.Last().Installed; installed != (written > 10) {
-					t.Errorf("a snapshot was sent: %t", installed)
+					t.Errorf("a snapshot was sent: %t, want the opposite", installed)
 				}
 			})
 		})
 	}
 }
 
-// trim cuts a leader's log behind its last entries.
+// trim truncates a leader's log, except for its last entries.
 func trim(t *testing.T, m *member) {
 	t.Helper()
 	config := m.raft.ReloadableConfig()
@@ -66,15 +65,15 @@ func trim(t *testing.T, m *member) {
 	}
 }
 
-// While a request for an absent member is held back its leader can lose its office,
-// the member can be removed and the store can be closed, and nothing of it is left.
+// A raft request that the transport holds back for an unreachable member ends promptly when the leader loses
+// leadership, the member is removed, or the store is closed.
 func TestNothingWaitsForTheAbsentForEver(t *testing.T) {
 	for what, do := range map[string]func(c *cluster, leader, lost string){
 		"closed": func(c *cluster, leader, _ string) {
 			begun := time.Now()
 			c.stop(leader)
 			if took := time.Since(begun); took > 100*time.Millisecond {
-				c.t.Errorf("it took %v", took)
+				c.t.Errorf("Close took %v, want at most 100ms", took)
 			}
 		},
 		"no office": func(c *cluster, leader, _ string) { c.isolate(leader) },
@@ -96,13 +95,13 @@ func TestNothingWaitsForTheAbsentForEver(t *testing.T) {
 				c.until("request held back", awaiting)
 				time.Sleep(10 * time.Second)
 				if !awaiting() {
-					t.Error("raft was told of a failure")
+					t.Error("the transport reported a failure to raft instead of holding the request back")
 				}
 				begun := time.Now()
 				do(c, name, lost)
 				c.until("end of the wait", func() bool { return !awaiting() })
 				if took := time.Since(begun); took > 3*time.Second {
-					t.Errorf("it took %v", took)
+					t.Errorf("the held-back request ended after %v, want at most 3s", took)
 				}
 			})
 		})
@@ -115,8 +114,8 @@ func awaiting() bool {
 	return bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("(*transport).awaitRetry("))
 }
 
-// Members that nobody asks say little to each other: their leader's heartbeats alone.
-// What is written after a rest is applied everywhere as soon as ever.
+// In an idle cluster, raft sends little more than the leader's heartbeats. A write after an idle period still
+// reaches all members without extra delay.
 func TestQuietWhileIdle(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		var sent atomic.Int64
@@ -139,15 +138,15 @@ func TestQuietWhileIdle(t *testing.T) {
 			time.Sleep(time.Duration(100+137*n) * time.Millisecond)
 			login(t, leader, n)
 			if took := everywhere(); took > 2*replication.CommitTimeout+10*time.Millisecond {
-				t.Errorf("after a rest the others had it after %v", took)
+				t.Errorf("after an idle period, the followers took %v to apply a write", took)
 			}
 		}
 		time.Sleep(time.Second)
 		before := sent.Load()
 		time.Sleep(10 * time.Second)
-		// A heartbeat to each every 50 to 100 ms, and something more each second.
+		// Each follower gets a heartbeat every 50 to 100 ms, and up to two more requests per second.
 		if requests := sent.Load() - before; requests < 200 || requests > 2*10*(20+2) {
-			t.Errorf("%d requests in ten seconds", requests)
+			t.Errorf("%d raft requests in ten idle seconds, want 200 to 440", requests)
 		}
 	})
 }

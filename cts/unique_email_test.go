@@ -108,7 +108,7 @@ func TestParallelClaimsHaveOneWinner(t *testing.T) {
 			})
 		}
 		if writers.Wait(); won.Load() != 1 {
-			t.Errorf("%d writes got the address", won.Load())
+			t.Errorf("%d writes got the email address, want 1", won.Load())
 		}
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"sojourn/cts/token"
 )
 
-// refused counts what a member had no answer to.
+// refused returns how many of the member's operations failed as unavailable.
 func (m *member) refused() (all uint64) {
 	for _, task := range m.WorkStats().Operations {
 		all += task.Unavailable.Count()
@@ -26,8 +26,8 @@ func (m *member) done(kind, operation string) uint64 {
 	return 0
 }
 
-// What a client is refused counts as that: not what was tried again and went well when the
-// leader died, nor what a client did not wait for.
+// An operation counts as unavailable only if the client gets that error. An operation that succeeds on a retry
+// after a leader crash does not count, and neither does one that the client canceled.
 func TestWorkCountsRefusals(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -40,38 +40,38 @@ func TestWorkCountsRefusals(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := asked.Session(t.Context(), session.ID{1}, 0); err == nil {
-			t.Fatal("a session that nobody made")
+			t.Fatal("the lookup of an unknown session succeeded")
 		}
 		if _, err := asked.Token(t.Context(), token.Transaction, token.ID{1}, 0); err == nil {
-			t.Fatal("a transaction that nobody made")
+			t.Fatal("the lookup of an unknown transaction succeeded")
 		}
 		if n := asked.refused(); n != 0 {
-			t.Errorf("%d operations are said to have been refused after an election", n)
+			t.Errorf("%d operations count as unavailable after an election, want 0", n)
 		}
 		if created, read, waited := asked.done("session", "create"), asked.done("session", "read"), asked.done("transaction", "read"); created != 1 || read != 2 || waited != 1 {
-			t.Errorf("%d were created, %d read, %d transactions read", created, read, waited)
+			t.Errorf("counted %d session creations, %d session reads and %d transaction reads, want 1, 2 and 1", created, read, waited)
 		}
 
-		c.crash(rest[1]) // and with it the majority
+		c.crash(rest[1]) // this loses the quorum
 		time.Sleep(5 * time.Second)
 		gone, cancel := context.WithCancel(t.Context())
 		cancel()
 		if _, err := asked.Session(gone, x.ID, 0); err == nil {
-			t.Fatal("a read without a lease")
+			t.Fatal("a read succeeded without a lease")
 		}
 		if n := asked.refused(); n != 0 {
-			t.Errorf("%d were refused, says a member whose client has left", n)
+			t.Errorf("%d operations count as unavailable after a canceled read, want 0", n)
 		}
 		if _, _, err := asked.Delete(t.Context(), session.Logout, x.ID); err == nil {
-			t.Fatal("a write without a majority")
+			t.Fatal("a write succeeded without a quorum")
 		}
 		if n := asked.refused(); n != 1 {
-			t.Errorf("%d were refused, want 1", n)
+			t.Errorf("%d operations count as unavailable, want 1", n)
 		}
 	})
 }
 
-// The member that leads counts what timed out, and how long writes waited.
+// The leader counts the expired sessions that it sweeps, and measures how long writes are queued.
 func TestWorkOfTheLeader(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
@@ -84,15 +84,15 @@ func TestWorkOfTheLeader(t *testing.T) {
 		}
 		logins := leader.WorkStats()
 		if logins.QueuedWrites != 0 || logins.QueueLatency.Count() == 0 || logins.Term == 0 || logins.LeaseRemaining <= 0 {
-			t.Errorf("%d wait, %d waited, term %d, lease %s", logins.QueuedWrites, logins.QueueLatency.Count(), logins.Term, logins.LeaseRemaining)
+			t.Errorf("got %d queued writes, %d latency samples, term %d, lease %s; want only the first to be zero", logins.QueuedWrites, logins.QueueLatency.Count(), logins.Term, logins.LeaseRemaining)
 		}
 		time.Sleep(3 * time.Minute)
 		after, follower := leader.WorkStats(), other.WorkStats()
 		if after.Swept != 1 || after.Sweeps.Count() == 0 || after.FailedSweeps.Count() != 0 {
-			t.Errorf("the leader swept %d, in %d looks of which %d failed", after.Swept, after.Sweeps.Count(), after.FailedSweeps.Count())
+			t.Errorf("the leader swept %d sessions in %d sweeps, of which %d failed; want 1 session and no failure", after.Swept, after.Sweeps.Count(), after.FailedSweeps.Count())
 		}
 		if follower.Swept != 0 || follower.Sweeps.Count() != 0 {
-			t.Errorf("a follower says that it swept %d, in %d looks", follower.Swept, follower.Sweeps.Count())
+			t.Errorf("a follower swept %d sessions in %d sweeps, want none", follower.Swept, follower.Sweeps.Count())
 		}
 	})
 }
