@@ -13,8 +13,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Every route with its access policy. A route that is not in this list fails the test:
-// who may use it has to be decided here, where it is read.
+// policies lists every route with its access policy. A route that is missing here fails the test, so that access
+// to each new route is an explicit decision that is easy to review.
 const policies = `
 anyone	* authenticate
 anyone	POST authenticate
@@ -307,7 +307,7 @@ func route(name string, o api.Operation) string {
 	return o.Method + " " + path
 }
 
-// mounted is a rig and the endpoints of its rooms.
+// mounted returns a test rig and the endpoints of all its modules.
 func mounted(t *testing.T) (r *apitest.Rig, all []api.Endpoint) {
 	t.Helper()
 	r = apitest.New(t, func(c *apitest.Config) {
@@ -340,23 +340,23 @@ func TestEveryRouteHasItsPolicy(t *testing.T) {
 			what := route(e.Name, o)
 			served[what] = true
 			if decided[what] != who(o.Access) {
-				t.Errorf("%s is open to %s; decided is %q", what, who(o.Access), decided[what])
+				t.Errorf("%s is open to %s, but the policies table says %q", what, who(o.Access), decided[what])
 			}
 		}
 	}
 	for _, what := range slices.Sorted(maps.Keys(decided)) {
 		if !served[what] {
-			t.Errorf("%s is not served", what)
+			t.Errorf("%s is in the policies table but is not served", what)
 		}
 	}
 	var zero api.Operation
 	if zero.Access != api.Admin {
-		t.Error("an operation without a policy is open")
+		t.Error("an operation without an explicit policy does not default to api.Admin")
 	}
 }
 
-// The policies do what they are called: each route is tried by a stranger, a wrong operator, and
-// people of each role, whose accounts are at the top level and in a realm.
+// Each route enforces its policy. The test calls it without credentials, with a wrong operator token, and as a
+// user of each role, both from the root realm and from a subrealm.
 func TestPoliciesHold(t *testing.T) {
 	r, all := mounted(t)
 	r.Realms["/beta"], r.Realms["/alpha/sub"] = r.Realms["/alpha"], r.Realms["/alpha"]
@@ -372,15 +372,15 @@ func TestPoliciesHold(t *testing.T) {
 					a.Path += "?_action=" + o.Action
 				}
 				if got := r.Do(a).Code; got != 401 && (o.UnauthenticatedErr == nil || got != 403) {
-					t.Errorf("a stranger: %d", got)
+					t.Errorf("without credentials: got status %d, want the request to be rejected", got)
 				}
 				wrong := a
 				wrong.Cookie, _ = r.Login("/", "admin", apitest.AsAdmin)
 				wrong.Header = apitest.Bearer("wrong")
 				if got := r.Do(wrong).Code; got != 401 {
-					t.Errorf("a wrong bearer: %d", got)
+					t.Errorf("wrong bearer token: got status %d, want 401", got)
 				}
-				if o.Access == api.AnySession { // what such a route does depends on more: toWhom
+				if o.Access == api.AnySession { // access to these routes also depends on the target user: see toWhom
 					return
 				}
 				for _, who := range everyRole("/", "/alpha") {
@@ -404,14 +404,14 @@ func TestPoliciesHold(t *testing.T) {
 	}
 }
 
-// roles are all that there are, the lowest first.
+// roles returns all roles, from the least to the most privileged.
 func roles() []string { return []string{"user", "reader", "support", "administrator"} }
 
 func longRole(a api.Access) string {
 	return map[api.Access]string{api.Admin: "administrator", api.Support: "support", api.Reader: "reader"}[a]
 }
 
-// everyRole is somebody of each role in each of these realms, who is called like it.
+// everyRole returns a user for each role in each of the given realms. Each user is named after the role.
 func everyRole(in ...realm.Name) (all []identity.Identity) {
 	for _, in := range in {
 		for _, role := range roles() {
@@ -422,12 +422,12 @@ func everyRole(in ...realm.Name) (all []identity.Identity) {
 	return all
 }
 
-// placed is the part of a path that names a realm.
+// placed returns the URL path prefix that selects a realm.
 func placed(in realm.Name) string {
 	return "/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(in), "/"), "/", "/realms/")
 }
 
-// An empty operator token is not one that an empty bearer matches.
+// When no operator token is configured, an empty bearer token does not match it.
 func TestNoOperatorToken(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) { c.API.OperatorToken = "" })
 	for _, header := range []string{"Bearer ", "Bearer", "Bearer x"} {

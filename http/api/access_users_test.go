@@ -11,14 +11,14 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// What somebody of the realm /alpha may do to whom, by role, where that is not the same for all
-// users. Each letter is a user to whom it may be done:
+// toWhom lists the target users that each role in the realm /alpha may act on, for the routes where access depends
+// on the target. Each letter is an allowed target:
 //
 //	o  oneself
 //	u  a user of the same realm      U  one who has a role
 //	b  a user of the realm below it  B  one who has a role
 //
-// Users of the realms above and beside it, a and s, are in no row.
+// Users of the parent realm (a) and of a sibling realm (s) are never allowed, so they appear in no row.
 const toWhom = `
                                                                                    | user | reader    | support   | administrator
 GET users/{id}                                                                     | o    | o u U b B | o u U b B | o u U b B
@@ -60,11 +60,11 @@ POST sessions?logoutByUser {"username":"{id}"}                                  
 POST sessions?logoutByHandle {"sessionHandles":["{handle}"]}                       | o    | o         | o u b     | o u U b B
 `
 
-// open are the routes for any session that are about nobody else, or tell of others only to who may
-// list them: notifications.
+// open lists the routes for any session that have no target user. Of these, only notifications reports on other
+// users, and only to callers who may list them.
 const open = "GET serverinfo/version, POST users?idFromSession, POST users?validateGoto, GET sessions/notifications"
 
-// others are the users to whom something is done, by their letters.
+// others returns the target users, keyed by their letters in toWhom.
 func others() map[string]identity.Identity {
 	all := map[string]identity.Identity{}
 	for letter, in := range map[string]realm.Name{"u": "/alpha", "b": "/alpha/sub", "a": "/", "s": "/beta"} {
@@ -76,7 +76,7 @@ func others() map[string]identity.Identity {
 	return all
 }
 
-// allowed are the letters of those to whom somebody may do something.
+// allowed returns the letters of the users on whom caller may perform the request that what describes.
 func allowed(t *testing.T, r *apitest.Rig, caller identity.Identity, what string) string {
 	t.Helper()
 	all := others()
@@ -138,14 +138,14 @@ func TestWhatRolesMayDoToWhom(t *testing.T) {
 				want = append(want, strings.TrimSpace(cell))
 			}
 			if !slices.Equal(got, want) {
-				t.Errorf("it is | %s", strings.Join(got, " | "))
+				t.Errorf("the allowed targets differ from toWhom: got | %s", strings.Join(got, " | "))
 			}
 		})
 	}
 	for _, e := range all {
 		for _, o := range e.Operations {
 			if what := route(e.Name, o); o.Access == api.AnySession && !tried[what] && !slices.Contains(strings.Split(open, ", "), what) {
-				t.Errorf("it is not said to whom %s may be done", what)
+				t.Errorf("%s has no row in toWhom and is not listed in open", what)
 			}
 		}
 	}

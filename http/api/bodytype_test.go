@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A body without a type is taken, but not from a page of another site: a browser sends
-// such a body without asking first.
+// A body without a Content-Type is accepted, except from a cross-site page, because browsers send such a body
+// without a CORS preflight.
 func TestBodyWithoutType(t *testing.T) {
 	s := newStand(t)
 	s.cfg.Origins = []string{"https://app.example.com"}

@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// What the client can do, the server does.
+// The methods of the Go client work against the server.
 func TestThroughClient(t *testing.T) {
 	r := apitest.New(t)
 	c := r.Client(t)
@@ -55,13 +55,13 @@ func TestThroughClient(t *testing.T) {
 	told, err := c.LogoutByHandle(ctx, list[0].Handle)
 	must(err)
 	if !told[list[0].Handle] {
-		t.Errorf("logoutByHandle told %v", told)
+		t.Errorf("logoutByHandle returned %v, want true for the handle", told)
 	}
 	if _, err := c.Info(ctx, own); !client.IsStatus(err, http.StatusUnauthorized) {
-		t.Errorf("info of what was ended: %v", err)
+		t.Errorf("info of an ended session: got %v, want 401", err)
 	}
 	if ended, err := c.Logout(ctx, own); err != nil || ended {
-		t.Errorf("logout of what was ended: %t, %v", ended, err)
+		t.Errorf("logout of an ended session: got %t, %v; want false and no error", ended, err)
 	}
 	token, _ = r.Login("/alpha", "bjensen")
 	must(c.LogoutByUser(ctx, "/alpha", "bjensen"))
@@ -101,7 +101,7 @@ func TestThroughClient(t *testing.T) {
 	}
 	must(c.DeleteUser(ctx, "/alpha", "u0007"))
 	if _, err := c.User(ctx, "/alpha", "u0007"); !client.IsStatus(err, http.StatusNotFound) {
-		t.Errorf("user that was deleted: %v", err)
+		t.Errorf("reading a deleted user: got %v, want 404", err)
 	}
 
 	must(c.CreateRealm(ctx, "/", "beta"))
@@ -120,7 +120,7 @@ func TestThroughClient(t *testing.T) {
 	trees, err := c.Trees(ctx, "/alpha")
 	must(err)
 	if !made || !madeTree || len(nodes) != 1 || len(trees) != 1 {
-		t.Errorf("made %t %t, %d nodes, %d trees", made, madeTree, len(nodes), len(trees))
+		t.Errorf("node created: %t, tree created: %t; got %d nodes and %d trees, want one of each", made, madeTree, len(nodes), len(trees))
 	}
 	must(c.DeleteTree(ctx, "/alpha", "a b"))
 	must(c.DeleteNode(ctx, "/alpha", "DataStoreDecisionNode", apitest.NodeID))
@@ -129,7 +129,7 @@ func TestThroughClient(t *testing.T) {
 		t.Errorf("settings: %s, %v", raw, err)
 	}
 
-	// A backup is larger than any body may otherwise be.
+	// A backup may exceed the usual limit for request bodies.
 	r.BackupData = bytes.Repeat([]byte("backup. "), 1<<20)
 	var backup bytes.Buffer
 	must(c.Backup(ctx, &backup))

@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// sent is a Cookie header of session cookies.
+// sent returns a Cookie header with one session cookie for each token.
 func sent(tokens ...session.TokenID) map[string]string {
 	all := make([]string, len(tokens))
 	for i, token := range tokens {
@@ -20,8 +20,8 @@ func sent(tokens ...session.TokenID) map[string]string {
 	return map[string]string{"Cookie": strings.Join(all, "; ")}
 }
 
-// Of several session cookies the one whose session lives counts, and a logout ends
-// all of them.
+// If a request has several session cookies, the one with a live session is used, and a logout ends all their
+// sessions.
 func TestSeveralSessionCookies(t *testing.T) {
 	const (
 		validate = "/realms/root/realms/alpha/sessions?_action=validate"
@@ -50,13 +50,13 @@ func TestSeveralSessionCookies(t *testing.T) {
 
 	w := r.Do(apitest.Request{Path: logout, Header: sent(dead, own, second)})
 	if w.Body.String() != done || len(r.Store.All) != 0 {
-		t.Errorf("a logout: %s, %d sessions live", w.Body, len(r.Store.All))
+		t.Errorf("logout returned %s and left %d sessions, want none", w.Body, len(r.Store.All))
 	}
 	cleared := w.Header()["Set-Cookie"]
 	if len(cleared) != 2 || !strings.Contains(cleared[0], "Domain=example.com") || strings.Contains(cleared[1], "Domain") {
-		t.Errorf("a logout takes away %q", cleared)
+		t.Errorf("logout cleared the cookies %q, want the domain cookie and then the host-only cookie", cleared)
 	}
-	// A token in the header is another matter than what the browser holds.
+	// A logout with a token in the header does not end the session in the browser's cookie.
 	one, _ := r.Login("/alpha", "bjensen")
 	two, _ := r.Login("/alpha", "bjensen")
 	header := sent(two)

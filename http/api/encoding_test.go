@@ -9,8 +9,8 @@ import (
 	"sojourn/http/wire"
 )
 
-// Files are sent as they were saved: a byte-order mark says nothing, and an
-// encoding that is not JSON's is named.
+// Users send files as they were saved. A UTF-8 byte order mark is ignored, and any other encoding is rejected with
+// an error that mentions UTF-8.
 func TestBodiesFromFiles(t *testing.T) {
 	r := apitest.New(t)
 	const mark = "\ufeff"
@@ -18,7 +18,7 @@ func TestBodiesFromFiles(t *testing.T) {
 		return apitest.Request{Method: "PUT", Path: "/realms/root/realms/alpha/realm-config/services/session", Body: body, Header: apitest.Bearer(apitest.OperatorToken)}
 	}
 	if w := r.Do(put(mark + `{"dynamic":{"maxIdleTime":9}}`)); w.Code != 200 && w.Code != 201 {
-		t.Errorf("with a mark: %d %s", w.Code, w.Body)
+		t.Errorf("with a byte order mark: %d %s", w.Code, w.Body)
 	}
 	for name, body := range map[string]string{
 		"Latin-1": "{\"a\":\"J\xfcrgen\"}", "UTF-16": "\xff\xfe{\x00}\x00", "UTF-16 without a mark": "{\x00}\x00",

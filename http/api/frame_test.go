@@ -70,7 +70,7 @@ func TestPathsThatAreNone(t *testing.T) {
 		t.Run(path, func(t *testing.T) {
 			s := newStand(t)
 			s.run = func(r *api.Request) error {
-				t.Errorf("ran in %q", r.Realm)
+				t.Errorf("the handler ran for an invalid path, in realm %q", r.Realm)
 				return answer(r)
 			}
 			w := s.do(s.request(path, ""))
@@ -125,7 +125,8 @@ func TestVersionNegotiation(t *testing.T) {
 	}
 }
 
-// AM's manual asks for readable answers with each curl; authenticate has no such form.
+// _prettyPrint indents the response; the curl examples in PingAM's manual use it. The authenticate endpoint
+// ignores it.
 func TestPrettyPrint(t *testing.T) {
 	s := newStand(t)
 	s.run = func(r *api.Request) error { return r.WriteOK([]byte(`{"a":[1]}`)) }
@@ -196,7 +197,7 @@ func TestCORS(t *testing.T) {
 	}
 	for _, origin := range []string{"capacitor://localhost", "https://xn--mnchen-3ya.example", "http://localhost:5500"} {
 		if got := s.do(preflight(origin)).Header().Get("Access-Control-Allow-Origin"); got != origin {
-			t.Errorf("a page of %s is told %q", origin, got)
+			t.Errorf("origin %s: got Access-Control-Allow-Origin %q, want the origin", origin, got)
 		}
 	}
 	for name, r := range map[string]*http.Request{
@@ -218,25 +219,25 @@ func TestCORS(t *testing.T) {
 			w := s.do(r)
 			for header := range w.Header() {
 				if strings.HasPrefix(header, "Access-Control-") {
-					t.Errorf("%s of %q: %s", name, origin, header)
+					t.Errorf("%s from the unlisted origin %q: the response has the header %s", name, origin, header)
 				}
 			}
 			if w.Header().Get("Vary") != "Origin" {
-				t.Errorf("%s of %q does not vary", name, origin)
+				t.Errorf("%s from %q: the response lacks Vary: Origin", name, origin)
 			}
 		}
 	}
-	// Whoever is no page gets what caches need.
+	// Without an Origin header, the cacheable methods (GET and HEAD) still get Vary: Origin.
 	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost} {
 		r := s.request("/am/json/serverinfo/*", "")
 		r.Method = method
 		if w := s.do(r); (w.Header().Get("Vary") == "Origin") == (method == http.MethodPost) {
-			t.Errorf("%s without an origin varies by %q", method, w.Header().Get("Vary"))
+			t.Errorf("%s without an origin: got Vary %q, want Origin only for GET and HEAD", method, w.Header().Get("Vary"))
 		}
 	}
 	s.cfg.Origins = nil
 	if w := s.do(preflight(page)); w.Code != http.StatusMethodNotAllowed || w.Header()["Vary"] != nil {
-		t.Errorf("nobody listed: %d %v", w.Code, w.Header())
+		t.Errorf("preflight without allowed origins: got %d %v, want 405 without Vary", w.Code, w.Header())
 	}
 }
 
@@ -244,7 +245,7 @@ func TestNewReportsEveryFault(t *testing.T) {
 	_, err := api.New(api.Config{Path: "am/", ProcessSettings: realm.Deployment{Cookies: realm.Cookies{Name: "a b"}}, Origins: []string{"*"}},
 		login.Config{}, session.Config{}, users.Config{}, admin.Config{})
 	if err == nil {
-		t.Fatal("taken")
+		t.Fatal("New accepted an invalid configuration")
 	}
 	for _, want := range []string{
 		"Sessions", "Realms", "Log", `Path "am/"`, "Cookies", `Origins: "*"`, "Journeys", "AuthIDKeys", "session:", "users:", "admin:",
@@ -269,13 +270,13 @@ func TestNewRefuses(t *testing.T) {
 		s := newStand(t)
 		edit(s)
 		if _, err := api.New(s.cfg, s); err == nil {
-			t.Errorf("%s: taken", name)
+			t.Errorf("%s: New accepted the invalid configuration", name)
 		}
 	}
 	s, other := newStand(t), newStand(t)
 	other.versions = []string{"9.0"}
 	if _, err := api.New(s.cfg, s, other); err == nil || !strings.Contains(err.Error(), "conflicting definitions of endpoint authenticate") {
-		t.Errorf("two rooms with one endpoint: %v", err)
+		t.Errorf("two modules define the same endpoint: got %v, want a conflict error", err)
 	}
 }
 

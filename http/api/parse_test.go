@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// query reads what net/url reads.
+// parseQuery gives the same results as net/url.
 func TestQueryAgreesWithNetURL(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		raw := strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{
@@ -37,7 +37,7 @@ func TestQueryAgreesWithNetURL(t *testing.T) {
 	})
 }
 
-// A path that means an endpoint is spelled by its parts: realm, name, rest.
+// A path that resolves to an endpoint is split correctly into realm, endpoint name and remainder.
 func FuzzSplit(f *testing.F) {
 	f.Add("realms/root/realms/alpha/authenticate/")
 	f.Add("alpha/eu/sessions/x/y")
@@ -48,7 +48,7 @@ func FuzzSplit(f *testing.F) {
 		if in.endpoints[name] == nil {
 			return
 		}
-		// A slow twin: the parts of the path but the words "realms" and "root".
+		// A simple reference implementation: join the path segments, without "realms" and "root".
 		all := strings.Split(path, "/")
 		var want strings.Builder
 		at := 0

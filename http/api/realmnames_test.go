@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// A realm is chosen by its path, its name, an alias, and by the host that was asked.
+// A realm can be selected by its path, its name, an alias, or the host of the request.
 func TestRealmByAlias(t *testing.T) {
 	var down error
 	r := apitest.New(t, func(c *apitest.Config) {
@@ -56,10 +56,10 @@ func TestRealmByAlias(t *testing.T) {
 	}
 	down = &unavailable.Error{Reason: "no leader"}
 	if got := ask("/serverinfo/*", alias); got != "Service Unavailable" {
-		t.Errorf("while nothing is known: %s", got)
+		t.Errorf("while aliases are unavailable: got %s, want Service Unavailable", got)
 	}
 	down = errors.New("broken")
 	if got := ask("/realms/root/serverinfo/*", alias); got != "/" {
-		t.Errorf("where no alias is asked for: %s", got)
+		t.Errorf("a path that needs no alias lookup: got %s, want /", got)
 	}
 }

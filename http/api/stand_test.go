@@ -13,8 +13,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// stand is a frame with two endpoints: one answers as that of logins does, the other as those
-// of documents.
+// stand is a test fixture with two endpoints: one responds in the style of the login endpoint, the other in the
+// style of the document endpoints.
 type stand struct {
 	tb       testing.TB
 	cfg      api.Config
@@ -42,7 +42,7 @@ func newStand(tb testing.TB) *stand {
 	return s
 }
 
-// answer takes any body that may be read.
+// answer accepts any readable body and responds with an empty JSON object.
 func answer(r *api.Request) error {
 	if _, err := r.Body(); err != nil {
 		return err
@@ -50,7 +50,7 @@ func answer(r *api.Request) error {
 	return r.WriteOK(append(r.Buf[:0], "{}"...))
 }
 
-// Mount is the room's.
+// Mount returns the two endpoints, which makes stand an API module.
 func (s *stand) Mount() (api.RouteTable, error) {
 	run := api.Operation{Method: http.MethodPost, Access: api.Anyone, Run: func(r *api.Request) error { return s.run(r) }}
 	return api.RouteTable{Endpoints: []api.Endpoint{{
@@ -60,7 +60,7 @@ func (s *stand) Mount() (api.RouteTable, error) {
 	}}}, nil
 }
 
-// request makes a POST with a JSON body unless that is empty; edits change it.
+// request returns a POST request with the given JSON body, after applying the edits.
 func (s *stand) request(path, body string, edits ...func(*http.Request)) *http.Request {
 	r := httptest.NewRequestWithContext(s.tb.Context(), http.MethodPost, path, strings.NewReader(body))
 	r.Header.Set("Content-Type", "application/json")

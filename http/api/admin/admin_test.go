@@ -88,7 +88,8 @@ func TestNodes(t *testing.T) {
 	})
 }
 
-// Every type has a schema and a template that its own rules take.
+// Every node type has a schema and a template. The schema describes each property, including all those in the
+// template.
 func TestNodeTypes(t *testing.T) {
 	r := apitest.New(t)
 	header := apitest.Bearer(apitest.OperatorToken)
@@ -160,7 +161,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// What cannot run is stored, as AM does, and said.
+// As in PingAM, a script with errors is stored anyway. Validation and journey imports report the errors.
 func TestScriptFaults(t *testing.T) {
 	const (
 		path    = "/realms/root/realms/alpha/scripts"
@@ -194,7 +195,7 @@ func TestScriptFaults(t *testing.T) {
 		{Name: "a journey, mended", Method: "PUT", Path: journey, Body: strings.Replace(sent, "%s", "right", 1), Status: 200, Want: `{"_id":"T","version":2}`},
 	})
 	if !slices.Contains(judged, "\ufffd") {
-		t.Errorf("letters that cannot be read are not as in AM: %q", judged)
+		t.Errorf("invalid UTF-8 was not replaced with U+FFFD as in PingAM: the checked scripts are %q", judged)
 	}
 }
 
@@ -227,7 +228,7 @@ func TestSettings(t *testing.T) {
 		t.Errorf("stored: %s", d.Body)
 	}
 	r.T = t
-	// frodo lists services by _id, and asks each for what is below it.
+	// The frodo tool lists services by _id, and requests the descendants of each.
 	r.Expect("services", apitest.Request{Path: path + "services?_action=nextdescendents", Header: apitest.Bearer(apitest.OperatorToken)}, 200,
 		`{"result":[{"_id":"session","_rev":"1","_type":{"_id":"session","name":"Session","collection":false},`+
 			`"dynamic":{"maxCachingTime":3,"maxIdleTime":7,"maxSessionTime":120,"quotaLimit":5}},`+
@@ -271,7 +272,7 @@ func TestRealms(t *testing.T) {
 	}
 }
 
-// A realm that is made again is empty.
+// Deleting a realm deletes its documents, users and sessions, so a new realm with the same name starts empty.
 func TestDeletedRealmTakesItsContentAlong(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) {
 		root, beta := realm.DefaultSettings(), realm.DefaultSettings()
@@ -289,7 +290,7 @@ func TestDeletedRealmTakesItsContentAlong(t *testing.T) {
 		{Name: "delete", Method: "DELETE", Path: "/global-config/realms/L2JldGE", Status: 200},
 	})
 	if len(r.Docs.All) != 0 || len(r.Users.All["/beta"]) != 0 {
-		t.Errorf("left: %v, %v", r.Docs.All, r.Users.All)
+		t.Errorf("documents or users remain after the realm was deleted: %v, %v", r.Docs.All, r.Users.All)
 	}
 	r.T = t
 	for _, token := range []session.TokenID{token, foreign} {

@@ -17,7 +17,7 @@ func stored(r *apitest.Rig, id string) string {
 	return string(r.Docs.All[apitest.DocumentKey{Kind: realm.KindSettings, Realm: "/alpha", ID: id}].Body)
 }
 
-// A change leaves alone what it does not name; null takes a setting back.
+// PATCH changes only the settings that it names, and null resets a setting.
 func TestSettingsAreChanged(t *testing.T) {
 	r := apitest.New(t)
 	patch := func(body string, status int, headers ...string) {
@@ -41,7 +41,7 @@ func TestSettingsAreChanged(t *testing.T) {
 	patch(`{"dynamic":{"maxIdleTime":5}}`, 412, "If-Match", "nothing")
 }
 
-// Two who change two settings at once both win.
+// Concurrent patches do not overwrite each other.
 func TestChangesAtOnce(t *testing.T) {
 	r := apitest.New(t)
 	names := []string{"maxSessionTime", "maxIdleTime", "maxCachingTime", "quotaLimit"}
@@ -63,7 +63,7 @@ func TestChangesAtOnce(t *testing.T) {
 	}
 }
 
-// A number that was written as a text is shown as the number that it is taken for.
+// A number or boolean that was sent as a string is returned with its parsed type.
 func TestNumbersAsTexts(t *testing.T) {
 	r := apitest.New(t)
 	w := r.Do(apitest.Request{Method: http.MethodPut, Path: sessionSettings, Body: `{"dynamic":{"maxIdleTime":"15"},"general":{"crossUpgradeReferenceFlag":"true"}}`, Header: apitest.Bearer(apitest.OperatorToken)})

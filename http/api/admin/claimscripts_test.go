@@ -7,7 +7,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// A script stays while applications are told of users by it.
+// A claims script cannot be deleted while the OpenID provider or an OAuth client uses it.
 func TestScriptOfClaimsStays(t *testing.T) {
 	const (
 		scripts  = "/realms/root/realms/alpha/scripts/"

@@ -18,7 +18,7 @@ const (
 	alphaProvider = "/realms/root/realms/alpha/realm-config/services/oauth-oidc"
 )
 
-// A realm has no provider before somebody makes one.
+// A realm has no OpenID provider until one is created.
 func TestProviderComesAndGoes(t *testing.T) {
 	r := apitest.New(t)
 	const services = "/realms/root/realms/alpha/realm-config/services?_action=nextdescendents"
@@ -26,7 +26,7 @@ func TestProviderComesAndGoes(t *testing.T) {
 		t.Helper()
 		w := r.Do(apitest.Request{Path: services, Body: "{}", Header: apitest.Bearer(apitest.OperatorToken)})
 		if w.Code != http.StatusOK || strings.Contains(w.Body.String(), `"oauth-oidc"`) != want {
-			t.Errorf("%d %s: the provider should be there: %t", w.Code, w.Body, want)
+			t.Errorf("%d %s: want oauth-oidc to be listed: %t", w.Code, w.Body, want)
 		}
 	}
 	listed(false)
@@ -68,7 +68,8 @@ func TestProviderComesAndGoes(t *testing.T) {
 	}
 }
 
-// What goes in in either of AM's shapes comes out in one, and what nobody knows comes out as well.
+// A client is accepted in both of PingAM's JSON formats (plain and wrapped values) and read back in the wrapped
+// one. Unknown attributes are preserved.
 func TestClientShapes(t *testing.T) {
 	const (
 		plain = `{"coreOAuth2ClientConfig":{"redirectionUris":["https://a.example/cb"],"scopes":["openid"],"accessTokenLifetime":"60","newer":{"a":1}},` +
@@ -101,7 +102,7 @@ func TestClientShapes(t *testing.T) {
 		t.Errorf("wrapped: %s\nplain: %s", second, first)
 	}
 	if again := ask(http.MethodPut, "/My%20app", ask(http.MethodGet, "/My%20app", "")); strings.Replace(again, `"_rev":"3"`, `"_rev":"1"`, 1) != first {
-		t.Errorf("what was shown became %s", again)
+		t.Errorf("writing back the result of GET changed the client to %s", again)
 	}
 	if list := ask(http.MethodGet, "?_queryFilter=true", ""); !strings.Contains(list, `"redirectionUris":["https://a.example/cb"]`) || !strings.Contains(list, `"resultCount":1`) {
 		t.Errorf("the list has %s", list)
@@ -130,7 +131,7 @@ func TestClientsAreJudged(t *testing.T) {
 	})
 }
 
-// A secret is kept as a hash, shown to nobody, and stays when a client is written without one.
+// A client secret is stored as a hash and is never returned. An update without a secret keeps the existing one.
 func TestClientSecrets(t *testing.T) {
 	r := apitest.New(t)
 	const long = "yOsZ4mDtkPbiCTsFV3tDrgWJ"
@@ -176,11 +177,11 @@ func TestClientSecrets(t *testing.T) {
 	if d, err := r.Docs.Document(t.Context(), realm.KindClient, "/alpha", "a"); err != nil {
 		t.Fatal(err)
 	} else if c, err := settings.DecodeStoredClient("a", d.Body); err != nil || c.VerifySecret("forgerock", r.Now) {
-		t.Errorf("the old secret is taken after its end, %v", err)
+		t.Errorf("the old secret is still accepted after it expired, or decoding failed: %v", err)
 	}
 }
 
-// A realm that is deleted takes its clients along.
+// Deleting a realm deletes its OAuth clients.
 func TestClientsGoWithTheirRealm(t *testing.T) {
 	r := apitest.New(t)
 	if w := r.Do(apitest.Request{Path: "/global-config/realms?_action=create", Body: `{"name":"beta","parentPath":"/"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 201 {
@@ -194,6 +195,6 @@ func TestClientsGoWithTheirRealm(t *testing.T) {
 		t.Fatal(w.Code, w.Body)
 	}
 	if _, err := r.Docs.Document(t.Context(), realm.KindClient, "/beta", "a"); !errors.Is(err, realm.ErrNoDocument) {
-		t.Errorf("a realm is gone, and its client is %v", err)
+		t.Errorf("reading a client of a deleted realm: got %v, want ErrNoDocument", err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// AM's secrets, which are not shown, are not stored either; all else is.
+// The secrets in PingAM's settings, which are never returned, are not stored either. All other values are stored.
 func TestSecretsOfAMAreNotStored(t *testing.T) {
 	for place, tt := range map[string]struct{ id, body, want string }{
 		"/realms/root/realms/alpha/realm-config/services/session": {
@@ -42,7 +42,7 @@ func TestSecretsOfAMAreNotStored(t *testing.T) {
 	}
 }
 
-// The documents of all realms have AM's shapes, as frodo recorded them.
+// The global settings documents have PingAM's JSON format, as recorded by the frodo tool.
 func TestGlobalSettings(t *testing.T) {
 	const place = "/global-config/"
 	r := apitest.New(t)
@@ -88,16 +88,16 @@ func TestGlobalSettings(t *testing.T) {
 	r.T = t
 	w := r.Do(apitest.Request{Method: http.MethodGet, Path: "/realms/root/realms/alpha/realm-config/authentication", Header: apitest.Bearer(apitest.OperatorToken)})
 	if !strings.Contains(w.Body.String(), `"orgConfig":"Main"`) {
-		t.Errorf("a realm does not show what holds for all: %s", w.Body)
+		t.Errorf("the realm does not inherit the global orgConfig: %s", w.Body)
 	}
 	w = r.Do(apitest.Request{Method: http.MethodGet, Path: place + "authentication", Header: apitest.Bearer(apitest.OperatorToken)})
 	if !strings.Contains(w.Body.String(), `"keepPostProcessInstances":false`) {
-		t.Errorf("what nobody knows is not kept: %s", w.Body)
+		t.Errorf("an unknown attribute was not preserved: %s", w.Body)
 	}
 }
 
-// A write that would put a realm's settings at fault is refused with that realm's
-// name; a fault that was there before is not held against it.
+// A global write that would make a realm's settings invalid is rejected, and the error names the realm. A realm
+// whose settings were already invalid does not block the write.
 func TestGlobalSettingsAreJudgedForEveryRealm(t *testing.T) {
 	r := apitest.New(t)
 	store := func(kind realm.DocumentKind, where realm.Name, id, body string) {
@@ -115,7 +115,7 @@ func TestGlobalSettingsAreJudgedForEveryRealm(t *testing.T) {
 	}
 }
 
-// Sessions in memory are refused in AM's words, whole.
+// In-memory session storage is rejected with a complete explanation that uses PingAM's setting names.
 func TestInMemorySessionsAreRefused(t *testing.T) {
 	r := apitest.New(t)
 	r.Expect("for all realms", apitest.Request{Method: http.MethodPut, Path: "/global-config/authentication", Body: `{"defaults":{"general":{"sessionStateManagement":"In-Memory"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,

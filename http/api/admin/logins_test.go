@@ -15,7 +15,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// slow are logins that nobody finds before the end of found.
+// slow is a login history whose Logins method blocks until found is closed.
 type slow struct {
 	asked atomic.Int32
 	found chan struct{}
@@ -33,7 +33,7 @@ func (*slow) Count(context.Context, logbook.Query, logbook.By) ([]logbook.Count,
 
 func (*slow) Figures(context.Context, string) (logbook.Figures, error) { return logbook.Figures{}, nil }
 
-// Whoever asks for many logins at once waits for them, and others do not.
+// Each caller runs one login query at a time. A caller's other queries wait, without delaying other callers.
 func TestOneQuestionAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		logins := &slow{found: make(chan struct{})}
@@ -59,23 +59,23 @@ func TestOneQuestionAtATime(t *testing.T) {
 			synctest.Wait()
 		}
 		if ask("anna", 4); logins.asked.Load() != 1 {
-			t.Errorf("%d of one person's questions are under way", logins.asked.Load())
+			t.Errorf("%d queries of one user are running at once, want 1", logins.asked.Load())
 		}
-		for _, name := range []string{"bob", "cat", "dan"} { // who may share a place by chance, but not all
+		for _, name := range []string{"bob", "cat", "dan"} { // two users may share a slot by chance, but not all
 			ask(name, 1)
 		}
 		if logins.asked.Load() < 2 {
-			t.Error("others wait for her")
+			t.Error("the queries of other users wait for anna's query")
 		}
 		close(logins.found)
 		asking.Wait()
 		if answered.Load() != 7 || refused.Load() != 0 {
-			t.Errorf("%d are answered, %d refused", answered.Load(), refused.Load())
+			t.Errorf("%d queries succeeded and %d were rejected, want 7 and 0", answered.Load(), refused.Load())
 		}
 	})
 }
 
-// heard is what logins were asked for.
+// heard is a login history that records the realm of each query.
 type heard struct {
 	slow
 
@@ -92,7 +92,8 @@ func (h *heard) Figures(_ context.Context, within string) (logbook.Figures, erro
 	return logbook.Figures{}, nil
 }
 
-// Logins name a realm as it is stored: one of an early release may be called as no new one is.
+// Login queries use the realm name exactly as stored, because an early release may have created a realm whose name
+// a new realm could not have.
 func TestLoginsOfAnOldRealm(t *testing.T) {
 	const old = "/A\u0308lt"
 	logins := &heard{}
@@ -104,6 +105,6 @@ func TestLoginsOfAnOldRealm(t *testing.T) {
 		}
 	}
 	if !slices.Equal(logins.within, []string{old, old}) {
-		t.Errorf("asked for %q", logins.within)
+		t.Errorf("the queries were for the realms %q, want the stored name twice", logins.within)
 	}
 }

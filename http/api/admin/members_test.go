@@ -55,13 +55,13 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// Without members there is no path of theirs, and they need no other resource.
+// The members endpoint exists only if Members is configured, and it does not depend on any other resource.
 func TestMembersStandAlone(t *testing.T) {
 	const path = "/global-config/sojourn/members"
 	var rooms apitest.Config
 	r := apitest.New(t, func(c *apitest.Config) { c.Ops.Members = nil })
 	if w := r.Do(apitest.Request{Method: "GET", Path: path, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 404 {
-		t.Errorf("without members: %d", w.Code)
+		t.Errorf("without Members: got status %d, want 404", w.Code)
 	}
 	r = apitest.New(t, func(c *apitest.Config) { rooms = *c })
 	alone, err := api.New(rooms.API, admin.Cluster{Members: r.Members})
@@ -70,11 +70,11 @@ func TestMembersStandAlone(t *testing.T) {
 	}
 	r.Handler = alone
 	if w := r.Do(apitest.Request{Method: "GET", Path: path, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
-		t.Errorf("with members alone: %d", w.Code)
+		t.Errorf("with only Members: got status %d, want 200", w.Code)
 	}
 }
 
-// A member that is not ready says why, unless that is an error's own text.
+// A member that is not ready returns the reason, unless the reason is the text of an internal error.
 func TestReadySaysWhy(t *testing.T) {
 	failed := errors.New("apply entry 7: /var/lib/x: checksum")
 	for name, tc := range map[string]struct {
@@ -106,7 +106,7 @@ type condition struct{ live, ready error }
 func (c condition) Live() error  { return c.live }
 func (c condition) Ready() error { return c.ready }
 
-// What the client can do to members, the server does.
+// The member methods of the Go client work against the server.
 func TestMembersThroughClient(t *testing.T) {
 	r := apitest.New(t)
 	c := r.Client(t)
@@ -124,6 +124,6 @@ func TestMembersThroughClient(t *testing.T) {
 		t.Errorf("remove: %v, %d left", err, len(r.Members.All))
 	}
 	if err := c.RemoveMember(t.Context(), "../b2"); !client.IsStatus(err, http.StatusNotFound) {
-		t.Errorf("remove a strange id: %v", err)
+		t.Errorf("removing an ID that contains a path: got %v, want 404", err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"sojourn/http/api/apitest"
 )
 
-// Names that mean something else already are refused, and aliases of two realms.
+// Realm names and aliases are rejected if they are malformed, reserved for an endpoint, or used by another realm.
 func TestRealmNames(t *testing.T) {
 	const path = "/global-config/realms"
 	r := apitest.New(t)

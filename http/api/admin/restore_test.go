@@ -19,20 +19,20 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// kept are the documents, under a name that none of their methods has.
+// kept is an alias that lets apitest.Documents be embedded without its field name hiding one of its methods.
 type kept = apitest.Documents
 
-// held are the sessions, in the same way.
+// held is the same kind of alias for apitest.Sessions.
 type held = apitest.Sessions
 
-// cut lets so many writes through, and then none.
+// cut wraps the user and document stores. It allows left more writes and fails all later ones.
 type cut struct {
 	*apitest.Users
 	*kept
 
 	mu   sync.Mutex
 	left int
-	from string // the folder that realms come from
+	from string // the directory that realms are loaded from, if any
 }
 
 var errCut = errors.New("the member was killed")
@@ -67,7 +67,7 @@ func (c *cut) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) 
 	return c.kept.WriteDocuments(ctx, writes)
 }
 
-// cutSessions end as long as there are writes.
+// cutSessions counts the ending of a user's sessions as a write, and fails once cut allows no more.
 type cutSessions struct {
 	*held
 
@@ -88,7 +88,7 @@ func (c *cut) Writable(realm.DocumentKind) error {
 	return nil
 }
 
-// scene is a backup, and what has become of its realms since.
+// scene is a test rig with a backup, and with realms that have changed since the backup was taken.
 type scene struct {
 	*apitest.Rig
 
@@ -118,7 +118,7 @@ func newScene(t *testing.T) *scene {
 	user := func(in realm.Name, name string, hash identity.Hash) identity.Identity {
 		return identity.Identity{Realm: in, Name: name, Hash: hash, Attributes: map[string][]string{"mail": {name}}}
 	}
-	for _, in := range []realm.Name{"/beta", "/alpha"} { // keys are in the order of their lengths
+	for _, in := range []realm.Name{"/beta", "/alpha"} { // the store orders keys by length first
 		s.Users.All[in] = map[string]identity.Identity{}
 		for n := range 1100 { // more than two pages
 			who := user(in, fmt.Sprintf("User%04d", n), "then")
@@ -131,10 +131,10 @@ func newScene(t *testing.T) *scene {
 			case 9:
 				who.Attributes = map[string][]string{"mail": {"now"}}
 			}
-			who.LoginCount = n // as logins move it
+			who.LoginCount = n // changed by logins, which a restore must ignore
 			s.Users.All[in][identity.Key(who.Name)] = who
 		}
-		for _, name := range []string{"a", "user0500x", "z"} { // came since
+		for _, name := range []string{"a", "user0500x", "z"} { // created after the backup
 			s.Users.All[in][name] = user(in, name, "now")
 		}
 	}
@@ -154,7 +154,7 @@ func (s *scene) restore(query string) (status int, body string) {
 	return w.Code, w.Body.String()
 }
 
-// bodies are the documents of some realms.
+// bodies returns the bodies of all stored documents, by key.
 func (s *scene) bodies() map[string]string {
 	all := map[string]string{}
 	for key, d := range s.Docs.All {
@@ -165,7 +165,7 @@ func (s *scene) bodies() map[string]string {
 
 const restoredCounts = `"realms":{"back":1,"changed":1,"gone":1},"users":{"back":11,"changed":22,"gone":4},"documents":{"back":1,"changed":1,"gone":1}}`
 
-// back judges what has become of /alpha, and that nothing else has changed.
+// back checks that /alpha was restored and that nothing else has changed.
 func (s *scene) back(t *testing.T, beta map[string]identity.Identity) {
 	t.Helper()
 	for _, was := range s.backup.Users {
@@ -182,7 +182,7 @@ func (s *scene) back(t *testing.T, beta map[string]identity.Identity) {
 		}
 	}
 	if len(s.Users.All["/alpha"]) != 1100 || len(s.Users.All["/alpha/new"]) > 0 || !reflect.DeepEqual(s.Users.All["/beta"], beta) {
-		t.Errorf("%d users, %d below, or others were touched", len(s.Users.All["/alpha"]), len(s.Users.All["/alpha/new"]))
+		t.Errorf("/alpha has %d users and /alpha/new has %d, want 1100 and 0; or the users of /beta changed", len(s.Users.All["/alpha"]), len(s.Users.All["/alpha/new"]))
 	}
 	want := map[string]string{
 		"{realm / /alpha}": `{"aliases":["customers"]}`, "{realm / /alpha/eu}": `{}`, "{realm / /beta}": `{}`, "{node /alpha n}": `{"a":1}`,
@@ -202,22 +202,22 @@ func TestRestoreRealm(t *testing.T) {
 	_, other := s.Login("/beta", "user0008")
 	beta, before := maps.Clone(s.Users.All["/beta"]), s.bodies()
 	if status, body := s.restore("realm=/alpha"); status != 200 || !strings.HasSuffix(body, `"done":false,`+restoredCounts) || !maps.Equal(s.bodies(), before) || len(s.Store.All) != 5 {
-		t.Fatalf("a look: %d %s", status, body)
+		t.Fatalf("dry run: %d %s", status, body)
 	}
 	if status, body := s.restore("realm=/alpha&yes=true"); status != 200 || !strings.HasSuffix(body, `"done":true,`+restoredCounts) {
 		t.Fatalf("%d %s", status, body)
 	}
 	s.back(t, beta)
 	if got, want := slices.Collect(maps.Keys(s.Store.All)), []session.ID{same.ID, mail.ID, other.ID}; len(got) != 3 || slices.ContainsFunc(want, func(id session.ID) bool { return !slices.Contains(got, id) }) {
-		t.Errorf("%d sessions are left", len(got))
+		t.Errorf("%d sessions are left, want exactly the 3 that the restore must not end", len(got))
 	}
 	if status, body := s.restore("realm=/alpha&yes=true"); status != 200 || strings.Count(body, `{"back":0,"changed":0,"gone":0}`) != 3 {
 		t.Errorf("again: %d %s", status, body)
 	}
 }
 
-// Whenever it is interrupted, the next one brings it to its end, and sessions do not outlive that
-// ought to end.
+// A restore that is interrupted at any write is completed by the next restore, which also ends the sessions that
+// must end.
 func TestRestoreRealmAfterAnInterruption(t *testing.T) {
 	for writes := 0; writes < 90; writes += 3 {
 		s := newScene(t)
@@ -227,14 +227,14 @@ func TestRestoreRealmAfterAnInterruption(t *testing.T) {
 		status, _ := s.restore("realm=/alpha&yes=true")
 		s.cut.left = 1 << 30
 		if again, body := s.restore("realm=/alpha&yes=true"); again != 200 {
-			t.Fatalf("after %d writes and %d: %d %s", writes, status, again, body)
+			t.Fatalf("restore after an interruption at %d writes (status %d): %d %s", writes, status, again, body)
 		}
 		s.back(t, beta)
 		if len(s.Store.All) > 0 {
-			t.Errorf("after %d writes a session is left", writes)
+			t.Errorf("interrupted after %d writes: a session that should have ended remains", writes)
 		}
 		if status == 200 && writes < 50 {
-			t.Fatalf("%d writes are enough: nothing was interrupted", writes)
+			t.Fatalf("the restore finished within %d writes, so nothing was interrupted", writes)
 		}
 	}
 }
@@ -248,7 +248,7 @@ func TestRestoreOneUser(t *testing.T) {
 		}
 	}
 	if s.Users.All["/alpha"]["user0108"].Hash != "now" || s.Users.All["/beta"]["user0008"].Hash != "now" || len(s.Users.All["/alpha"]) != 1093 || !maps.Equal(s.bodies(), before) {
-		t.Error("others were touched")
+		t.Error("restoring single users changed other users or documents")
 	}
 	if status, body := s.restore("realm=/alpha&yes=true&user=z"); status != 409 || !strings.Contains(body, "has no user z") {
 		t.Errorf("%d %s", status, body)
@@ -289,6 +289,6 @@ func TestRestoreRealmRefuses(t *testing.T) {
 	token, _ := s.Login("/alpha", "chief")
 	s.Users.All["/alpha"]["chief"] = identity.Identity{Realm: "/alpha", Name: "chief", RealmAdmin: true}
 	if w := s.Do(apitest.Request{Path: "/global-config/sojourn/backup?_action=restoreRealm&realm=/alpha", Cookie: token, Body: "x"}); w.Code != 403 {
-		t.Errorf("an administrator of the realm: %d", w.Code)
+		t.Errorf("an administrator of the realm: got status %d, want 403", w.Code)
 	}
 }

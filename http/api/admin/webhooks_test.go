@@ -41,7 +41,7 @@ func TestWebhooks(t *testing.T) {
 	r.Expect("gone", ask(http.MethodDelete, "/End%20of%20it", ""), 404, `{"code":404,"reason":"Not Found","message":"Not Found"}`)
 }
 
-// A realm that is deleted takes its webhooks along.
+// Deleting a realm deletes its webhooks.
 func TestWebhooksGoWithTheirRealm(t *testing.T) {
 	r := apitest.New(t)
 	made := r.Do(apitest.Request{Path: "/global-config/realms?_action=create", Body: `{"name":"beta","parentPath":"/"}`, Header: apitest.Bearer(apitest.OperatorToken)})
@@ -56,6 +56,6 @@ func TestWebhooksGoWithTheirRealm(t *testing.T) {
 		t.Fatal(w.Code, w.Body)
 	}
 	if _, err := r.Docs.Document(t.Context(), realm.KindWebhook, "/beta", "w"); !errors.Is(err, realm.ErrNoDocument) {
-		t.Errorf("a realm is gone, and its webhook is %v", err)
+		t.Errorf("reading a webhook of a deleted realm: got %v, want ErrNoDocument", err)
 	}
 }

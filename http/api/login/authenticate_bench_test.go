@@ -59,8 +59,8 @@ func BenchmarkSuccess(b *testing.B) {
 	benchmark(b, done(journey.Done{Success: true, URL: "/am/console"}), body, http.StatusOK)
 }
 
-// BenchmarkStep is one step of a journey in memory, BenchmarkCarried of one that
-// its client carries, whose state is of a usual size.
+// BenchmarkStep measures one step of a login that is stored in memory. BenchmarkCarried measures one step of a
+// client-side login with a state of typical size.
 func BenchmarkStep(b *testing.B) { benchmarkStep(b, ref()) }
 
 func BenchmarkCarried(b *testing.B) { benchmarkStep(b, carriedRef(strings.Repeat("state ", 100))) }

@@ -149,8 +149,8 @@ func TestSuccessAnswer(t *testing.T) {
 	}
 }
 
-// With a session that satisfies the request nothing is run, and its token is
-// told only where a script could read it from the cookie anyway.
+// If an existing session satisfies the request, no journey runs. The response contains the session token unless
+// the realm hides it and the cookie is HttpOnly.
 func TestExistingSessionShortCut(t *testing.T) {
 	for _, c := range []struct {
 		name           string
@@ -231,7 +231,7 @@ func TestSessionOfTheRequest(t *testing.T) {
 					got = r.Session.Principal.Username
 				}
 				if told := r.Request.Session[node.PropertyUser]; told != got {
-					t.Errorf("nodes are told that %q is signed in, not %q", told, got)
+					t.Errorf("nodes see %q as the signed-in user, want %q", told, got)
 				}
 				return step(), nil
 			}
@@ -364,9 +364,8 @@ func TestZeroPageOnlyAtTheStart(t *testing.T) {
 	}
 }
 
-// An advice that moves a journey into another realm stands in the URL of each of
-// its steps. Without it, or with one that names yet another realm, an authId of
-// another realm is forged.
+// An advice that moves a login to another realm must be in the URL of each step. Without it, or with an advice for
+// a different realm, the authId is rejected as forged.
 func TestAdviceOfAnotherRealmGoesOn(t *testing.T) {
 	s := newStand(t)
 	s.replies(step(), nil)
@@ -388,7 +387,7 @@ func TestAdviceOfAnotherRealmGoesOn(t *testing.T) {
 		t.Fatalf("with the advice: %d %s", w.Code, w.Body)
 	}
 	if x := resumed[0].Session; x == nil || x.Principal.Username != "alice" {
-		t.Errorf("with the session %+v, want that of the realm", x)
+		t.Errorf("resumed with the session %+v, want alice's session in the advised realm", x)
 	}
 	for name, path := range map[string]string{"without it": start, "with another": advice("/off"), "with the own": advice("/alpha")} {
 		if w := s.do(s.request(path, body)); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), wire.ErrSignature.Error()) {
@@ -397,15 +396,15 @@ func TestAdviceOfAnotherRealmGoesOn(t *testing.T) {
 	}
 	of.Realm = "/off"
 	if w := s.do(s.request(advice("/off"), `{"authId":"`+string(signed(t, of))+`"}`)); w.Code == http.StatusOK {
-		t.Errorf("in a realm that is off: %d %s", w.Code, w.Body)
+		t.Errorf("a login resumed in a disabled realm: %d %s", w.Code, w.Body)
 	}
 	if len(resumed) != 1 {
-		t.Errorf("%d steps were taken", len(resumed))
+		t.Errorf("%d steps ran, want 1", len(resumed))
 	}
 }
 
-// When there is no place to begin a journey, none begins, with or without
-// credentials or a session, and those that are begun go on.
+// When admission control rejects new logins, none starts, even with zero-page credentials. Logins in progress
+// continue.
 func TestBusy(t *testing.T) {
 	s := newStand(t)
 	s.room.AdmitLogin = func(context.Context) bool { return false }
@@ -423,7 +422,7 @@ func TestBusy(t *testing.T) {
 		}
 	}
 	if begun > 0 {
-		t.Errorf("%d journeys were begun", begun)
+		t.Errorf("%d logins started, want none", begun)
 	}
 	if w := s.do(s.request(start, `{"authId":"`+string(signed(t, ref()))+`"}`)); w.Code != http.StatusOK {
 		t.Errorf("resume: %d %s", w.Code, w.Body)
@@ -483,7 +482,7 @@ func TestRequestsAtOnce(t *testing.T) {
 	}
 	for range 8 {
 		if text := <-errs; text != "" {
-			t.Errorf("answer of another request: %s", text)
+			t.Errorf("got a wrong response, possibly that of a concurrent request: %s", text)
 		}
 	}
 }

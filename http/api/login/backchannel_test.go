@@ -15,7 +15,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// oneTransaction keeps one transaction under one id.
+// oneTransaction is a transaction store that holds a single transaction with a fixed ID.
 type oneTransaction struct {
 	id  transaction.ID
 	has transaction.Transaction
@@ -42,7 +42,7 @@ func (o *oneTransaction) Begin(_ context.Context, r realm.Name, id transaction.I
 	return o.has.Request.Tree, journey.Transaction{Key: id.StoreKey(), User: o.has.RequiredUser(x), Known: x != nil}, err
 }
 
-// asking begins any journey with a question, and ends it in an approval.
+// asking is a fake journey service. Each login starts with a name callback and ends by approving the transaction.
 type asking struct{ started journey.StartRequest }
 
 func (a *asking) Start(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
@@ -110,14 +110,14 @@ func TestBackChannel(t *testing.T) {
 		}
 	}
 	if w := r.Do(ask("info", `{"transaction":"`+strings.Replace(id, "1", "2", 1)+`"}`, admin)); w.Code != 400 {
-		t.Errorf("an unknown one: %d %s", w.Code, w.Body)
+		t.Errorf("info of an unknown transaction: got %d %s, want 400", w.Code, w.Body)
 	}
 
 	const authenticate = "/realms/root/realms/alpha/authenticate"
 	begin := authenticate + "?authIndexType=transaction&authIndexValue=" + id
 	w := r.Do(apitest.Request{Path: begin, Cookie: user})
 	if got := runs.started; w.Code != 200 || got.Tree != "Pay" || got.Transaction == nil || got.Transaction.User != "demo" || !got.Transaction.Known || !got.ForceAuth {
-		t.Fatalf("begun: %d %s, %+v", w.Code, w.Body, got)
+		t.Fatalf("starting the transaction: got %d %s, start request %+v", w.Code, w.Body, got)
 	}
 	authID, _, _ := strings.Cut(strings.TrimPrefix(w.Body.String(), `{"authId":"`), `"`)
 	answer := `{"authId":"` + authID + `","callbacks":[{"type":"NameCallback","input":[{"name":"IDToken1","value":"x"}]}]}`

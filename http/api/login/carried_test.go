@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// newSealer seals with keys of one generation.
+// newSealer returns a codec whose keys all have the given generation.
 func newSealer(tb testing.TB, generation uint32) *clientside.Codec {
 	tb.Helper()
 	var all []clientside.Key
@@ -35,14 +35,14 @@ func newSealer(tb testing.TB, generation uint32) *clientside.Codec {
 	return clientside.New(func() *clientside.Keys { return keys }, rand.Reader)
 }
 
-// carriedRef is a step of a journey that its client carries.
+// carriedRef returns the reference to a step of a client-side login with the given state.
 func carriedRef(state string) journey.Ref {
 	r := ref()
 	r.Step, r.Store, r.State = 2, realm.JWT, journey.ClientState(state)
 	return r
 }
 
-// authIDIn is the authId of an answer.
+// authIDIn returns the authId in a response body.
 func authIDIn(tb testing.TB, body []byte) string {
 	tb.Helper()
 	var answer struct{ AuthID string }
@@ -52,8 +52,8 @@ func authIDIn(tb testing.TB, body []byte) string {
 	return answer.AuthID
 }
 
-// TestCarriedJourneys: what a client carries of its journey comes back as it
-// left, cannot be read on the way, and stands where AM has it.
+// TestCarriedJourneys checks that the state of a client-side login comes back unchanged, is unreadable to the
+// client, and is in the same claim as in PingAM.
 func TestCarriedJourneys(t *testing.T) {
 	const secret = "the password is 53cr3t"
 	for name, how := range map[string]func(*realm.ClientSide){
@@ -84,7 +84,7 @@ func TestCarriedJourneys(t *testing.T) {
 			}
 			inner, err := base64.RawURLEncoding.DecodeString(strings.Split(parts[2], ".")[0])
 			if err != nil || !strings.HasPrefix(string(inner), `{"typ":"JWT",`) || !strings.Contains(string(inner), `"cty":"JWT","alg":"HS256"}`) {
-				t.Errorf("the header of the sealed journey is %s, %v", inner, err)
+				t.Errorf("unexpected JWT header of the client-side state: %s, %v", inner, err)
 			}
 			readable := first
 			for part := range strings.SplitSeq(parts[2], ".") {
@@ -92,7 +92,7 @@ func TestCarriedJourneys(t *testing.T) {
 				readable += string(raw)
 			}
 			if strings.Contains(readable, "53cr3t") || strings.Contains(readable, base64.RawURLEncoding.EncodeToString([]byte(secret))) {
-				t.Error("the journey can be read")
+				t.Error("the login's state is readable in the authId")
 			}
 
 			var got journey.Ref
@@ -107,13 +107,13 @@ func TestCarriedJourneys(t *testing.T) {
 				t.Errorf("came back as %+v", got)
 			}
 			if printed := fmt.Sprintf("%v %+v %#v", got, got, got); strings.Contains(printed, "53cr3t") || strings.Contains(printed, "53 99 114") {
-				t.Errorf("prints %s", printed)
+				t.Errorf("formatting the reference reveals the state: %s", printed)
 			}
 		})
 	}
 }
 
-// TestReferencesComeBack: all that a reference says is what the next request says.
+// TestReferencesComeBack checks that every field of a reference survives the round trip through the authId.
 func TestReferencesComeBack(t *testing.T) {
 	plain := ref()
 	traced, stored, opened, carried := plain, plain, plain, carriedRef("state")
@@ -147,8 +147,8 @@ func TestReferencesComeBack(t *testing.T) {
 	}
 }
 
-// TestSealedJourneysRefused: another journey's content, another purpose's token
-// and a key that is gone give no journey.
+// TestSealedJourneysRefused checks that a login does not resume from the state of another login or realm, from a
+// token with another purpose, or from a token whose key is unknown.
 func TestSealedJourneysRefused(t *testing.T) {
 	s := newStand(t)
 	codec := newSealer(t, 1)
@@ -206,8 +206,8 @@ func TestSealedJourneysRefused(t *testing.T) {
 	})
 }
 
-// TestTooLargeForTheClient: a journey that has grown too large is an answer that
-// says so, and told to the operator.
+// TestTooLargeForTheClient checks that a client-side state that is too large gives an error response that says so,
+// and a warning in the log.
 func TestTooLargeForTheClient(t *testing.T) {
 	s := newStand(t)
 	s.room.Sealer = newSealer(t, 1)
@@ -223,10 +223,10 @@ func TestTooLargeForTheClient(t *testing.T) {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	if !strings.Contains(s.log.String(), "level=WARN") || !strings.Contains(s.log.String(), "bytes=16384") || strings.Contains(s.log.String(), "0123456789") {
-		t.Errorf("the operator reads %s", s.log)
+		t.Errorf("want a warning with the size but not the state, got the log %s", s.log)
 	}
 	s.realms["/alpha"].ClientSide.Compression = true
 	if w := s.do(s.request(start, "")); w.Code != 200 {
-		t.Errorf("packed: %d %s", w.Code, w.Body)
+		t.Errorf("with compression: got %d %s, want 200", w.Code, w.Body)
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// gone is the body that makes clients start again.
+// gone is the response body that makes clients restart the login.
 const gone = `{"code":401,"reason":"Unauthorized","message":"Session has timed out","detail":{"errorCode":"110"}}`
 
 // Each authentication error that this server can return matches PingAM's response byte for byte.
@@ -331,7 +331,7 @@ func TestErrorCatalogue(t *testing.T) {
 				t.Errorf("got  %d %s\nwant %d %s", w.Code, w.Body, c.status, c.want)
 			}
 			if set := w.Header()["Set-Cookie"]; len(set) > 0 {
-				t.Errorf("a refusal sets cookies: %q", set)
+				t.Errorf("an error response sets cookies: %q", set)
 			}
 			if c.status == http.StatusServiceUnavailable && w.Header().Get("Retry-After") == "" {
 				t.Error("no Retry-After")
@@ -340,7 +340,7 @@ func TestErrorCatalogue(t *testing.T) {
 				t.Errorf("Allow %q", w.Header()["Allow"])
 			}
 			if strings.Contains(w.Body.String(), "fire") {
-				t.Error("tells the client what is for the operator")
+				t.Error("the response reveals the text of an internal error")
 			}
 		})
 	}
@@ -382,8 +382,7 @@ func TestRetryAfterIsRoundedUp(t *testing.T) {
 	}
 }
 
-// A login that could not be judged must not cost the session that its caller
-// has.
+// A login that fails with 503 must not clear the caller's existing session cookie.
 func TestUnavailableKeepsTheCookie(t *testing.T) {
 	s := newStand(t)
 	token := s.login("/alpha", "bjensen")
@@ -394,7 +393,7 @@ func TestUnavailableKeepsTheCookie(t *testing.T) {
 	}
 }
 
-// awayRealms cannot say which realms there are.
+// awayRealms is a realm store that is always unavailable.
 type awayRealms struct{}
 
 func (awayRealms) SettingsIncludingInactive(context.Context, realm.Name) (*realm.Settings, error) {

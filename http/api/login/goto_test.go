@@ -9,8 +9,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// A client may be led to the site that it has asked, where the configuration does not
-// say what that is called.
+// If no public URL is configured, goto may point to the host of the request. Otherwise that host must be a realm
+// alias.
 func TestGotoOwnSite(t *testing.T) {
 	s := newStand(t)
 	var got map[string][]string
@@ -40,7 +40,7 @@ func TestGotoOwnSite(t *testing.T) {
 			r.Header.Set("X-Forwarded-Host", "evil.example")
 		}))
 		if allowed := got["goto"] != nil; allowed != c.want {
-			t.Errorf("%s: %t", name, allowed)
+			t.Errorf("%s: goto allowed = %t, want the opposite", name, allowed)
 		}
 	}
 }

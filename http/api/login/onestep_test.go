@@ -10,8 +10,8 @@ import (
 	"sojourn/actors/journey"
 )
 
-// Callbacks without an authId begin a journey and answer its first page; they are
-// refused before anything is done for them when nothing may begin.
+// Callbacks without an authId start a login and answer its first page. If admission control rejects new logins,
+// the request fails before the callbacks are used.
 func TestLoginInOneStep(t *testing.T) {
 	const callbacks = `"callbacks":[{"type":"NameCallback","input":[{"name":"IDToken1","value":"gülçin"}]},` +
 		`{"type":"PasswordCallback","input":[{"name":"IDToken2","value":"пароль"}]}]`
@@ -28,7 +28,7 @@ func TestLoginInOneStep(t *testing.T) {
 			t.Errorf("%s: %d %s", body, w.Code, w.Body)
 		}
 		if !reflect.DeepEqual(got.Answers, want) || got.Tree != "Login" {
-			t.Errorf("%s begins %+v", body, got)
+			t.Errorf("%s: unexpected start request %+v", body, got)
 		}
 	}
 	for _, body := range []string{`{"callbacks":[]}`, `{"a":1}`} {
@@ -42,6 +42,6 @@ func TestLoginInOneStep(t *testing.T) {
 	got = journey.StartRequest{}
 	s.room.AdmitLogin = func(context.Context) bool { return false }
 	if w := s.do(s.request(start, `{`+callbacks+`}`)); w.Code != 503 || got.Answers != nil {
-		t.Errorf("when nothing may begin: %d, %+v", w.Code, got)
+		t.Errorf("when new logins are rejected: got %d, %+v; want 503 and no start request", w.Code, got)
 	}
 }

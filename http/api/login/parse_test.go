@@ -95,7 +95,7 @@ func FuzzAdvice(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := parseAdvice(text)
 		if err == nil && got.tree == "" && got.realm == "" {
-			t.Fatalf("%q means nothing", text)
+			t.Fatalf("%q was accepted, but selects neither a journey nor a realm", text)
 		}
 		var known api.Error
 		if err != nil && (!errors.As(err, &known) || known.Status != http.StatusBadRequest) {

@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/users/factor/phonetest"
 )
 
-// phones note what they were told last.
+// phones is a fake push service that records the arguments of the last call.
 type phones struct {
 	told string
 	fail error
@@ -51,7 +51,7 @@ func TestPush(t *testing.T) {
 		out := s.do(s.request("/am/json/push/sns/message?_action="+tt.action, tt.body, func(r *http.Request) { r.Header.Set("Accept-API-Version", phonetest.APIVersion) }))
 
 		if out.Code != tt.status || s.phones.told != tt.told {
-			t.Errorf("%s %.40s, %v: %d %s, told %q", tt.action, tt.body, tt.fail, out.Code, out.Body, s.phones.told)
+			t.Errorf("%s %.40s, %v: %d %s, the push service received %q", tt.action, tt.body, tt.fail, out.Code, out.Body, s.phones.told)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"sojourn/http/api"
 )
 
-// A client that holds several session cookies is given one and loses the others, in
-// an order that suits who knows cookies by their name alone.
+// When a client sends several session cookies, a login clears the old ones before it sets the new one. The order
+// matters to clients that identify cookies only by name.
 func TestNewSessionTakesOldCookiesAway(t *testing.T) {
 	s := newStand(t)
 	s.api.ProcessSettings.Cookies.Domains = []string{"old.example", "example.com"}

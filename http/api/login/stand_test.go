@@ -25,11 +25,11 @@ var (
 	tokens  = session.NewTokenKeys([]byte("secret"), []byte("mark"))
 )
 
-// journeys is a Journeys of functions.
+// journeys implements login.Journeys with functions that each test sets.
 type journeys struct {
 	start  func(context.Context, journey.StartRequest) (journey.Reply, error)
 	resume func(context.Context, journey.ResumeRequest) (journey.Reply, error)
-	// back is ResumeSuspended, which knows no id when it is nil.
+	// back implements ResumeSuspended. If it is nil, every ID is unknown.
 	back func(context.Context, journey.ResumeSuspendedRequest) (journey.Reply, error)
 }
 
@@ -48,7 +48,7 @@ func (j *journeys) ResumeSuspended(ctx context.Context, r journey.ResumeSuspende
 	return j.back(ctx, r)
 }
 
-// sessions knows the sessions that it holds and notes which are touched.
+// sessions is a fake session store that records which sessions are touched.
 type sessions struct {
 	known   map[session.ID]session.Session
 	fail    error
@@ -78,7 +78,7 @@ func (r realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*
 	return nil, journey.ErrNoRealm
 }
 
-// stand is a Handler with everything around it that a test may turn.
+// stand is the test fixture: the handler's configuration and fake dependencies, which a test may change.
 type stand struct {
 	tb       testing.TB
 	api      api.Config
@@ -133,7 +133,7 @@ func (s *stand) login(in realm.Name, user string) session.TokenID {
 	return tokens.NewToken(id, 7, "01")
 }
 
-// request makes a POST with a JSON body unless that is empty; edits change it.
+// request returns a POST request with the given JSON body, if any, after applying the edits.
 func (s *stand) request(path, body string, edits ...func(*http.Request)) *http.Request {
 	r := httptest.NewRequestWithContext(s.tb.Context(), http.MethodPost, path, strings.NewReader(body))
 	if body == "" {
@@ -165,7 +165,7 @@ func header(name string, values ...string) func(*http.Request) {
 	return func(r *http.Request) { r.Header[http.CanonicalHeaderKey(name)] = values }
 }
 
-// replies makes both methods answer the same.
+// replies makes both Start and Resume return r and err.
 func (s *stand) replies(r journey.Reply, err error) {
 	s.journeys.start = func(context.Context, journey.StartRequest) (journey.Reply, error) { return r, err }
 	s.journeys.resume = func(context.Context, journey.ResumeRequest) (journey.Reply, error) { return r, err }
@@ -173,7 +173,7 @@ func (s *stand) replies(r journey.Reply, err error) {
 
 const start = "/am/json/realms/root/realms/alpha/authenticate"
 
-// ref is what the tests' journeys are named by.
+// ref returns the login reference that the tests use.
 func ref() journey.Ref {
 	return journey.Ref{
 		Journey: journey.ID{0xab}, Step: 1, Realm: "/alpha",
@@ -198,7 +198,7 @@ func signed(tb testing.TB, r journey.Ref) wire.SignedAuthID {
 	return text
 }
 
-// step asks for name and password, as the page of the example does.
+// step returns a reply that asks for the username and password on one page.
 func step() journey.Reply {
 	name, password := callback.NewName("User Name", ""), callback.NewPassword("Password")
 	name.Numbered, password.Numbered, password.ID = true, true, 1

@@ -13,9 +13,8 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// The link of a suspended journey goes on with it; what else it names the journey
-// knows. An id that opens nothing is told
-// from a store that is away.
+// The link of a suspended login resumes it. The authIndex parameters are ignored, because the login knows its
+// journey. An unknown ID (401) is distinguished from an unavailable store (503).
 func TestSuspendedID(t *testing.T) {
 	const id = "AAAAAAAAAAAAAAAAAAAAAAAAAAA"
 	const path = "/am/json/realms/root/realms/alpha/authenticate?suspendedId=" + id + "&authIndexType=service&authIndexValue=Any&x=1"
@@ -49,14 +48,14 @@ func TestSuspendedID(t *testing.T) {
 				t.Errorf("%d calls, %d %s", calls, w.Code, w.Body)
 			}
 			if strings.Contains(s.log.String(), id) {
-				t.Error("the id is in the log")
+				t.Error("the suspendedId appears in the log")
 			}
 		})
 	}
 }
 
-// Where no journey may begin none is looked for either: an id that anybody has made
-// up costs as much as a start. The link stays good.
+// When new logins are rejected, suspended logins are not looked up either, because a made-up ID costs as much as a
+// new login. The link stays valid.
 func TestSuspendedIDBusy(t *testing.T) {
 	s := newStand(t)
 	s.room.AdmitLogin = func(context.Context) bool { return false }
@@ -71,7 +70,7 @@ func TestSuspendedIDBusy(t *testing.T) {
 	}
 }
 
-// A step that suspends is one like any other, with the cookie that it may set.
+// A step that suspends the login is returned like any other step, including the cookie that it sets.
 func TestSuspendedStep(t *testing.T) {
 	s := newStand(t)
 	held := journey.Reply{Realm: "/", Ref: ref(), Ask: &journey.Ask{

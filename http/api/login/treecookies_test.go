@@ -12,8 +12,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Cookies of trees go with a step and with a success, in the server's own
-// domains unless they say otherwise.
+// Cookies that a journey sets are sent with a step and with a success. They use the server's cookie domains unless
+// they specify a domain.
 func TestCookiesOfTrees(t *testing.T) {
 	const lb = "amlbcookie=01; Path=/; HttpOnly"
 	plain := realm.DefaultSettings().Deployment.Cookies
@@ -65,7 +65,7 @@ func TestCookiesOfTrees(t *testing.T) {
 				if w.Code != http.StatusOK {
 					t.Fatalf("%s: %d %s", name, w.Code, w.Body)
 				}
-				// What the server sets itself comes first.
+				// Ignore the cookies that the server sets itself.
 				got := slices.DeleteFunc(w.Header()["Set-Cookie"], func(line string) bool {
 					return strings.HasPrefix(line, "amlbcookie=01") || strings.HasPrefix(line, "iPlanetDirectoryPro=")
 				})
@@ -82,6 +82,6 @@ func TestCookiesOfTrees(t *testing.T) {
 	}
 	s.replies(step(), nil)
 	if w := s.do(s.request(start, "")); !slices.Equal(w.Header()["Set-Cookie"], []string{lb}) {
-		t.Errorf("cookies of one answer are in another: %q", w.Header()["Set-Cookie"])
+		t.Errorf("cookies of an earlier response appear in a later one: %q", w.Header()["Set-Cookie"])
 	}
 }

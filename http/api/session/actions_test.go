@@ -154,15 +154,14 @@ func TestSessionCalls(t *testing.T) {
 	}
 }
 
-// A session that is idle by what this member knows is ended all the same: another
-// member may know of an access.
+// Logout ends a session even if it looks idle on this member, because another member may have seen a later access.
 func TestLogoutOfWhatLooksIdle(t *testing.T) {
 	r := apitest.New(t)
 	token, s := r.Login("/alpha", "bjensen")
 	r.Now = s.IdleExpires()
 	r.Expect("logout", apitest.Request{Path: "/realms/root/realms/alpha/sessions/?_action=logout", Version: "3.1", Cookie: token}, 200, `{"result":"Token has expired"}`)
 	if _, there := r.Store.All[s.ID]; there {
-		t.Error("it is still there")
+		t.Error("the session is still stored after the logout")
 	}
 }
 
@@ -197,7 +196,7 @@ func TestWhatTouchesASession(t *testing.T) {
 	}
 }
 
-// A member that cannot know must never say that a session is not there.
+// A member that cannot look up a session returns 503. It must never report the session as invalid.
 func TestUnavailableIsNeverUnauthorised(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "demo", apitest.AsAdmin)
@@ -220,11 +219,11 @@ func TestUnavailableIsNeverUnauthorised(t *testing.T) {
 	}
 	r.T = t
 	r.Expect("query", apitest.Request{Method: "GET", Path: "/sessions?_queryFilter=username+eq+%22x%22", Cookie: token}, 503, apitest.Unavailable)
-	// A token that was never ours needs no store to be refused.
+	// A token that this cluster never issued is rejected without the store.
 	r.Expect("nonsense", apitest.Request{Path: "/sessions?_action=validate", Body: `{"tokenId":"x"}`}, 200, `{"valid":false}`)
 }
 
-// A session that has run out is gone, though the store still has it.
+// An expired session is invalid even while it is still in the store.
 func TestExpiredSession(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "demo")
@@ -251,7 +250,7 @@ func TestLogoutHeaders(t *testing.T) {
 	other, _ := r.Login("/", "other")
 	w := r.Do(apitest.Request{Path: "/sessions/?_action=logout", Version: "2.0", Body: bodyOf(other), Cookie: own})
 	if w.Code != 200 || len(w.Header()["Set-Cookie"]) != 0 || w.Header().Get("Clear-Site-Data") != "" {
-		t.Errorf("logging out another took one's own cookie: %v", w.Header())
+		t.Errorf("logging out another session failed or cleared the caller's cookie: %v", w.Header())
 	}
 	w = r.Do(apitest.Request{Path: "/sessions/?_action=logout", Version: "2.0", Cookie: own})
 	for name, want := range map[string]string{
@@ -266,7 +265,7 @@ func TestLogoutHeaders(t *testing.T) {
 	}
 }
 
-// A logout takes away what would let the browser in again, by whatever name, and nothing else.
+// Logout clears the session cookie and all persistent login cookies, whatever their names. Other cookies remain.
 func TestLogoutForgetsTheBrowser(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "demo")
@@ -279,21 +278,20 @@ func TestLogoutForgetsTheBrowser(t *testing.T) {
 		for _, line := range w.Header()["Set-Cookie"] {
 			name, rest, _ := strings.Cut(line, "=")
 			if names = append(names, name); !strings.HasPrefix(rest, "LOGOUT; Expires=Thu, 01 Jan 1970") {
-				t.Errorf("it sets %s", line)
+				t.Errorf("logout sets a cookie instead of clearing it: %s", line)
 			}
 		}
 		if want := []string{"iPlanetDirectoryPro", "session-jwt", "stay"}; w.Code != 200 || !slices.Equal(names, want) {
-			t.Errorf("%d, %v are taken away, want %v", w.Code, names, want)
+			t.Errorf("status %d, cleared the cookies %v, want %v", w.Code, names, want)
 		}
 		if want := []string{remembers, remembers}; !slices.Equal(r.Store.RevokedCookies, want) {
-			t.Errorf("%q have ended, want %q", r.Store.RevokedCookies, want)
+			t.Errorf("revoked the cookies %q, want %q", r.Store.RevokedCookies, want)
 		}
 		r.Store.RevokedCookies = nil
 	}
 }
 
-// Of handles that are named together each is told for itself, unless nothing is
-// known of any.
+// logoutByHandle reports a result for each handle, and returns 503 only if the outcome of every handle is unknown.
 func TestLogoutByHandleTellsOfEach(t *testing.T) {
 	r := apitest.New(t)
 	_, first := r.Login("/", "demo")

@@ -10,8 +10,8 @@ import (
 	"sojourn/http/api/apitest"
 )
 
-// The two benchmarks differ in nothing but the handler: the same body, the same
-// bare ResponseWriter. Compare them in one run:
+// The two benchmarks differ only in the handler: they use the same body and the same minimal ResponseWriter.
+// Compare them in one run:
 //
 //	go test -run '^$' -bench 'Validate|Echo' -benchmem ./http/api/session
 
@@ -31,7 +31,7 @@ type echoed struct {
 	TokenID string `json:"tokenId"`
 }
 
-// echoJSON is the yardstick: net/http, JSON in, JSON out.
+// echoJSON is the baseline: a plain net/http handler that decodes and encodes JSON.
 func echoJSON(w http.ResponseWriter, r *http.Request) {
 	var body echoed
 	if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
@@ -63,7 +63,7 @@ func benchmark(b *testing.B, h http.Handler, r *apitest.Rig) {
 		h.ServeHTTP(w, q)
 	}
 	if w.n == 0 {
-		b.Fatal("no answer")
+		b.Fatal("the handler wrote no response")
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"sojourn/http/api/apitest"
 )
 
-// A browser that asks for a stream which it cannot have now is told when to ask again:
-// answered with a 503, it would never do so. Others are answered as ever.
+// When no stream is available, a browser gets a 200 with a retry delay, because EventSource never reconnects after
+// a 503. Other clients get the usual error.
 func TestBrowsersComeAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full := errors.New("too many")
@@ -33,16 +33,16 @@ func TestBrowsersComeAgain(t *testing.T) {
 			pauses[got[0]] = true
 		}
 		if len(pauses) < 10 {
-			t.Errorf("all come at once: %v", pauses)
+			t.Errorf("the retry delays are not all different, so browsers would reconnect together: %v", pauses)
 		}
 		browser["Cookie"] = "iPlanetDirectoryPro=x"
 		if l := listen(t, r, "/realms/root/realms/alpha", browser); l.status != 401 {
-			t.Errorf("a session that is over: %d", l.status)
+			t.Errorf("an invalid session: got status %d, want 401", l.status)
 		}
 		operator := apitest.Bearer(apitest.OperatorToken)
 		operator["Accept"] = "text/event-stream"
 		if l := listen(t, r, "", operator); l.status != 503 {
-			t.Errorf("the operator: %d", l.status)
+			t.Errorf("the operator: got status %d, want 503", l.status)
 		}
 	})
 }

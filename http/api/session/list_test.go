@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// slowList is a store that never finds what it lists.
+// slowList is a store whose ListByUser blocks until the context ends.
 type (
 	store    = *apitest.Sessions
 	slowList struct{ store }
@@ -23,7 +23,7 @@ func (slowList) ListByUser(ctx context.Context, _ realm.Name, _ string, _ sessio
 	return nil, context.Cause(ctx)
 }
 
-// Sessions are looked for as long as the settings say, and no longer.
+// A session query times out after the realm's SessionListTimeout.
 func TestSessionListTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := apitest.New(t, func(c *apitest.Config) {

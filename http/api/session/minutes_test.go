@@ -14,7 +14,7 @@ func TestMinutes(t *testing.T) {
 		realm.Forever: noLimit, math.MaxInt64 / time.Minute * time.Minute: noLimit, math.MaxInt64: noLimit,
 	} {
 		if got := limitMinutes(d); got != want {
-			t.Errorf("%s are %d minutes, want %d", d, got, want)
+			t.Errorf("limitMinutes(%s) = %d, want %d", d, got, want)
 		}
 	}
 }

@@ -19,12 +19,12 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// listening is a client of a stream of notifications, in a bubble of virtual time.
+// listening is a client of a notification stream, for use in a synctest bubble.
 type listening struct {
 	t      *testing.T
 	status int
 	header http.Header
-	lines  chan string // all that came, an event or comment each
+	lines  chan string // the received events and comments, one per element
 	leave  context.CancelFunc
 	done   chan struct{} // closed when the handler has returned
 }
@@ -41,7 +41,7 @@ func (p *pipe) WriteHeader(status int)      { p.began(status) }
 func (p *pipe) Write(b []byte) (int, error) { return p.w.Write(b) }
 func (p *pipe) Flush()                      {}
 
-// listen opens a stream of a rig whose feed is rig.changes.
+// listen opens a notification stream on a rig from changesRig.
 func listen(t *testing.T, r *apitest.Rig, path string, header map[string]string) *listening {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -67,7 +67,7 @@ func listen(t *testing.T, r *apitest.Rig, path string, header map[string]string)
 			l.lines <- strings.Join(event, "|")
 			event = nil
 		}
-		if len(event) > 0 { // no stream: an answer
+		if len(event) > 0 { // an ordinary response body, not a stream
 			l.lines <- strings.Join(event, "|")
 		}
 	}()
@@ -80,7 +80,7 @@ func listen(t *testing.T, r *apitest.Rig, path string, header map[string]string)
 	return l
 }
 
-// heard is what came since, without waiting.
+// heard returns the events received since the last call, followed by "END" if the stream has ended.
 func (l *listening) heard() (all []string) {
 	synctest.Wait()
 	for {
@@ -100,16 +100,16 @@ func (l *listening) want(what string, want ...string) {
 	l.t.Helper()
 	got := l.heard()
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
-		l.t.Errorf("%s: heard\n%s\nwant\n%s", what, strings.Join(got, "\n"), strings.Join(want, "\n"))
+		l.t.Errorf("%s: received\n%s\nwant\n%s", what, strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
-// beat is how often a quiet stream says that it is there.
+// beat is the interval between keep-alive comments on an idle stream.
 const beat = 15 * time.Second
 
 const hello = ": sojourn|retry: 2000"
 
-// changesRig is a rig with a feed of so many changes.
+// changesRig returns a rig and its feed of session events, which retains the last kept events.
 func changesRig(t *testing.T, kept int, edits ...func(*apitest.Config)) (*apitest.Rig, *sessions.Feed) {
 	t.Helper()
 	f := sessions.NewFeed(kept)
@@ -160,7 +160,7 @@ func TestNotificationsOfARealm(t *testing.T) {
 	})
 }
 
-// Who has a role hears of all sessions, until it is taken away.
+// A user with a role is notified about all sessions, until the role is removed.
 func TestNotificationsByRole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, f := changesRig(t, 100)
@@ -171,7 +171,7 @@ func TestNotificationsByRole(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		f.Publish(endOf(1, alpha, session.Logout))
 		if got := l.heard(); len(got) != 2 || !strings.Contains(got[1], "bjensen") {
-			t.Errorf("a reader heard %q", got)
+			t.Errorf("a reader received %q, want the event for bjensen's session", got)
 		}
 		delete(r.Users.All["/alpha"], "wall")
 		time.Sleep(2 * time.Second)
@@ -180,7 +180,7 @@ func TestNotificationsByRole(t *testing.T) {
 	})
 }
 
-// Who has no role hears of the own session alone.
+// A user without a role is notified only about the session that opened the stream.
 func TestNotificationsOfOneself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, f := changesRig(t, 100)
@@ -190,7 +190,7 @@ func TestNotificationsOfOneself(t *testing.T) {
 		f.Publish(endOf(1, other, session.Logout))
 		f.Publish(endOf(2, session.Session{ID: session.ID{9}}, session.Logout))
 		l.want("of others", hello)
-		f.Publish(endOf(3, session.Session{ID: own.ID}, session.Destroyed)) // as of a client-side one
+		f.Publish(endOf(3, session.Session{ID: own.ID}, session.Destroyed)) // only the ID, as for a client-side session
 		l.want("of oneself", hello[:0]+`event: ended|id: 3.0|data: {"reason":"DESTROY","sessionHandle":"`+string(own.ID.Handle())+`","timestamp":"2026-03-01T12:00:00Z"}`,
 			`event: over|data: {"reason":"the session has ended"}`, "END")
 		kept, holder := r.Login("/alpha", "bjensen", func(s *session.Session) { s.ClientSide = true })
@@ -198,7 +198,7 @@ func TestNotificationsOfOneself(t *testing.T) {
 		f.Publish(endOf(4, session.Session{ID: holder.ID}, session.Destroyed))
 		short := string(holder.ID.Handle()[:len(holder.ID.Handle())-1])
 		if got := strings.Join(l.heard(), ""); !strings.Contains(got, `"sessionHandle":"`+string(holder.Handle())+`"`) || !strings.HasPrefix(string(holder.Handle()), short) {
-			t.Errorf("the holder %s heard %s", holder.Handle(), got)
+			t.Errorf("the client-side session %s received %s, want an event with its handle", holder.Handle(), got)
 		}
 		for name, header := range map[string]map[string]string{"a stranger": nil, "a wrong bearer": apitest.Bearer("wrong"), "a dead token": {"iPlanetDirectoryPro": "x"}} {
 			if w := listen(t, r, "", header); w.status != 401 {
@@ -208,8 +208,8 @@ func TestNotificationsOfOneself(t *testing.T) {
 	})
 }
 
-// A session that ends unnoticed ends its stream at the next look; so does a
-// member that cannot know.
+// A stream ends at its next periodic check if its session has ended without an event, or if the member cannot
+// verify the session.
 func TestNotificationsEndWithTheirReason(t *testing.T) {
 	for name, tt := range map[string]struct {
 		spoil func(*apitest.Rig, session.Session)
@@ -234,14 +234,14 @@ func TestNotificationsEndWithTheirReason(t *testing.T) {
 				time.Sleep(beat)
 				got := l.heard()
 				if n := len(got); n < 2 || got[n-1] != "END" || got[n-2] != `event: over|data: {"reason":"`+tt.why+`"}` {
-					t.Errorf("heard %q", got)
+					t.Errorf("received %q, want the stream to end with the reason", got)
 				}
 			})
 		})
 	}
 }
 
-// Changes of properties are told where the realm says so, by their names.
+// Property changes are reported, with the property names, if the realm enables these notifications.
 func TestNotificationsOfProperties(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, f := changesRig(t, 100)
@@ -256,27 +256,27 @@ func TestNotificationsOfProperties(t *testing.T) {
 			got := l.heard()
 			for _, line := range got {
 				if !strings.HasPrefix(line, "event: changed|") || !strings.Contains(line, `"properties":["`+strings.Join(names, `","`)+`"]`) {
-					t.Errorf("a change of %q is told as %s", names, line)
+					t.Errorf("a change of %q was reported as %s", names, line)
 				}
 			}
 			return len(got)
 		}
 		if change("a") != 0 {
-			t.Error("told though notifications are off")
+			t.Error("a change was reported although notifications are off")
 		}
 		settings.NotifiesProperties = true
 		if change("a", "b") != 1 {
-			t.Error("not told though every property is to be")
+			t.Error("a change was not reported although notifications are on for all properties")
 		}
 		settings.NotifiedProperties = []string{"b"}
 		if change("a") != 0 || change("a", "b") != 1 {
-			t.Error("told of others than those in the list, or not of those")
+			t.Error("with a list of properties, an unlisted change was reported or a listed one was not")
 		}
 	})
 }
 
-// A stream goes on where another, here or at another member, ended; who cannot be
-// told what was missed, or is too slow, is told so.
+// A stream resumes after the Last-Event-ID of an earlier stream, which may have come from another member. A client
+// is notified if its missed events cannot be replayed, or if it is too slow.
 func TestNotificationsResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, f := changesRig(t, 3)
@@ -313,12 +313,12 @@ func TestNotificationsResume(t *testing.T) {
 		slow := listen(t, r, "/realms/root/realms/alpha", apitest.Bearer(apitest.OperatorToken))
 		f.MarkGap()
 		if got, want := ids(slow), begin+", missed data: {}, retry: 2000 , over data: {\"reason\":\"the client is too slow\"}, END "; got != want {
-			t.Errorf("one that missed something: %s, want %s", got, want)
+			t.Errorf("a client that missed events: got %s, want %s", got, want)
 		}
 	})
 }
 
-// No more streams are open than may be.
+// A stream beyond the server's limit is rejected with 503.
 func TestNotificationsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := changesRig(t, 3, func(c *apitest.Config) {
@@ -326,13 +326,13 @@ func TestNotificationsAreLimited(t *testing.T) {
 		})
 		l := listen(t, r, "", apitest.Bearer(apitest.OperatorToken))
 		if l.status != 503 || l.header.Get("Retry-After") == "" {
-			t.Errorf("one more: %d, %v", l.status, l.header)
+			t.Errorf("a stream over the limit: got %d, %v; want 503 with Retry-After", l.status, l.header)
 		}
 	})
 }
 
-// A session has a few streams at a time, and another when one of them ends; who
-// may do more is preferred among all.
+// A session may have four streams at a time, and can open another when one ends. Streams of administrators and the
+// operator have priority under the server's overall limit.
 func TestNotificationsOfOneSessionAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var preferred []bool
@@ -354,12 +354,12 @@ func TestNotificationsOfOneSessionAreLimited(t *testing.T) {
 			last = open(of(token))
 		}
 		if l := open(of(token)); last.status != 200 || l.status != 503 || l.header.Get("Retry-After") == "" {
-			t.Errorf("the last: %d, one more: %d, %v", last.status, l.status, l.header)
+			t.Errorf("the last allowed stream got %d and the next got %d, %v; want 200, then 503 with Retry-After", last.status, l.status, l.header)
 		}
 		last.leave()
 		<-last.done
 		if l := open(of(token)); l.status != 200 {
-			t.Errorf("in the place of one that left: %d", l.status)
+			t.Errorf("a new stream after one was closed: got status %d, want 200", l.status)
 		}
 		for name, header := range map[string]map[string]string{"another session": of(another), "an administrator": of(admin), "the operator": apitest.Bearer(apitest.OperatorToken)} {
 			preferred = nil

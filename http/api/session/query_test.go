@@ -70,8 +70,8 @@ func TestQuerySessions(t *testing.T) {
 	}
 }
 
-// Whatever is logged in and out between two pages, a session that is there all the
-// while is listed once, and none is listed twice.
+// Whatever logins and logouts happen between pages, a session that exists throughout is listed once, and no
+// session is listed twice.
 func TestPagesOfSessions(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := apitest.New(t)
@@ -137,14 +137,14 @@ func TestPagesOfSessions(t *testing.T) {
 func TestQueryOfSessionsUnavailable(t *testing.T) {
 	r := apitest.New(t)
 	r.Store.Fail = &unavailable.Error{Reason: "no lease"}
-	want := strings.Replace(apitest.Unavailable, `"message":"Service Unavailable"`, `"message":"no lease"`, 1) // operators are told why
+	want := strings.Replace(apitest.Unavailable, `"message":"Service Unavailable"`, `"message":"no lease"`, 1) // operators see the reason
 	for _, filter := range []string{"true", `username eq "x"`, `sessionHandle eq "shandle:AAAAAAAAAAAAAAAAAAAAAA"`} {
 		r.Expect(filter, apitest.Request{Method: "GET", Path: "/sessions?_queryFilter=" + url.QueryEscape(filter), Header: apitest.Bearer(apitest.OperatorToken)}, 503, want)
 	}
 }
 
-// Who one is the session says: people look after their own while the directory is away that knows of
-// roles, and others hear that nobody can tell.
+// Users can manage their own sessions while the LDAP directory is unavailable, because the session identifies the
+// user. Access to other users' sessions needs a role from the directory, and returns 503.
 func TestOwnSessionsWithoutTheDirectory(t *testing.T) {
 	var revoked []string
 	r := apitest.New(t, func(c *apitest.Config) {
@@ -176,7 +176,7 @@ func TestOwnSessionsWithoutTheDirectory(t *testing.T) {
 		}
 	}
 	if !slices.Equal(revoked, []string{"demo"}) {
-		t.Errorf("the markers of %q have moved", revoked)
+		t.Errorf("the revocation markers of %q were updated, want only demo's", revoked)
 	}
 }
 
@@ -220,7 +220,7 @@ func TestClientSideSession(t *testing.T) {
 	r.Expect("after it", apitest.Request{Path: path + "validate", Version: "4.0", Cookie: token}, 200, `{"valid":false}`)
 }
 
-// An account that is closed has no sessions; one that is only changed keeps them.
+// Disabling or deleting an account ends its sessions. Other changes do not.
 func TestClosedAccountsLoseSessions(t *testing.T) {
 	r := apitest.New(t)
 	operator := apitest.Bearer(apitest.OperatorToken)
@@ -234,11 +234,11 @@ func TestClosedAccountsLoseSessions(t *testing.T) {
 	r.Store.Fail = errors.New("sessions are not asked about")
 	r.Do(apitest.Request{Method: "PUT", Path: path + "/kept", Header: operator, Body: `{"mail":"kept@example.com","inetUserStatus":"Active"}`})
 	if w := r.Do(apitest.Request{Method: "PUT", Path: path + "/demo", Header: operator, Body: `{"inetUserStatus":"Inactive"}`}); w.Code != 500 {
-		t.Errorf("an account was closed and its sessions were not: %d %s", w.Code, w.Body)
+		t.Errorf("disabling an account whose sessions cannot be ended: got %d %s, want 500", w.Code, w.Body)
 	}
 	r.Store.Fail = nil
 	if w := r.Do(apitest.Request{Method: "PUT", Path: path + "/demo", Header: operator, Body: `{"inetUserStatus":"Inactive"}`}); w.Code != 200 {
-		t.Errorf("closed again: %d %s", w.Code, w.Body)
+		t.Errorf("disabling the account again: %d %s", w.Code, w.Body)
 	}
 	if w := r.Do(apitest.Request{Method: "DELETE", Path: path + "/gone", Header: operator}); w.Code != 200 {
 		t.Errorf("deleted: %d %s", w.Code, w.Body)
@@ -252,6 +252,6 @@ func TestClosedAccountsLoseSessions(t *testing.T) {
 	// An import ends sessions both before and after the change, in case it is interrupted.
 	want := []string{"demo by operator", "demo by operator", "gone by operator", "again by operator", "again by operator"}
 	if fmt.Sprint(r.Store.Expelled) != fmt.Sprint(want) {
-		t.Errorf("expelled %v, want %v", r.Store.Expelled, want)
+		t.Errorf("ended the sessions of %v, want %v", r.Store.Expelled, want)
 	}
 }

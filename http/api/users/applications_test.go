@@ -12,8 +12,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// People see what they have let applications have, in their language, and take it back; nobody
-// does so for another.
+// Users can list, in their language, the access that they granted to applications, and can revoke it. An ordinary
+// user cannot do so for another user.
 func TestApplications(t *testing.T) {
 	r := apitest.New(t)
 	r.Realms["/alpha"].Provider = &realm.Provider{Scopes: map[string]map[string]string{"profile": {"en": "Your name", "de": "Ihr Name"}}}
@@ -54,7 +54,7 @@ func TestApplications(t *testing.T) {
 		r.Expect(s.name, apitest.Request{Method: s.method, Path: path + s.path, Cookie: s.as, Header: map[string]string{"Accept-Language": "de"}}, s.status, s.want)
 	}
 	if len(r.Grants.All) != 4 {
-		t.Errorf("left are %v", r.Grants.All)
+		t.Errorf("the remaining grants are %v, want 4", r.Grants.All)
 	}
 }
 

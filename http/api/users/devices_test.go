@@ -21,7 +21,8 @@ import (
 
 const devicesPath = "/realms/root/realms/alpha/users/bjensen/devices/"
 
-// withDevices is a rig with a user who has a device of each kind.
+// withDevices returns a rig with a user who has passkeys, an authenticator app, a bound device and a device
+// profile.
 func withDevices(t *testing.T, edit ...func(*apitest.Config)) *apitest.Rig {
 	t.Helper()
 	r := apitest.New(t, edit...)
@@ -45,7 +46,7 @@ func listOf(devices ...string) string {
 	return fmt.Sprintf(`{"result":[%s],"resultCount":%d%s`, strings.Join(devices, ","), len(devices), apitest.PageEnd)
 }
 
-// People see their devices, without what these log in by, and may rename and remove them.
+// Users can list, rename and remove their devices. Responses omit the devices' keys and secrets.
 func TestDevices(t *testing.T) {
 	const (
 		phone  = `{"_id":"w1","_rev":"#","createdDate":1000,"credentialId":"AQ","deviceName":"Phone","lastAccessDate":0,"recoveryCodesLeft":1,"uuid":"w1"}`
@@ -92,7 +93,7 @@ func TestDevices(t *testing.T) {
 	}
 	const kept = `{"createdDate":1000,"credentialId":"AQ","deviceName":"Old phone","key":{"kty":"EC","alg":"ES256","x":"secret"},"later":[1],"recoveryCodes":["hash1","used hash2","code hash3"],"signCount":3,"uuid":"w1"}`
 	if got := r.Users.All["/alpha"]["bjensen"].Attributes["webauthnDeviceProfiles"]; len(got) != 2 || got[0] != "sealed by AM" || got[1] != kept {
-		t.Errorf("stored are %q", got)
+		t.Errorf("unexpected stored passkeys: %q", got)
 	}
 	other, _ := r.Login("/alpha", "scarter")
 	r.Expect("somebody else's", apitest.Request{Method: "GET", Path: devicesPath + "2fa/webauthn?_queryFilter=true", Cookie: other}, 403, apitest.MissingRoleBody("reader", "in the realm /alpha"))
@@ -119,7 +120,7 @@ func TestRecoveryCodes(t *testing.T) {
 	}
 	device := factor.Devices(stored, factor.WebAuthn)[0]
 	if used, _ := device.UseRecoveryCode(answer.Codes[3], "a"); !used || device.Key == nil || device.SignCount != 3 {
-		t.Errorf("%+v does not take a code", device)
+		t.Errorf("device %+v rejected a recovery code, or lost its key or counter", device)
 	}
 	change, err := device.StoreChange(r.Users.All["/alpha"]["bjensen"], factor.WebAuthn, r.Now)
 	if err != nil {
@@ -134,7 +135,7 @@ func TestRecoveryCodes(t *testing.T) {
 	}
 }
 
-// beaten is a store in which somebody else is always faster, until first has nothing to do.
+// beaten is a store that simulates concurrent writers: it applies the next change from first before each update.
 type beaten struct {
 	*apitest.Users
 
@@ -152,7 +153,7 @@ func (b *beaten) Update(ctx context.Context, in realm.Name, name string, c ident
 	return b.UpdateIdentity(ctx, in, name, c)
 }
 
-// Of two changes at once both are kept.
+// Concurrent changes to a user's devices do not overwrite each other.
 func TestDevicesAtOnce(t *testing.T) {
 	var store beaten
 	r := withDevices(t, func(c *apitest.Config) {
@@ -170,7 +171,7 @@ func TestDevicesAtOnce(t *testing.T) {
 	}
 	who := r.Users.All["/alpha"]["bjensen"]
 	if left := factor.Devices(who, factor.WebAuthn); len(left) != 2 || left[0].UUID != "w2" || left[1].UUID != "w3" || len(who.Attributes["sn"]) != 1 {
-		t.Errorf("stored is %+v", who.Attributes)
+		t.Errorf("a concurrent change was lost: the stored attributes are %+v", who.Attributes)
 	}
 }
 
@@ -238,8 +239,8 @@ func TestFreshLogin(t *testing.T) {
 	ask("by an administrator", admin, http.StatusOK, "")
 }
 
-// What an authenticator app shares with the server is told to nobody, and stays when an
-// administrator sends a profile back without it.
+// The shared secret of an authenticator app is never returned, and is preserved when an administrator writes a
+// profile back without it.
 func TestSecretsOfAppsAreKept(t *testing.T) {
 	r := withDevices(t)
 	ask := func(method, path, body string) string {
@@ -256,7 +257,7 @@ func TestSecretsOfAppsAreKept(t *testing.T) {
 	}
 	ask("PUT", "/bjensen", profile)
 	if kept := r.Users.All["/alpha"]["bjensen"].Attributes["oathDeviceProfiles"]; len(kept) != 1 {
-		t.Errorf("kept are %q", kept)
+		t.Errorf("the stored authenticator apps are %q, want 1", kept)
 	}
 	for filter, found := range map[string]bool{`oathDeviceProfiles+pr`: true, `oathDeviceProfiles+co+"sharedSecret"`: false} {
 		if list := ask("GET", "?_queryFilter="+filter, ""); strings.Contains(list, `"bjensen"`) != found || strings.Contains(list, "sharedSecret") {

@@ -12,12 +12,12 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// What an export writes of a realm, an import into another makes the same users of.
+// Importing the export of one realm into another realm creates the same users.
 func TestExportIsImported(t *testing.T) {
 	const cheap = "$2b$04$j8Qp2NF7euw7lXorOZafQezPhKHwqyRWcGw.67sOsl4NnIt5FqMhO"
 	r := apitest.New(t)
 	was := map[string]identity.Identity{}
-	for n := range 2500 { // some pages
+	for n := range 2500 { // several pages
 		i := identity.Identity{Realm: realm.Root, Name: fmt.Sprintf("User%04d", n), Hash: cheap, Status: identity.Active, Attributes: map[string][]string{"mail": {"a@example.com", "<b>\u2028"}}}
 		switch n {
 		case 0:
@@ -57,11 +57,12 @@ func TestExportIsImported(t *testing.T) {
 		t.Errorf("without secrets: %.300s", plain)
 	}
 	if want := []realm.Name{realm.Root, realm.Root}; !slices.Equal(r.Users.Exports, want) {
-		t.Errorf("noted: %v", r.Users.Exports)
+		t.Errorf("recorded the exports %v, want two of the root realm", r.Users.Exports)
 	}
 }
 
-// Hashes are for administrators of the realm alone, and what no import takes is named.
+// Only administrators of the realm may export, because an export contains password hashes. The export lists the
+// attributes that it omits because an import would not accept them.
 func TestExportRefusesAndNames(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/alpha", "bjensen")
@@ -80,6 +81,6 @@ func TestExportRefusesAndNames(t *testing.T) {
 	who["bjensen"] = identity.Identity{Realm: "/alpha", Name: "bjensen", RealmAdmin: true, Attributes: map[string][]string{"objectClass": {"x"}, "_x": {"y"}}}
 	r.Expect("an administrator", apitest.Request{Path: path, Cookie: token}, 200, `{"_admin":true,"_left":["_x","objectClass"],"entryUUID":["d5c7d9be-9ce8-5a03-a8f0-ba0a2c9761e6"],"inetUserStatus":"Active","username":"bjensen"}`+"\n")
 	if w := r.Do(apitest.Request{Path: "/users?_action=export", Cookie: token}); w.Code != 403 {
-		t.Errorf("the realm above: %d", w.Code)
+		t.Errorf("exporting the parent realm: got status %d, want 403", w.Code)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// directory is one that has the users of every realm.
+// directory is a fake user store that returns the same entries for every realm.
 type directory struct {
 	users.Store
 	entries map[string]identity.Identity
@@ -25,7 +25,7 @@ func (d directory) Identity(_ context.Context, _ realm.Name, name string) (ident
 	return identity.Identity{}, identity.ErrNotFound
 }
 
-// Everybody may read the own profile, without what logs in, and nobody else's.
+// Users can read their own profile, without its credentials. Users without a role cannot read other profiles.
 func TestOwnProfile(t *testing.T) {
 	const path = "/realms/root/realms/alpha/users/"
 	r := apitest.New(t)
@@ -64,7 +64,8 @@ func TestOwnProfile(t *testing.T) {
 		`{"_id":"dora","_rev":"#","realm":"/alpha","username":"dora","_noPassword":true,"inetUserStatus":["Active"]}`)
 }
 
-// People change what their realm lets them of the own profile, and administrators the rest.
+// Users can change the attributes of their own profile that the realm allows. Other changes require an
+// administrator.
 func TestChangeOwnProfile(t *testing.T) {
 	const path = "/realms/root/realms/alpha/users/bjensen"
 	refused := func(message string) string {
@@ -115,7 +116,7 @@ func TestChangeOwnProfile(t *testing.T) {
 		r.Expect(s.name+", by another", apitest.Request{Method: s.method, Path: path, Body: s.body, Header: s.header, Cookie: other}, 403, apitest.MissingRoleBody(role, "in the realm /alpha"))
 	}
 	if now := r.Users.All["/alpha"]["bjensen"]; now.Hash != who.Hash || now.Attributes["kbaInfo"][0] != "secret" {
-		t.Errorf("stored is %+v", now)
+		t.Errorf("the password or kbaInfo changed: the stored user is %+v", now)
 	}
 	r.Now = r.Now.Add(20 * time.Minute)
 	r.Expect("a phone, long after the login", apitest.Request{Method: "PUT", Path: path, Body: `{"telephoneNumber":"3"}`, Cookie: token}, 403, staleLogin)
@@ -123,7 +124,8 @@ func TestChangeOwnProfile(t *testing.T) {
 		shown(`"mail":["b@example.com"],"sn":["Jensen"],"telephoneNumber":["1","2"]`))
 }
 
-// A patch may change what an administrator may.
+// PATCH supports add, remove and replace on anything that an administrator may change, and rejects invalid
+// patches.
 func TestPatch(t *testing.T) {
 	r := apitest.New(t)
 	who := identity.Identity{Realm: "/", Name: "bob", Status: identity.Active, Attributes: map[string][]string{"mail": {"a", "b", "c"}, "sn": {"B"}}}
@@ -157,12 +159,13 @@ func TestPatch(t *testing.T) {
 		Body: `[{"operation":"replace","field":"/password","value":"Ch4ng31t"},{"operation":"replace","field":"/inetUserStatus","value":"Inactive"}]`,
 	})
 	if now := r.Users.All["/"]["bob"]; w.Code != 200 || string(now.Hash) != "hash of Ch4ng31t" || now.Status != identity.Inactive || len(now.Attributes["password"]) > 0 {
-		t.Errorf("%d %s, stored is %+v", w.Code, w.Body, now)
+		t.Errorf("%d %s, the stored user is %+v", w.Code, w.Body, now)
 	}
 	r.Expect("nobody", apitest.Request{Method: "PATCH", Path: "/users/eve", Body: `[]`, Header: apitest.Bearer(apitest.OperatorToken)}, 404, apitest.NotFound)
 }
 
-// Where the realm lets them, people delete their accounts, and nobody is signed in then.
+// If the realm allows it, users can delete their own account after a recent login. The deletion ends their
+// sessions.
 func TestDeleteOwnAccount(t *testing.T) {
 	settings := realm.DefaultSettings()
 	r := apitest.New(t, func(c *apitest.Config) { c.API.Realms = apitest.Realms{"/": &settings, "/alpha": &settings} })
@@ -178,6 +181,6 @@ func TestDeleteOwnAccount(t *testing.T) {
 	r.Now = apitest.Noon
 	w := r.Do(remove)
 	if _, there := r.Users.All["/alpha"]["bjensen"]; w.Code != 200 || there || len(r.Store.All) != 0 || !strings.Contains(w.Header().Get("Set-Cookie"), "iPlanetDirectoryPro=LOGOUT") {
-		t.Errorf("%d %s %v, it is there: %t", w.Code, w.Body, w.Header(), there)
+		t.Errorf("%d %s %v, the user still exists: %t", w.Code, w.Body, w.Header(), there)
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 const alpha = "/realms/root/realms/alpha/users/"
 
-// desk is a rig with ann and somebody of the support desk, who is signed in.
+// desk returns a rig with the user ann, and the session token of a user with the support role.
 func desk(t *testing.T, ann identity.Identity) (*apitest.Rig, session.TokenID) {
 	t.Helper()
 	r := apitest.New(t)
@@ -28,8 +28,8 @@ func desk(t *testing.T, ann identity.Identity) (*apitest.Rig, session.TokenID) {
 	return r, token
 }
 
-// Support gives a password that has to be changed and ends locks, and changes nothing else, however
-// the request spells it.
+// The support role can set a temporary password and unlock an account. It can change nothing else, however the
+// request spells the attributes.
 func TestWhatSupportChanges(t *testing.T) {
 	for body, want := range map[string]int{
 		`{"username":"ann","userpassword":"Spring-Horse-8","pwdReset":["TRUE"]}`:       200,
@@ -62,24 +62,24 @@ func TestWhatSupportChanges(t *testing.T) {
 		}
 		now, gives := r.Users.All["/alpha"]["ann"], want == 200 && strings.Contains(strings.ToLower(body), "password")
 		if now.MustChangePassword() != gives || (now.Hash == "hash of Spring-Horse-8") != gives || len(now.Attributes["mail"]) != 1 || len(now.Attributes["sn"]) != 1 {
-			t.Errorf("%s leaves %+v", body, now)
+			t.Errorf("%s: unexpected stored user %+v", body, now)
 		}
 		if _, err := r.Store.Session(t.Context(), theirs); (err != nil) != gives {
-			t.Errorf("%s: the session: %v", body, err)
+			t.Errorf("%s: looking up ann's session gives %v; only a new password should end it", body, err)
 		}
 	}
 }
 
-// An agent is no person who cannot log in: applications stand behind it.
+// The support role cannot reset an agent's password, because applications depend on it.
 func TestSupportLeavesAgentsAlone(t *testing.T) {
 	r, token := desk(t, identity.Identity{Hash: "hash of old", Attributes: map[string][]string{"agentType": {"WebAgent"}}})
 	a := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`, Cookie: token})
 	if now := r.Users.All["/alpha"]["ann"]; a.Code != 403 || now.Hash != "hash of old" || now.MustChangePassword() {
-		t.Errorf("%d %s leaves %+v", a.Code, a.Body, now)
+		t.Errorf("got %d %s and the stored agent %+v, want 403 and no change", a.Code, a.Body, now)
 	}
 }
 
-// Whether a new password leaves sessions the realm says, and not support.
+// The realm's settings, not the support user's request, decide whether sessions survive a password reset.
 func TestSessionsAfterSupport(t *testing.T) {
 	const body = `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`
 	r, token := desk(t, identity.Identity{})
@@ -90,11 +90,12 @@ func TestSessionsAfterSupport(t *testing.T) {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	if _, err := r.Store.Session(t.Context(), theirs); err != nil {
-		t.Errorf("the session: %v", err)
+		t.Errorf("the session did not survive although the realm keeps sessions: %v", err)
 	}
 }
 
-// Support ends locks of either kind, and lets nobody in whom an administrator keeps out.
+// The support role can lift temporary and permanent lockouts, but cannot enable an account that an administrator
+// disabled.
 func TestSupportEndsLocks(t *testing.T) {
 	for name, tt := range map[string]struct {
 		ann  identity.Identity
@@ -108,7 +109,7 @@ func TestSupportEndsLocks(t *testing.T) {
 		r, token := desk(t, tt.ann)
 		w := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Active"}`, Cookie: token})
 		if now := r.Users.All["/alpha"]["ann"]; w.Code != tt.want || now.Locked(r.Now) != (tt.want == 403 && tt.ann.Locked(r.Now)) {
-			t.Errorf("%s: %d %s, and left %+v", name, w.Code, w.Body, now)
+			t.Errorf("%s: %d %s, the stored user is %+v", name, w.Code, w.Body, now)
 		}
 	}
 	r, token := desk(t, identity.Identity{Status: identity.Inactive, Failures: identity.Failures{Count: 5, Locks: 1}})
@@ -120,8 +121,8 @@ func TestSupportEndsLocks(t *testing.T) {
 	}
 }
 
-// Readers and support see profiles without what lets in, what may, and where somebody was, and a
-// filter finds nobody by it.
+// The reader and support roles see profiles without credentials, attributes that may be secret, or device
+// locations. A query filter does not match on these values either.
 func TestWhatReadersSee(t *testing.T) {
 	ann := identity.Identity{Attributes: map[string][]string{
 		"mail": {"ann@example.com"}, "kbaInfo": {"blue"}, "resetToken": {"tok-1"}, "apiKey": {"tok-1"}, "webauthnDeviceProfiles": {`{"uuid":"1","key":"k"}`},
@@ -139,14 +140,15 @@ func TestWhatReadersSee(t *testing.T) {
 	}
 	for _, filter := range []string{"kbaInfo+co+%22bl%22", "resetToken+pr", "deviceProfiles+co+%2251%22"} {
 		if got := find(filter); strings.Contains(got, "ann") {
-			t.Errorf("found by %s: %s", filter, got)
+			t.Errorf("the filter %s matched a hidden attribute: %s", filter, got)
 		}
 	}
 	r.Expect("where a device was", apitest.Request{Method: "GET", Path: alpha + "ann/devices/profile/d", Cookie: support}, 200,
 		`{"_id":"d","_rev":"#","alias":"Phone","identifier":"d","lastSelectedDate":1}`)
 }
 
-// Who cannot be asked for the role is no less than somebody without one: nobody knows.
+// If the caller's role cannot be looked up, the response is 503. The caller is not treated as a user without a
+// role.
 func TestRoleThatNobodyKnows(t *testing.T) {
 	r, token := desk(t, identity.Identity{})
 	r.Users.Fail = identity.ErrUnavailable

@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// rigWithIDs has ann with an ID and a link, and old, an account of release 0.1.0.
+// rigWithIDs returns a rig with two users: ann, who has an ID and a link, and old, an account of release 0.1.0.
 func rigWithIDs(t *testing.T, edit ...func(*apitest.Config)) *apitest.Rig {
 	t.Helper()
 	r := apitest.New(t, edit...)

@@ -29,7 +29,7 @@ func TestIDFromSession(t *testing.T) {
 	}
 }
 
-// Who ends elsewhere than at the application does not learn why; the operator does, once.
+// Users are not told why their goto URL was ignored, so the server logs the reason, once for each origin.
 func TestGotoPassedOver(t *testing.T) {
 	var log bytes.Buffer
 	r := apitest.New(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })
@@ -44,13 +44,13 @@ func TestGotoPassedOver(t *testing.T) {
 	}
 }
 
-// Whoever asks again, since the first request was not answered, ends the sessions of an account that is gone.
+// Repeating a DELETE whose response was lost ends the user's sessions, even though the account no longer exists.
 func TestRemoveAgain(t *testing.T) {
 	r := apitest.New(t)
 	r.Login("/alpha", "bjensen")
 	again := apitest.Request{Method: "DELETE", Path: "/realms/root/realms/alpha/users/bjensen", Header: apitest.Bearer(apitest.OperatorToken)}
 	if r.Expect("again", again, 404, apitest.NotFound); len(r.Store.All) > 0 {
-		t.Error("a session of an account that is gone is valid")
+		t.Error("a session of the deleted account remains")
 	}
 }
 
@@ -93,7 +93,7 @@ func TestUsers(t *testing.T) {
 	})
 }
 
-// What is told of a person stays in no browser's cache.
+// Responses with personal data must not be cached.
 func TestNobodyKeepsProfiles(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "bjensen")
@@ -111,7 +111,7 @@ func TestNobodyKeepsProfiles(t *testing.T) {
 	}
 }
 
-// No answer ever shows a password or its hash.
+// No response contains a password or a password hash.
 func TestHashesStayInside(t *testing.T) {
 	r := apitest.New(t)
 	const hash = "$2b$04$abcdefghijklmnopqrstuuV6b1k1iRTRjnJvOeEfr8dtTPKfy2nOO"
@@ -134,7 +134,7 @@ func TestHashesStayInside(t *testing.T) {
 	}
 	for _, secret := range []string{"Ch4ng31t", "hash of", "$2b$", "_hash", "userpassword"} {
 		if strings.Contains(told.String(), secret) {
-			t.Errorf("%q was told: %s", secret, told.String())
+			t.Errorf("a response contains %q: %s", secret, told.String())
 		}
 	}
 	if got := r.Users.All["/"]["a"].Hash; string(got) != "hash of Ch4ng31t2" {
@@ -237,21 +237,21 @@ func TestImport(t *testing.T) {
 		t.Errorf("stored %+v", got)
 	}
 	if !r.Users.All["/"]["d"].Admin {
-		t.Error("d is no administrator")
+		t.Error("d was not imported as an administrator")
 	}
 	if report := ask(""); report.Existing != 3 || report.Created != 0 {
 		t.Errorf("again: %+v", report)
 	}
 	if report := ask("&overwrite=true"); report.Replaced != 3 {
-		t.Errorf("over: %+v", report)
+		t.Errorf("with overwrite: %+v", report)
 	}
 	lines = []string{`{"username":"A","cn":"Ann"}`}
 	before := r.Users.All["/"]["a"]
 	if report := ask("&overwrite=true"); report.Replaced != 1 {
-		t.Errorf("a part: %+v", report)
+		t.Errorf("overwriting some attributes: %+v", report)
 	}
 	if got := r.Users.All["/"]["a"]; got.Hash != before.Hash || got.Attributes["mail"][0] != "a@example.com" || got.Attributes["cn"][0] != "Ann" {
-		t.Errorf("a part of %+v was imported, and left %+v", before, got)
+		t.Errorf("a partial import changed %+v to %+v, want cn added and the rest unchanged", before, got)
 	}
 	r.Users.Fail = &unavailable.Error{Reason: "no leader"}
 	r.Expect("unavailable", apitest.Request{Path: "/users?_action=import", Body: lines[0], Header: apitest.Bearer(apitest.OperatorToken)}, 503,
@@ -262,7 +262,7 @@ func TestImport(t *testing.T) {
 	}
 }
 
-// Who is deleted has no session left.
+// Deleting a user ends the user's sessions.
 func TestDeleteEndsSessions(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "bob")
