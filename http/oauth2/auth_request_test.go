@@ -16,15 +16,15 @@ import (
 	"sojourn/internal/realm"
 )
 
-// What is taken means the same to every reader: it is there once, and has no characters that some
-// leave out.
+// An accepted request is unambiguous: each parameter occurs at most once, and has no characters that some parsers
+// would drop.
 func FuzzReadAsk(f *testing.F) {
 	f.Add("client_id=app&redirect_uri=https%3A%2F%2Fapp.example.com%2Fback&response_type=code&scope=openid+email&state=%C3%BC")
 	f.Add("state=1&state=2")
 	f.Add("sc%6Fpe=openid%00&scope")
 	f.Fuzz(func(t *testing.T, query string) {
 		all, err := url.ParseQuery(query)
-		if err != nil { // the frame has refused it
+		if err != nil { // the API layer rejects such a query first
 			return
 		}
 		a, err := parseAuthRequest(api.Query(query))
@@ -33,7 +33,7 @@ func FuzzReadAsk(f *testing.F) {
 		}
 		for name, got := range map[string]string{"client_id": a.clientID, "redirect_uri": a.redirectURI, "scope": a.scope, "state": a.state, "csrf": a.csrf} {
 			if got != all.Get(name) || len(all[name]) > 1 || strings.ContainsFunc(got, isInvalidParamRune) {
-				t.Fatalf("%q: %s is %q of %q", query, name, got, all[name])
+				t.Fatalf("%q: %s was parsed as %q, but the query has %q", query, name, got, all[name])
 			}
 		}
 	})
@@ -43,7 +43,7 @@ func some(t *rapid.T, name string, from ...string) []string {
 	return rapid.SliceOfN(rapid.SampledFrom(from), 0, 3).Draw(t, name)
 }
 
-// Whatever is asked, a client gets no more than it may.
+// Whatever the request, a client gets no more than its configuration allows.
 func TestJudgeKeepsToTheClient(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := &realm.Client{
@@ -63,20 +63,20 @@ func TestJudgeKeepsToTheClient(t *testing.T) {
 		}
 		switch {
 		case a.responseType != "code" || !slices.Contains(c.GrantTypes, grantTypeCode):
-			t.Fatal("a code for who may have none")
+			t.Fatal("accepted a request whose response type is not code, or whose client lacks the code grant")
 		case (c.Public || p.PKCE == realm.PKCEAllClients) && a.codeChallenge == "", a.codeChallenge != "" && (a.codeChallengeMethod != "S256" || len(a.codeChallenge) != challengeLen):
-			t.Fatalf("the challenge %q by %q did", a.codeChallenge, a.codeChallengeMethod)
+			t.Fatalf("accepted the PKCE challenge %q with the method %q", a.codeChallenge, a.codeChallengeMethod)
 		case slices.ContainsFunc(w.scopes, func(scope string) bool { return !slices.Contains(c.Scopes, scope) }):
-			t.Fatalf("scopes %q", w.scopes)
+			t.Fatalf("granted the scopes %q, which the client may not all use", w.scopes)
 		case w.promptNone && (w.promptLogin || w.promptConsent):
-			t.Fatal("the user is to be asked and not to be asked")
+			t.Fatal("accepted prompt=none together with login or consent")
 		case strings.Contains(a.acrValues, "mfa") != (w.acr == "mfa") || w.acr == "mfa" && w.journey != "Second":
-			t.Fatalf("%q comes to %q by %q", a.acrValues, w.acr, w.journey)
+			t.Fatalf("acr_values %q gave the ACR %q and the journey %q", a.acrValues, w.acr, w.journey)
 		}
 	})
 }
 
-// Who has logged in as they were asked to is not asked again, however late they come back.
+// A user who completed the requested login is not asked to log in again, however late the browser returns.
 func TestLoginLeadsOn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		asked := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -90,11 +90,11 @@ func TestLoginLeadsOn(t *testing.T) {
 		lack := w.reauthNeeded(old, nil, asked)
 		m := &loginMarker{session: old.ID, issuedAt: asked}
 		if again := w.reauthNeeded(old, m, asked); again != lack {
-			t.Fatalf("the old session lacks %d, and %d with its mark", lack, again)
+			t.Fatalf("reauthNeeded for the old session is %d without the login marker and %d with it, want the same", lack, again)
 		}
 		fresh := session.Session{ID: session.ID{2}, Created: asked.Add(within("login takes", -maxClockSkew, time.Hour)), Trees: []string{"Login", "Second"}}
 		if lack := w.reauthNeeded(fresh, m, fresh.Created.Add(within("comes back", 0, time.Hour))); lack != reauthNone {
-			t.Fatalf("a new login lacks %d", lack)
+			t.Fatalf("reauthNeeded after a new login is %d, want reauthNone", lack)
 		}
 	})
 }
@@ -105,10 +105,10 @@ func TestVerifies(t *testing.T) {
 		sum := sha256.Sum256([]byte(verifier))
 		challenge := base64.RawURLEncoding.EncodeToString(sum[:])
 		if want := len(verifier) >= 43 && len(verifier) <= 128; verifyPKCE(verifier, challenge) != want {
-			t.Fatalf("a verifier of %d characters: %t", len(verifier), !want)
+			t.Fatalf("verifyPKCE with a verifier of %d characters = %t, want the opposite", len(verifier), !want)
 		}
 		if verifyPKCE(verifier+"x", challenge) || verifyPKCE("", challenge) || verifyPKCE(verifier, "") != (verifier == "") {
-			t.Fatal("another verifier does")
+			t.Fatal("verifyPKCE accepted a wrong verifier, or mishandled an empty challenge")
 		}
 	})
 }

@@ -12,12 +12,13 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// back is where the login page leads to, as the address that a browser asks for then.
+// back checks that a redirect leads to the login page, and returns the path that the browser requests after the
+// login.
 func (s *stand) back(to string, told url.Values) (path string) {
 	s.T.Helper()
 	path, ok := strings.CutPrefix(told.Get("goto"), "/am/oauth2")
 	if to != "/am/XUI/" || !ok || !realm.IsAuthorizeURL(told.Get("goto")) {
-		s.T.Fatalf("no login page but %s %v", to, told)
+		s.T.Fatalf("want a redirect to the login page, got %s %v", to, told)
 	}
 	return path
 }
@@ -30,7 +31,7 @@ func (s *stand) follow(path string, cookie session.TokenID) (to string, told url
 func TestCode(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
-	to, told := s.authorize(token, "prompt", "Welcome back!") // a word of another provider's
+	to, told := s.authorize(token, "prompt", "Welcome back!") // a prompt value of another provider, which is ignored
 	if to != home || told.Get("code") == "" || told.Get("state") != "s 1" || told.Get("client_id") != "app" || told.Get("iss") != site+"/am/oauth2/alpha" {
 		t.Errorf("sent to %s with %v", to, told)
 	}
@@ -42,18 +43,18 @@ func TestLoginPage(t *testing.T) {
 	to, told := s.authorize("", "acr_values", "x mfa", "ui_locales", "fr de", "login_hint", "ann")
 	path := s.back(to, told)
 	if told.Get("realm") != "/alpha" || told.Get("service") != "Second" || told.Get("locale") != "fr" || told.Get("login_hint") != "ann" || told.Has("ForceAuth") {
-		t.Errorf("the login page is told %v", told)
+		t.Errorf("wrong parameters for the login page: %v", told)
 	}
 	if now := s.store.Applied(); now != before {
-		t.Errorf("who has not logged in has written %d entries", now-before)
+		t.Errorf("an unauthenticated request wrote %d entries to the store", now-before)
 	}
 	token, _ := s.login("ann", func(c *session.CreateRequest) { c.Session.Trees = []string{"Second"} })
 	to, told = s.follow(path, token)
 	if to != home || told.Get("state") != "s 1" {
-		t.Errorf("the way back leads to %s with %v", to, told)
+		t.Errorf("after the login, redirected to %s with %v", to, told)
 	}
 	if got, _ := s.redeem(told.Get("code")); said(t, got.IDToken)["acr"] != "mfa" {
-		t.Errorf("the journey was another: %v", said(t, got.IDToken))
+		t.Errorf("want acr=mfa, got the ID token %v", said(t, got.IDToken))
 	}
 }
 
@@ -74,7 +75,8 @@ func TestSilent(t *testing.T) {
 	}
 }
 
-// What a page has asked for, everybody can ask for once more, by the way back.
+// prompt=login requires a new login, but does not end the old session. After the login, the return URL works more
+// than once, but only with the login marker of the same request.
 func TestLoginAgain(t *testing.T) {
 	s := newStand(t)
 	old, x := s.login("ann")
@@ -82,10 +84,10 @@ func TestLoginAgain(t *testing.T) {
 	to, told := s.authorize(old, "prompt", "login")
 	path := s.back(to, told)
 	if told.Get("ForceAuth") != "true" {
-		t.Errorf("the login page takes the old session: %v", told)
+		t.Errorf("want ForceAuth=true so that the login page ignores the old session, got %v", told)
 	}
 	if _, err := s.sessions.Session(t.Context(), old); err != nil {
-		t.Errorf("a link has ended the session: %v", err)
+		t.Errorf("the authorization request ended the old session: %v", err)
 	}
 	if to, told := s.follow(path, old); to != "/am/XUI/" {
 		t.Errorf("without a new login: %s %v", to, told)
@@ -100,26 +102,27 @@ func TestLoginAgain(t *testing.T) {
 	cut, _, _ := strings.Cut(path, "login_mark=")
 	_, rest, _ := strings.Cut(path[len(cut):], "&")
 	if to, told := s.follow(cut+rest, fresh); to != "/am/XUI/" {
-		t.Errorf("without the mark: %s %v", to, told)
+		t.Errorf("without the login marker: %s %v", to, told)
 	}
 	second := *s.clients["app"]
 	second.ID = "second"
 	s.clients["second"] = &second
 	for _, change := range [][2]string{{"state=s+1", "state=other"}, {"nonce=n-1", "nonce=n-2"}, {"client_id=app", "client_id=second"}} {
 		if to, told := s.follow(strings.Replace(path, change[0], change[1], 1), fresh); to != "/am/XUI/" {
-			t.Errorf("with the mark of another request: %s %v", to, told)
+			t.Errorf("with the login marker of another request: %s %v", to, told)
 		}
 	}
-	// A journey that asks for nothing has not shown who the user is.
+	// A journey that prompts for nothing does not count as a new authentication.
 	lent, _ := s.login("ann", func(c *session.CreateRequest) {
 		c.Session.Properties = map[string]string{session.PropertyAuthTime: x.Created.Format(time.RFC3339)}
 	})
 	if to, told := s.follow(path, lent); to != home || told.Get("error") != "login_required" {
-		t.Errorf("after a login that has asked for nothing: %s %v", to, told)
+		t.Errorf("after a login without prompts: got %s %v, want login_required", to, told)
 	}
 }
 
-// Who is let in by a cookie before they were asked is asked once more, and not again and again.
+// With prompt=login, a user who was signed in by a persistent cookie is sent to the login page once more, with
+// ForceAuth. If that happens again, the request fails instead of looping.
 func TestLoginByCookie(t *testing.T) {
 	s := newStand(t)
 	to, told := s.authorize("", "prompt", "login")
@@ -130,7 +133,7 @@ func TestLoginByCookie(t *testing.T) {
 	token, _ := s.login("ann", lent)
 	to, told = s.follow(path, token)
 	if path = s.back(to, told); told.Get("ForceAuth") != "true" {
-		t.Errorf("the login page is told %v", told)
+		t.Errorf("want ForceAuth=true for the login page, got %v", told)
 	}
 	token, _ = s.login("ann", lent)
 	if to, told := s.follow(path, token); to != home || told.Get("error") != "login_required" {
@@ -138,7 +141,7 @@ func TestLoginByCookie(t *testing.T) {
 	}
 }
 
-// An ID token says whose login is wanted, also after one.
+// id_token_hint specifies which user must be signed in. It is enforced again after a login.
 func TestHint(t *testing.T) {
 	s := newStand(t)
 	ann, _ := s.login("ann")
@@ -151,7 +154,7 @@ func TestHint(t *testing.T) {
 	to, told := s.authorize("", "id_token_hint", got.IDToken)
 	path := s.back(to, told)
 	if told.Get("login_hint") != "ann" || strings.Contains(path, "id_token_hint") {
-		t.Errorf("the login page is told %v", told)
+		t.Errorf("want login_hint=ann and no id_token_hint in the return URL, got %v", told)
 	}
 	if to, told := s.follow(path, bob); to != home || told.Get("error") != "login_required" {
 		t.Errorf("bob has logged in: %s %v", to, told)
@@ -161,7 +164,8 @@ func TestHint(t *testing.T) {
 	}
 }
 
-// A store that cannot tell has not said that nobody is logged in.
+// If the session store is unavailable, the request fails with a temporary error. The user is not treated as logged
+// out.
 func TestSessionsAway(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
@@ -170,11 +174,11 @@ func TestSessionsAway(t *testing.T) {
 		t.Errorf("%d %s %s", out.Code, out.Header().Get("Location"), out.Body)
 	}
 	if to, told := s.authorize(token, "prompt", "none"); to != home || told.Get("error") != "temporarily_unavailable" {
-		t.Errorf("in a frame: %s %v", to, told)
+		t.Errorf("with prompt=none: got %s %v, want temporarily_unavailable", to, told)
 	}
 }
 
-// A session that its holder keeps cannot get another root: its user gets another session.
+// A client-side session cannot get a new OIDC session ID, so its user must log in again once that ID is revoked.
 func TestHeldRootTakenBack(t *testing.T) {
 	s := newStand(t)
 	token, x := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = true })
@@ -187,7 +191,7 @@ func TestHeldRootTakenBack(t *testing.T) {
 	}
 }
 
-// Some clients put the address into state that their user wanted.
+// A long state survives the login. Some clients put the URL that the user requested into state.
 func TestLongState(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
@@ -201,11 +205,12 @@ func TestLongState(t *testing.T) {
 		t.Errorf("%s %v", to, told)
 	}
 	if to, told := s.authorize("", "state", strings.Repeat("ü", 2<<10)); to != home || told.Get("error") != "invalid_request" {
-		t.Errorf("what nobody could come back to: %s %v", to, told)
+		t.Errorf("a state too long for the return URL: got %s %v, want invalid_request", to, told)
 	}
 }
 
-// Where sessions are kept through an upgrade, two have one root. The logout of one leaves the other.
+// If a session upgrade keeps the old session, both sessions share an OIDC session ID. After the logout of one has
+// revoked that ID, the other can still get tokens.
 func TestRootTakenBack(t *testing.T) {
 	s := newStand(t)
 	old, _ := s.login("ann")
@@ -248,7 +253,7 @@ func TestAddressWithQuery(t *testing.T) {
 	}
 }
 
-// A login by another journey does not renew the one that an application has asked for.
+// A login with another journey does not count as a new login with the journey that acr_values requests.
 func TestLoginAgainByAnotherJourney(t *testing.T) {
 	s := newStand(t)
 	by := func(tree string, old *session.Session) session.TokenID {
@@ -273,7 +278,7 @@ func TestLoginAgainByAnotherJourney(t *testing.T) {
 	if to, _ := s.authorize(by("Login", &x), "acr_values", "mfa", "max_age", "300"); to != "/am/XUI/" {
 		t.Errorf("max_age after a login by another journey: %s", to)
 	}
-	s.clients["app"].Journey = "Second" // as two applications have it whose users go to and fro
+	s.clients["app"].Journey = "Second" // users may alternate between applications with different journeys
 	s.code(by("Login", &x), "max_age", "300")
 	again := by("Second", &x)
 	if to, told := s.follow(path, again); to != home || told.Get("code") == "" {
@@ -286,16 +291,16 @@ func TestMaxAge(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	if to, _ := s.authorize(token, "max_age", "0"); to != "/am/XUI/" {
-		t.Errorf("a login of now did for max_age=0: %s", to)
+		t.Errorf("max_age=0 accepted an existing login: redirected to %s", to)
 	}
 	s.clock.Advance(3 * time.Second)
 	if to, _ := s.authorize(token, "max_age", "1"); to != "/am/XUI/" {
-		t.Errorf("a login of 3 s ago did for max_age=1: %s", to)
+		t.Errorf("max_age=1 accepted a login from 3 seconds ago: redirected to %s", to)
 	}
 	s.code(token, "max_age", "10000")
 	s.clients["app"].MaxAge = time.Second
 	if to, _ := s.authorize(token); to != "/am/XUI/" {
-		t.Errorf("a login of 3 s ago did for a client that wants one of the last second: %s", to)
+		t.Errorf("a client with a MaxAge of 1 second accepted a login from 3 seconds ago: redirected to %s", to)
 	}
 	s.code(token, "max_age", "10000")
 }
@@ -306,15 +311,15 @@ func TestJourneys(t *testing.T) {
 	if to, told := s.authorize(token, "acr_values", "x mfa"); to != "/am/XUI/" || told.Get("service") != "Second" {
 		t.Errorf("the session of another journey: %s %v", to, told)
 	}
-	s.code(token, "acr_values", "x") // nobody knows what it means
+	s.code(token, "acr_values", "x") // an unknown ACR value is ignored
 	s.code(token, "service", "Other")
 	if to, told := s.authorize("", "service", "Other"); to != "/am/XUI/" || told.Get("service") != "Other" {
-		t.Errorf("a journey that was asked for: %s %v", to, told)
+		t.Errorf("with the service parameter: %s %v", to, told)
 	}
 	app := s.clients["app"]
 	app.DefaultACR = []string{"mfa"}
 	if to, told := s.authorize(token); to != "/am/XUI/" || told.Get("service") != "Second" {
-		t.Errorf("a client that wants another journey: %s %v", to, told)
+		t.Errorf("a client whose default ACR requires another journey: %s %v", to, told)
 	}
 	app.DefaultACR, app.Journey = nil, "Own"
 	if to, told := s.authorize(token, "service", "Other"); to != "/am/XUI/" || told.Get("service") != "Own" {
@@ -322,7 +327,8 @@ func TestJourneys(t *testing.T) {
 	}
 }
 
-// Nobody is sent to an address that the client has not listed, nor for a client that is none.
+// If the client is unknown, the redirect URI is not registered or the request is malformed, the server shows an
+// error page and does not redirect.
 func TestFaultsAreShown(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
@@ -400,7 +406,8 @@ func TestByPost(t *testing.T) {
 	}
 }
 
-// Who does not log in gets back to the application all the same. Nobody agrees so.
+// A user can cancel without logging in, and returns to the application with access_denied. Consent cannot be given
+// without a login.
 func TestDeclined(t *testing.T) {
 	s := newStand(t)
 	path := s.back(s.authorize(""))
@@ -408,6 +415,6 @@ func TestDeclined(t *testing.T) {
 		t.Errorf("sent to %s with %v", to, told)
 	}
 	if to, told := s.follow(path+"&decision=allow", ""); to != "/am/XUI/" {
-		t.Errorf("somebody has agreed without a login: %s with %v", to, told)
+		t.Errorf("decision=allow without a login: got %s with %v, want the login page", to, told)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// quiet is who does not look at an answer.
+// quiet is a ResponseWriter that discards the response.
 type quiet struct{ header http.Header }
 
 func (q quiet) Header() http.Header       { return q.header }

@@ -65,12 +65,12 @@ func TestClaims(t *testing.T) {
 			t.Errorf("%s: %s, %v, want %s", name, got, err, tt.want)
 		}
 		if got, err := tell(t, Config{Claims: stock{tt.who}.Claims}, tt.who, realm.Provider{ClaimsScript: "any"}, tt.scopes...); err != nil || got != tt.want {
-			t.Errorf("%s, by the script that AM has for it: %s, %v, want %s", name, got, err, tt.want)
+			t.Errorf("%s, with PingAM's built-in claims script: %s, %v, want %s", name, got, err, tt.want)
 		}
 	}
 }
 
-// stock has the script that every realm finds under AM's id, and a user.
+// stock runs PingAM's built-in claims script, which every realm has, for one user.
 type stock struct{ who identity.Identity }
 
 func (s stock) Claims(ctx context.Context, _ realm.Name, _ string, about script.ClaimsInput, session func(context.Context) (map[string]string, error)) (map[string]json.RawMessage, bool, error) {
@@ -83,7 +83,7 @@ func (s stock) Claims(ctx context.Context, _ realm.Name, _ string, about script.
 	return r.Claims, true, err
 }
 
-// one is a host that knows one user, and is asked for nothing else.
+// one is a script host that implements only LookupUser, for a single user.
 type one struct {
 	script.Host
 
@@ -96,7 +96,7 @@ func (o one) LookupUser(string) (*script.Identity, error) {
 	return &script.Identity{Name: o.who.Name, Attributes: attributes}, nil
 }
 
-// scripted answers as a realm that has one script.
+// scripted is a fake claims runner for a realm with one script, whose ID is "there".
 type scripted struct {
 	claims map[string]json.RawMessage
 	err    error
@@ -121,7 +121,7 @@ func (s scripted) Claims(ctx context.Context, _ realm.Name, id string, about scr
 	return all, true, s.err
 }
 
-// annsSessions are more than are read at once, and the one that counts is the last.
+// annsSessions lists more sessions than fit on one page. The grant's session is on the second page.
 type annsSessions struct{ Sessions }
 
 func (annsSessions) ListByUser(_ context.Context, _ realm.Name, _ string, after session.ID, limit int) (some []session.Session, err error) {
@@ -145,12 +145,12 @@ func TestScriptedClaims(t *testing.T) {
 	for _, sub := range []string{`7`, `""`, `["a"]`} {
 		s.claims["sub"] = []byte(sub)
 		if got, err := tell(t, Config{Claims: s.Claims}, ann(), realm.Provider{ClaimsScript: "there"}); err == nil {
-			t.Errorf("a subject that is no text: %s", got)
+			t.Errorf("accepted a sub that is not a non-empty string: %s", got)
 		}
 	}
 	s.err = &script.Error{Text: "it threw"}
 	if got, err := tell(t, Config{Claims: s.Claims}, ann(), realm.Provider{ClaimsScript: "there"}); err == nil {
-		t.Errorf("a script that fails: %s", got)
+		t.Errorf("got the claims %s although the script failed", got)
 	}
 }
 

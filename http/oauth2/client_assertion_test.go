@@ -29,7 +29,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// known are the clients of every realm.
+// known is a fake client store that returns the same clients for every realm.
 type known map[string]*realm.Client
 
 func (k known) Client(_ context.Context, _ realm.Name, id string) (*realm.Client, error) {
@@ -41,7 +41,7 @@ func (k known) Client(_ context.Context, _ realm.Name, id string) (*realm.Client
 
 func (known) AllowsClientOrigin(context.Context, realm.Name, string) (bool, error) { return false, nil }
 
-// publisher serves a key set, and counts who asks.
+// publisher serves a JWKS and counts the requests.
 type publisher struct {
 	keys  *jose.JSONWebKeySet
 	down  bool
@@ -56,7 +56,7 @@ func (p *publisher) Call(context.Context, script.Request) (script.Response, erro
 	return script.Response{Status: 200, Body: string(raw)}, err
 }
 
-// sent is a form with an assertion.
+// sent returns a form with the given client assertion.
 func sent(assertion string) api.Query {
 	return api.Query(url.Values{"client_assertion_type": {assertionType}, "client_assertion": {assertion}}.Encode())
 }
@@ -65,7 +65,7 @@ func noon() time.Time { return time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC) }
 
 const tokenURL = "https://sso.example.com/am/oauth2/alpha/access_token"
 
-// assertion is what a client signs, with changes.
+// assertion returns the claims of a valid client assertion, with the changes applied. A nil value removes a claim.
 func assertion(id string, changes map[string]any) string {
 	all := map[string]any{"iss": "app", "sub": "app", "aud": tokenURL, "jti": id, "exp": noon().Add(time.Minute).Unix()}
 	for name, value := range changes {
@@ -131,7 +131,7 @@ func TestAssertion(t *testing.T) {
 			t.Errorf("%s: %v, %v", tt.name, c, err)
 		}
 		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", sent(signed), ours, noon()); !errors.Is(err, errInvalidClient) {
-			t.Errorf("%s, once more: %v", tt.name, err)
+			t.Errorf("%s, replayed: got %v, want invalid_client", tt.name, err)
 		}
 	}
 	for name, more := range map[string]string{"another kind": "client_assertion_type=other&", "another client": "client_id=other&"} {
@@ -149,7 +149,7 @@ func TestAssertion(t *testing.T) {
 	}
 }
 
-// Keys that a client publishes are asked for when they are needed, and no more often than that.
+// A client's JWKS is fetched only when needed, and is cached.
 func TestPublishedKeys(t *testing.T) {
 	sign, first := signing(t, "1")
 	later, second := signing(t, "2")
@@ -170,11 +170,11 @@ func TestPublishedKeys(t *testing.T) {
 	}{
 		{sign, 0, true, 1},
 		{sign, time.Second, true, 1},
-		{later, 2 * time.Second, false, 1}, // unknown, and the address was asked a moment ago
+		{later, 2 * time.Second, false, 1}, // unknown key, but the JWKS was fetched too recently
 		{later, 2 * time.Minute, true, 2},
-		{later, 3 * time.Hour, true, 3},              // old
-		{later, 4 * time.Hour, true, 4},              // the address is down, and what it said still counts
-		{other, 4*time.Hour + time.Second, false, 4}, // perhaps it is there by now
+		{later, 3 * time.Hour, true, 3},              // the cached JWKS is stale
+		{later, 4 * time.Hour, true, 4},              // the URL is down, so the cached keys are used
+		{other, 4*time.Hour + time.Second, false, 4}, // unknown key, which the client may have published since
 		{later, 30 * time.Hour, false, 5},
 		{later, 30*time.Hour + time.Second, false, 5},
 	} {
@@ -185,9 +185,9 @@ func TestPublishedKeys(t *testing.T) {
 			p.down = true
 		}
 		if err := try(step.sign, step.after); (err == nil) != step.good || p.asked != step.asked {
-			t.Errorf("step %d: %v, asked %d times, want %d", i, err, p.asked, step.asked)
+			t.Errorf("step %d: %v, after %d JWKS requests, want %d", i, err, p.asked, step.asked)
 		} else if _, unknown := errors.AsType[*unavailable.Error](err); unknown != (i > 5) {
-			t.Errorf("step %d: %v, which blames the client or the network wrongly", i, err)
+			t.Errorf("step %d: got %v; want an unavailable error only from step 6 on", i, err)
 		}
 	}
 }
@@ -231,7 +231,7 @@ func TestKeysIn(t *testing.T) {
 	}
 }
 
-// Whatever somebody sends, only what the client has signed tells who it is.
+// For any input, only an assertion that the client signed authenticates it.
 func FuzzAssertion(f *testing.F) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -258,7 +258,7 @@ func FuzzAssertion(f *testing.F) {
 		_, _ = parsePublicKeys(set)
 		a := asserting(Config{Clients: known{"app": {ID: "app", KeySet: keys}}, Grants: service})
 		if _, err := a.verifyClientAssertion(t.Context(), "/", sent(signed), []string{tokenURL}, noon()); err == nil && strings.Split(signed, ".")[1] != strings.Split(own, ".")[1] {
-			t.Errorf("taken: %s", signed)
+			t.Errorf("accepted an assertion that the client did not sign: %s", signed)
 		}
 	})
 }

@@ -13,16 +13,16 @@ import (
 func TestConsent(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
-	s.Realms["/alpha"].Provider.AllowSkipConsent = false // what the client says of itself does not do
+	s.Realms["/alpha"].Provider.AllowSkipConsent = false // the client's implied consent no longer applies
 	other, _ := s.login("bob")
 	if to, told := s.authorize(token, "prompt", "none"); to != home || told.Get("error") != "consent_required" || told.Get("error_description") != "The request requires consent." {
-		t.Errorf("silently: %s %v", to, told)
+		t.Errorf("with prompt=none: %s %v", to, told)
 	}
 	shown, _ := s.authorize(token)
 	_, encoded, asks := strings.Cut(shown, "consent openid\n")
 	form, err := url.ParseQuery(encoded)
 	if !asks || err != nil {
-		t.Fatalf("no consent: %s, %v", shown, err)
+		t.Fatalf("want the consent page, got %s, %v", shown, err)
 	}
 	answer := func(cookie session.TokenID, csrf, decision string) (string, url.Values) {
 		form.Set("csrf", csrf)
@@ -52,30 +52,31 @@ func TestConsent(t *testing.T) {
 	s.clients["second"] = &second
 	form.Set("client_id", "second")
 	if to, told := answer(token, csrf, "allow"); to == home {
-		t.Errorf("an answer for one client did for another one: %v", told)
+		t.Errorf("the consent form of one client was accepted for another: %v", told)
 	}
 	form.Set("client_id", "app")
-	// The mark of a login is in an address, where others may read it.
+	// The login marker must not work as a CSRF token, because it appears in URLs that others may see.
 	_, told := s.authorize(token, "prompt", "login")
 	mark, _ := url.Parse(told.Get("goto"))
 	if to, told := answer(token, mark.Query().Get("login_mark"), "allow"); to == home {
-		t.Errorf("a mark did for a decision: %v", told)
+		t.Errorf("a login marker was accepted as the CSRF token: %v", told)
 	}
 
 	_, told = answer(token, csrf, "allow")
 	if got, out := s.exchange("grant_type", "authorization_code", "code", told.Get("code"), "redirect_uri", home); got.Access == "" {
 		t.Fatal(out.Body)
 	}
-	s.code(token) // is not asked again
+	s.code(token) // no second consent page
 	if shown, _ := s.authorize(token, "scope", "openid email"); !strings.HasPrefix(shown, "consent openid email") {
-		t.Errorf("more than was allowed: %s", shown)
+		t.Errorf("with an additional scope: got %s, want the consent page", shown)
 	}
 	if shown, _ := s.authorize(token, "prompt", "consent"); !strings.HasPrefix(shown, "consent ") {
 		t.Errorf("prompt=consent: %s", shown)
 	}
 }
 
-// What somebody has allowed a program on their device any other one there could ask for.
+// Consent is not remembered for a native application, because any other application on the device could use the
+// same redirect URI.
 func TestConsentForPrograms(t *testing.T) {
 	s := newStand(t)
 	s.Realms["/alpha"].Provider.AllowSkipConsent = false
@@ -83,7 +84,7 @@ func TestConsentForPrograms(t *testing.T) {
 	spa := s.clients["spa"]
 	spa.AnyLoopbackPort = true
 	for at, again := range map[string]bool{home: false, "com.example.app:/back": true, "http://127.0.0.1:4711/back": true} {
-		spa.RedirectURIs = []string{strings.Replace(at, ":4711", "", 1)} // it chooses a port each time
+		spa.RedirectURIs = []string{strings.Replace(at, ":4711", "", 1)} // a native application picks a new port each time
 		verifier := strings.Repeat("v", 43)
 		sum := sha256.Sum256([]byte(verifier))
 		ask := []string{"client_id", "spa", "redirect_uri", at, "code_challenge", base64.RawURLEncoding.EncodeToString(sum[:]), "code_challenge_method", "S256"}
@@ -93,7 +94,7 @@ func TestConsentForPrograms(t *testing.T) {
 			t.Fatalf("%s: %s", at, out.Body)
 		}
 		if shown, _ := s.authorize(token, ask...); strings.HasPrefix(shown, "consent ") != again {
-			t.Errorf("%s: the second time %s", at, shown)
+			t.Errorf("%s: the second authorization request gave %s", at, shown)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// The issuer is the address that was asked, for whoever compares the two.
+// The issuer matches the URL from which the discovery document was requested, because clients compare the two.
 func TestIssuer(t *testing.T) {
 	s := newStand(t)
 	s.Realms["/"].Provider = s.Realms["/alpha"].Provider
@@ -99,7 +99,7 @@ func TestOrigins(t *testing.T) {
 		for _, method := range []string{http.MethodOptions, http.MethodPost} {
 			out := s.ask(asked{method: method, path: tt.path, header: map[string]string{"Origin": tt.origin, "Access-Control-Request-Method": "POST"}})
 			if got := out.Header().Get("Access-Control-Allow-Origin"); (got == tt.origin) != tt.reads || method == http.MethodOptions && tt.reads && out.Code != http.StatusNoContent {
-				t.Errorf("%s %s for %s: %d, may read %q", method, tt.path, tt.origin, out.Code, got)
+				t.Errorf("%s %s from %s: got %d with Access-Control-Allow-Origin %q", method, tt.path, tt.origin, out.Code, got)
 			}
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// signing is a key that signs, and the set that others check by.
+// signing creates a key. It returns a function that signs claims with the key, and the JWKS that verifies them.
 func signing(t *testing.T, id string) (func(claims string) string, *jose.JSONWebKeySet) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -69,12 +69,12 @@ func TestIDToken(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	if pairwiseSessionID(session.ID{1}, "app") == pairwiseSessionID(session.ID{1}, "other") {
-		t.Error("two clients can tell that they have the same session")
+		t.Error("two clients get the same sid for one session, so they could correlate it")
 	}
 }
 
-// Who the user is has to be the same in userinfo; the rest is told there alone, unless a provider
-// wants it.
+// The ID token has the same sub as userinfo. Other user claims appear only in userinfo, unless the provider sets
+// ClaimsInIDToken.
 func TestIDTokenWithoutProfile(t *testing.T) {
 	token := annsLogin()
 	token.User = map[string]json.RawMessage{"email": []byte(`"ann@example.com"`), "sub": []byte(`"7"`)}
@@ -84,7 +84,7 @@ func TestIDTokenWithoutProfile(t *testing.T) {
 	}
 }
 
-// What is not known is left out: a client would compare it.
+// Claims without a value are omitted, because a client would compare an empty value with the one it expects.
 func TestIDTokenLeavesOut(t *testing.T) {
 	raw, err := idToken{Grant: grant.Grant{Realm: "/", Client: "app", Username: "ann"}, Issuer: "https://sso.example.com"}.marshalClaims(realm.Provider{})
 	var all map[string]any
@@ -101,7 +101,7 @@ func TestReadHint(t *testing.T) {
 	sign, keys := signing(t, "1")
 	forge, _ := signing(t, "1")
 	unknown, _ := signing(t, "2")
-	raw, err := annsLogin().marshalClaims(realm.Provider{IDTokenLifetime: time.Second}) // over for long
+	raw, err := annsLogin().marshalClaims(realm.Provider{IDTokenLifetime: time.Second}) // long expired, which a hint may be
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,12 +45,12 @@ func TestEndSession(t *testing.T) {
 			t.Errorf("%s: %d", name, status)
 		}
 	}
-	s.clock.Advance(70 * time.Minute) // the ID token is over
+	s.clock.Advance(70 * time.Minute) // the ID token has expired
 	if status := s.logout(bob, "id_token_hint", got.IDToken); status != http.StatusNoContent {
 		t.Errorf("the logout: %d", status)
 	}
 	if s.lives(token) || !s.lives(other) || !s.lives(bob) {
-		t.Errorf("ann's session lives: %t; her other: %t; bob's: %t", s.lives(token), s.lives(other), s.lives(bob))
+		t.Errorf("valid sessions: the token's %t, ann's other %t, bob's %t; want false, true, true", s.lives(token), s.lives(other), s.lives(bob))
 	}
 	if next, status := s.refresh(got.Refresh); status != http.StatusBadRequest {
 		t.Errorf("a refresh after the logout: %d %+v", status, next)
@@ -60,7 +60,7 @@ func TestEndSession(t *testing.T) {
 	}
 }
 
-// An ID token may call its user as nobody is called here.
+// An id_token_hint works even if its sub is a pseudonym that is not the name of any user.
 func TestHintOfPseudonym(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
@@ -78,17 +78,17 @@ func TestHintOfPseudonym(t *testing.T) {
 	}
 	s.code(token, "id_token_hint", hint, "prompt", "none")
 	if status := s.logout(token, "id_token_hint", hint); status != http.StatusNoContent || s.lives(token) || s.introspect(got.Access) {
-		t.Errorf("%d; the session lives: %t, its token: %t", status, s.lives(token), s.introspect(got.Access))
+		t.Errorf("status %d; the session is valid: %t, its access token is active: %t", status, s.lives(token), s.introspect(got.Access))
 	}
 }
 
-// The token store does not know a session that its holder keeps.
+// Logout also ends a client-side session, which is not in the token store.
 func TestEndOfHeldSession(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = true })
 	got, _ := s.redeem(s.code(token))
 	if status := s.logout(token, "id_token_hint", got.IDToken); status != http.StatusNoContent || s.lives(token) || s.introspect(got.Access) {
-		t.Errorf("%d; the session lives: %t, its token: %t", status, s.lives(token), s.introspect(got.Access))
+		t.Errorf("status %d; the session is valid: %t, its access token is active: %t", status, s.lives(token), s.introspect(got.Access))
 	}
 }
 
@@ -103,11 +103,11 @@ func TestAfterLogout(t *testing.T) {
 		t.Errorf("%d to %s", out.Code, to)
 	}
 	if cookie := out.Header().Get("Set-Cookie"); !strings.HasPrefix(cookie, "iPlanetDirectoryPro=LOGOUT; Expires=Thu, 01 Jan 1970") {
-		t.Errorf("the cookie stays: %q", cookie)
+		t.Errorf("the session cookie was not cleared: %q", cookie)
 	}
 }
 
-// People are shown pages, where programs get a status.
+// At the logout endpoint, browsers get pages where other clients get only a status code.
 func TestPeopleLogOut(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
@@ -120,10 +120,10 @@ func TestPeopleLogOut(t *testing.T) {
 		t.Errorf("without an ID token: %s", to)
 	}
 	if out := ask("id_token_hint=x"); !strings.HasPrefix(out.Body.String(), "fault: ") {
-		t.Errorf("with another text: %s", out.Body)
+		t.Errorf("with an invalid ID token: got %s, want the error page", out.Body)
 	}
 	if to := ask("id_token_hint=" + got.IDToken).Header().Get("Location"); to != page || s.lives(token) {
-		t.Errorf("with one: %s", to)
+		t.Errorf("with a valid ID token: redirected to %s, want the logout page and an ended session", to)
 	}
 }
 
@@ -144,16 +144,16 @@ func TestRevoke(t *testing.T) {
 	revoke("app", "nonsense")
 	revoke("spa", got.Access)
 	if !s.introspect(got.Access) {
-		t.Error("a client has taken back what another one was given")
+		t.Error("a client revoked another client's token")
 	}
 	revoke("app", got.Access)
 	next, status := s.refresh(got.Refresh)
 	if s.introspect(got.Access) || status != http.StatusOK || !s.introspect(next.Access) {
-		t.Errorf("after an access token was taken back: refresh %d", status)
+		t.Errorf("revoking an access token must invalidate only that token: the refresh returned %d", status)
 	}
 	revoke("app", next.Refresh)
 	if last, _ := s.refresh(next.Refresh); last.Error != "invalid_grant" || s.introspect(next.Access) {
-		t.Errorf("after a refresh token was taken back: %+v", last)
+		t.Errorf("revoking a refresh token must revoke its grant: the refresh returned %+v", last)
 	}
 }
 
@@ -168,14 +168,14 @@ func TestWhoMayIntrospect(t *testing.T) {
 		return s.ask(asked{path: "/alpha/introspect", form: url.Values{"token": {got.Access}, "client_id": {client}, "client_secret": {secret}}}).Body.String()
 	}
 	if told := ask("other"); told != `{"active":false}` {
-		t.Errorf("a stranger is told %s", told)
+		t.Errorf("another client got %s, want an inactive token", told)
 	}
 	other.Scopes = []string{"am-introspect-all-tokens"}
 	if told := ask("other"); !strings.HasPrefix(told, `{"active":true,"scope":"openid","realm":"/alpha","client_id":"app","user_id":"ann","username":"ann",`) {
-		t.Errorf("who may see all is told %s", told)
+		t.Errorf("a client with am-introspect-all-tokens got %s, want the active token", told)
 	}
 	if told := ask("spa"); !strings.Contains(told, "invalid_client") {
-		t.Errorf("a public client is told %s", told)
+		t.Errorf("a public client got %s, want invalid_client", told)
 	}
 }
 
@@ -187,21 +187,21 @@ func TestInfo(t *testing.T) {
 		return s.ask(asked{path: "/alpha/idtokeninfo", form: url.Values{"id_token": {token}, "client_id": {client}, "client_secret": {secret}}}).Body.String()
 	}
 	if told := of("app", got.IDToken); !strings.Contains(told, `"nonce":"n-1"`) || !strings.Contains(told, `"sub":"ann"`) {
-		t.Errorf("an ID token says %s", told)
+		t.Errorf("idtokeninfo returned %s", told)
 	}
 	if told := of("spa", got.IDToken); !strings.Contains(told, "invalid_request") {
-		t.Errorf("another client is told %s", told)
+		t.Errorf("another client got %s, want invalid_request", told)
 	}
 	ask := func(token string) string {
 		return s.ask(asked{path: "/alpha/tokeninfo?access_token=" + token}).Body.String()
 	}
 	if told := ask(got.Access); !strings.Contains(told, `"client_id":"app"`) || !strings.Contains(told, `"scope":["openid"]`) {
-		t.Errorf("an access token says %s", told)
+		t.Errorf("tokeninfo returned %s", told)
 	}
 	s.clock.Advance(time.Hour)
 	for _, told := range []string{of("app", got.IDToken), ask(got.Access)} {
 		if !strings.Contains(told, `"error":"invalid_`) {
-			t.Errorf("a token that is over says %s", told)
+			t.Errorf("an expired token got %s, want an error", told)
 		}
 	}
 }
@@ -215,7 +215,7 @@ func TestLogoutByClientID(t *testing.T) {
 	}
 	page, query := open("/alpha/connect/endSession?client_id=app&state=s+1&post_logout_redirect_uri=" + bye)
 	if page != "/am/XUI/logout" || query.Get("ask") != "1" || !s.lives(cookie) {
-		t.Fatalf("the user is not asked: %s %v", page, query)
+		t.Fatalf("want the logout confirmation page, got %s %v", page, query)
 	}
 	if target, back := open(strings.TrimPrefix(query.Get("goto"), "/am/oauth2")); target != bye || back.Encode() != "state=s+1" {
 		t.Errorf("after the logout page, the user is sent to %s %v", target, back)

@@ -9,7 +9,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// A secret that people have made is not guessed by trying, and who knows it does not notice.
+// Guesses at a short client secret are rate limited. A client that has already authenticated is not delayed by
+// them. Long secrets are not rate limited.
 func TestGuesses(t *testing.T) {
 	s := newStand(t)
 	const short = "letmein"
@@ -32,23 +33,23 @@ func TestGuesses(t *testing.T) {
 		return last
 	}
 	if got := guess("old"); got != http.StatusServiceUnavailable {
-		t.Errorf("the 20th guess is answered %d", got)
+		t.Errorf("the 20th guess got %d, want 503", got)
 	}
 	if got := try("old", short); got != http.StatusServiceUnavailable {
-		t.Errorf("guesses go on: the right one is answered %d", got)
+		t.Errorf("the correct secret got %d while rate limited, want 503 so that guessing cannot continue", got)
 	}
 	s.clock.Advance(time.Minute)
 	if got := try("old", short); got != http.StatusOK {
-		t.Errorf("a minute later the client is answered %d", got)
+		t.Errorf("a minute later, the client got %d, want 200", got)
 	}
 	guess("old")
 	if got := try("old", short); got != http.StatusOK {
-		t.Errorf("guesses keep the client waiting: %d", got)
+		t.Errorf("after more guesses, the client that had authenticated got %d, want 200", got)
 	}
 	if got := guess("app"); got != http.StatusUnauthorized {
-		t.Errorf("the 20th guess at a long secret is answered %d", got)
+		t.Errorf("the 20th guess at a long secret got %d, want 401", got)
 	}
 	if got := try("app", strings.Clone(secret)); got != http.StatusOK {
-		t.Errorf("after that the client is answered %d", got)
+		t.Errorf("after those guesses, the client got %d, want 200", got)
 	}
 }

@@ -36,7 +36,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// stand serves applications over a real store, whose clock tests move.
+// stand is the test fixture: the OAuth endpoints on a real store, with a clock that tests advance.
 type stand struct {
 	*apitest.Rig
 	documentHost documentHost
@@ -47,8 +47,8 @@ type stand struct {
 	grants   *grant.Service
 	clients  clients
 	http     http.Handler
-	outage   error        // of those who may have newer keys
-	away     error        // what is said of every session
+	outage   error        // returned by the check for newer keys
+	away     error        // if set, every session lookup fails with it
 	log      bytes.Buffer // the log of the endpoints
 	mixed    bool         // the cluster has members of release 0.3.0
 
@@ -71,7 +71,7 @@ func (c countingStore) PutToken(ctx context.Context, put token.Put) (token.Token
 
 const (
 	site   = "https://sso.example.com"
-	secret = "a secret of 32 characters or more" //nolint:gosec // a test's
+	secret = "a secret of 32 characters or more" //nolint:gosec // a test secret
 	home   = "https://app.example.com/back"
 )
 
@@ -153,7 +153,7 @@ func (s *stand) revocation(ctx context.Context, r realm.Name, name string) (stri
 	return who.AccountID(), who.Revocation(), err
 }
 
-// Session and Touch are those of api.Sessions.
+// Session and Touch implement api.Sessions.
 func (s *stand) Session(ctx context.Context, token session.TokenID) (session.Session, error) {
 	if s.away != nil {
 		return session.Session{}, s.away
@@ -167,7 +167,7 @@ func sessionKeys() session.TokenKeys {
 	return session.NewTokenKeys(bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32))
 }
 
-// login makes a session as a journey does.
+// login creates a session as a journey does.
 func (s *stand) login(name string, edit ...func(*session.CreateRequest)) (session.TokenID, session.Session) {
 	s.T.Helper()
 	x := session.New(
@@ -186,7 +186,7 @@ func (s *stand) login(name string, edit ...func(*session.CreateRequest)) (sessio
 	return made.Token, made.Session
 }
 
-// clients are those of all realms but the top level, by id.
+// clients is a fake client store, keyed by client ID. The clients exist in every realm except the root realm.
 type clients map[string]*realm.Client
 
 func (c clients) Client(_ context.Context, r realm.Name, id string) (*realm.Client, error) {
@@ -207,10 +207,10 @@ func (c clients) AllowsClientOrigin(_ context.Context, r realm.Name, origin stri
 	return false, nil
 }
 
-// signer signs with a key of its own.
+// signer signs tokens with a test key.
 type signer struct{}
 
-//nolint:gochecknoglobals // dear to make
+//nolint:gochecknoglobals // expensive to generate
 var signingKey = sync.OnceValue(func() jose.JSONWebKey {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
@@ -246,7 +246,7 @@ var publicKeys = sync.OnceValue(func() *jose.JSONWebKeySet {
 
 func (signer) Public(context.Context) (*jose.JSONWebKeySet, error) { return publicKeys(), nil }
 
-// pages say which was shown.
+// pages is a fake page renderer whose responses name the page that would be shown.
 type pages struct{}
 
 func show(r *api.Request, status int, text string) { r.Write(status, []byte(text)) }
@@ -267,7 +267,7 @@ func (pages) ShowFormPost(r *api.Request, to string, fields url.Values) {
 	show(r, http.StatusOK, "post to "+to+"\n"+fields.Encode())
 }
 
-// asked is a request for tokens or a login.
+// asked describes a request to an OAuth endpoint.
 type asked struct {
 	method, path string // below /oauth2
 	form         url.Values
@@ -301,8 +301,8 @@ func (s *stand) ask(a asked) *httptest.ResponseRecorder {
 	return out
 }
 
-// params are those of a request for a login, with changes: pairs of name and value, where an empty
-// value takes one away.
+// params returns the parameters of a valid authorization request, with the changes applied. Changes are pairs of
+// name and value, and an empty value removes the parameter.
 func params(changes ...string) url.Values {
 	all := url.Values{"client_id": {"app"}, "redirect_uri": {home}, "response_type": {"code"}, "scope": {"openid"}, "state": {"s 1"}, "nonce": {"n-1"}}
 	for i := 0; i < len(changes); i += 2 {
@@ -313,13 +313,13 @@ func params(changes ...string) url.Values {
 	return all
 }
 
-// authorize asks for a login and returns what the application or the login page is told.
+// authorize sends an authorization request and returns the redirect's target and parameters, as sent does.
 func (s *stand) authorize(cookie session.TokenID, changes ...string) (to string, told url.Values) {
 	s.T.Helper()
 	return s.sent(s.ask(asked{path: "/alpha/authorize?" + params(changes...).Encode(), cookie: cookie}))
 }
 
-// sent is where an answer leads, and with what.
+// sent returns the target and the parameters of a redirect. If there is no redirect, to is the response body.
 func (s *stand) sent(out *httptest.ResponseRecorder) (to string, told url.Values) {
 	s.T.Helper()
 	to, query, _ := strings.Cut(out.Header().Get("Location"), "?")
@@ -333,7 +333,7 @@ func (s *stand) sent(out *httptest.ResponseRecorder) (to string, told url.Values
 	return to, told
 }
 
-// tokens is an answer of access_token.
+// tokens is a response of the token endpoint.
 type tokens struct {
 	Access  string `json:"access_token"`
 	Refresh string `json:"refresh_token"`
@@ -342,7 +342,7 @@ type tokens struct {
 	Error   string `json:"error"`
 }
 
-// exchange asks for tokens as the client app, with changes to the form.
+// exchange posts a form to the token endpoint. It authenticates as the client app unless the form has a client_id.
 func (s *stand) exchange(form ...string) (tokens, *httptest.ResponseRecorder) {
 	s.T.Helper()
 	all := url.Values{}
@@ -363,17 +363,17 @@ func (s *stand) exchange(form ...string) (tokens, *httptest.ResponseRecorder) {
 	return got, out
 }
 
-// code is one that ann's session gives the client app.
+// code returns an authorization code for the given session, by default for the client app.
 func (s *stand) code(cookie session.TokenID, changes ...string) string {
 	s.T.Helper()
 	to, told := s.authorize(cookie, changes...)
 	if to != home || told.Get("code") == "" {
-		s.T.Fatalf("no code but %s %v", to, told)
+		s.T.Fatalf("want an authorization code, got %s %v", to, told)
 	}
 	return told.Get("code")
 }
 
-// introspect reports whether an access token is good.
+// introspect reports whether introspection by the client app finds the token active.
 func (s *stand) introspect(token string) bool {
 	s.T.Helper()
 	out := s.ask(asked{path: "/alpha/introspect", form: url.Values{"token": {token}, "client_id": {"app"}, "client_secret": {secret}}})

@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// said are the claims of an ID token.
+// said returns the claims of an ID token.
 func said(t *testing.T, token string) map[string]any {
 	t.Helper()
 	parts := strings.Split(token, ".")
@@ -70,7 +70,8 @@ func TestCodeBecomesTokens(t *testing.T) {
 	}
 }
 
-// A silent login costs two entries of the log, and the second one of a session one.
+// A login with prompt=none writes at most two Raft log entries, and a second login in the same session at most
+// one.
 func TestWrites(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
@@ -80,7 +81,7 @@ func TestWrites(t *testing.T) {
 			t.Fatal(status)
 		}
 		if wrote := s.store.Applied() - before; wrote > most {
-			t.Errorf("%d entries, want %d", wrote, most)
+			t.Errorf("wrote %d Raft log entries, want at most %d", wrote, most)
 		}
 	}
 }
@@ -106,17 +107,17 @@ func TestCodeIsUsedOnce(t *testing.T) {
 		if status == http.StatusOK {
 			good++
 		} else if status != http.StatusBadRequest {
-			t.Errorf("a loser is told %d", status)
+			t.Errorf("a request that lost the race got %d, want 400", status)
 		}
 	}
 	if good != 1 {
-		t.Errorf("%d answers to one code", good)
+		t.Errorf("the code was redeemed %d times, want 1", good)
 	}
 	if s.introspect(won.Access) {
-		t.Error("the tokens of a code live that came more than once")
+		t.Error("the access token is still active after its code was reused")
 	}
 	if got, _ := s.refresh(won.Refresh); got.Error != "invalid_grant" {
-		t.Errorf("so does the refresh token: %+v", got)
+		t.Errorf("the refresh token still works after its code was reused: %+v", got)
 	}
 }
 
@@ -142,7 +143,7 @@ func TestWrongCodes(t *testing.T) {
 			t.Errorf("%s: %d %s", name, out.Code, out.Body)
 		}
 	}
-	// All that has used up neither.
+	// The failed requests have not used up either code.
 	if got, status := s.redeem(plain); status != http.StatusOK {
 		t.Errorf("the right request: %d %+v", status, got)
 	}
@@ -152,17 +153,17 @@ func TestWrongCodes(t *testing.T) {
 	late := s.code(token)
 	s.clock.Advance(2 * time.Minute)
 	if got, _ := s.redeem(late); got.Error != "invalid_grant" {
-		t.Errorf("a code that is over: %+v", got)
+		t.Errorf("an expired code: got %+v, want invalid_grant", got)
 	}
 }
 
-// What cannot be known is not refused, and the code stays good.
+// During an outage, the token endpoint returns a server error instead of invalid_grant, and the code stays valid.
 func TestUnavailable(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	code := s.code(token)
 	s.outage = &unavailable.Error{Reason: "cut off"}
-	got, out := s.exchange("grant_type", "authorization_code", "code", "AQ"+strings.Repeat("A", 80) /* with a key that is not here */, "redirect_uri", home)
+	got, out := s.exchange("grant_type", "authorization_code", "code", "AQ"+strings.Repeat("A", 80) /* encrypted with an unknown key */, "redirect_uri", home)
 	if out.Code != http.StatusServiceUnavailable || out.Header().Get("Retry-After") == "" || got.Error != "temporarily_unavailable" {
 		t.Errorf("%d %s", out.Code, out.Body)
 	}
@@ -205,7 +206,7 @@ func TestRefresh(t *testing.T) {
 		t.Errorf("the first token again: %+v", old)
 	}
 	if last, _ := s.refresh(whole.Refresh); last.Error != "invalid_grant" || s.introspect(whole.Access) {
-		t.Errorf("the latest lives on after a theft: %+v", last)
+		t.Errorf("the latest tokens are still valid after an old refresh token was reused: %+v", last)
 	}
 }
 
@@ -219,15 +220,15 @@ func TestRefreshAnswerLost(t *testing.T) {
 	}
 	again, status := s.refresh(first.Refresh)
 	if status != http.StatusOK {
-		t.Fatalf("within the grace: %d", status)
+		t.Fatalf("a retry within the grace period: got %d, want 200", status)
 	}
 	next, status := s.refresh(again.Refresh)
 	if status != http.StatusOK {
-		t.Errorf("its successor: %d", status)
+		t.Errorf("the refresh token from the retry: got %d, want 200", status)
 	}
 	s.clock.Advance(11 * time.Second)
 	if late, _ := s.refresh(again.Refresh); late.Error != "invalid_grant" || s.introspect(next.Access) {
-		t.Errorf("after the grace: %+v", late)
+		t.Errorf("reuse after the grace period: got %+v, want invalid_grant and the grant revoked", late)
 	}
 }
 
@@ -270,12 +271,12 @@ func TestClients(t *testing.T) {
 			t.Errorf("%s: %d %s", name, out.Code, out.Body)
 		}
 		if challenge := out.Header().Get("Www-Authenticate"); (challenge != "") != (tt.status == 401 && tt.header != nil) {
-			t.Errorf("%s: challenged by %q", name, challenge)
+			t.Errorf("%s: unexpected WWW-Authenticate %q", name, challenge)
 		}
 	}
 }
 
-// A realm shows what it gives to nobody else.
+// Codes and tokens of one realm cannot be redeemed, introspected or revoked in another.
 func TestOtherRealm(t *testing.T) {
 	s := newStand(t)
 	s.Realms["/beta"], s.Users.All["/beta"] = s.Realms["/alpha"], s.Users.All["/alpha"]
@@ -294,7 +295,7 @@ func TestOtherRealm(t *testing.T) {
 		}
 	}
 	if !s.introspect(got.Access) {
-		t.Error("another realm has taken a token back")
+		t.Error("a request to another realm revoked the token")
 	}
 }
 
@@ -308,19 +309,19 @@ func TestWhatAClientMayNot(t *testing.T) {
 	app := s.clients["app"]
 	app.GrantTypes = []string{"authorization_code"}
 	if next, _ := s.refresh(got.Refresh); next.Error != "unauthorized_client" {
-		t.Errorf("a refresh for who may not: %+v", next)
+		t.Errorf("a refresh by a client without the refresh_token grant: got %+v, want unauthorized_client", next)
 	}
 	if got, _ := s.redeem(s.code(token)); got.Access == "" || got.Refresh != "" {
-		t.Errorf("a refresh token for who may not: %+v", got)
+		t.Errorf("a client without the refresh_token grant: got %+v, want only an access token", got)
 	}
 	spa := s.clients["spa"]
 	spa.GrantTypes = append(spa.GrantTypes, "client_credentials")
 	if got, _ := s.exchange("client_id", "spa", "grant_type", "client_credentials"); got.Error != "unauthorized_client" {
-		t.Errorf("a public client for itself: %+v", got)
+		t.Errorf("client credentials for a public client: got %+v, want unauthorized_client", got)
 	}
 }
 
-// The refresh tokens of public clients are good once, whatever the provider says.
+// Refresh tokens of public clients are always rotated, even if the provider disables rotation.
 func TestPublicRefresh(t *testing.T) {
 	s := newStand(t)
 	s.Realms["/alpha"].Provider.RotateRefreshTokens = false
@@ -334,7 +335,7 @@ func TestPublicRefresh(t *testing.T) {
 	}
 	own, _ := s.redeem(s.code(token))
 	if next, _ := s.refresh(own.Refresh); next.Access == "" || next.Refresh != "" {
-		t.Errorf("of a client with a secret: %+v", next)
+		t.Errorf("a confidential client: got %+v, want no new refresh token", next)
 	}
 }
 
@@ -350,7 +351,7 @@ func TestUserDisabled(t *testing.T) {
 	}
 }
 
-// Without a login an application may leave out where it is.
+// Without the openid scope, a client may omit redirect_uri from the authorization request.
 func TestNoAddress(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
@@ -362,7 +363,7 @@ func TestNoAddress(t *testing.T) {
 	}
 }
 
-// What a client may not have any more it does not get by an old token.
+// Existing tokens do not give a client what its current configuration no longer allows.
 func TestLessForAClient(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
@@ -375,12 +376,12 @@ func TestLessForAClient(t *testing.T) {
 	}
 	app.Scopes = []string{"profile"}
 	if next, _ := s.refresh(next.Refresh); next.Error != "invalid_grant" {
-		t.Errorf("without any scope that it had: %+v", next)
+		t.Errorf("after all granted scopes were removed: got %+v, want invalid_grant", next)
 	}
 	app.Scopes = []string{"openid"}
 	s.Realms["/alpha"].Provider.IssueRefreshTokens = false
 	if next, _ := s.refresh(next.Refresh); next.Error != "invalid_grant" {
-		t.Errorf("where there are no refresh tokens any more: %+v", next)
+		t.Errorf("after refresh tokens were disabled: got %+v, want invalid_grant", next)
 	}
 	other := *app
 	other.ID, other.Scopes = "other", []string{"am-introspect-all-tokens"}
@@ -389,7 +390,7 @@ func TestLessForAClient(t *testing.T) {
 	out := s.ask(asked{path: "/alpha/introspect", form: url.Values{"token": {got.Access}, "client_id": {"other"}, "client_secret": {secret}}})
 	info := s.ask(asked{path: "/alpha/userinfo", header: map[string]string{"Authorization": "Bearer " + got.Access}})
 	if out.Body.String() != `{"active":false}` || info.Code != http.StatusUnauthorized {
-		t.Errorf("of a client that is gone: %s; %d %s", out.Body, info.Code, info.Body)
+		t.Errorf("the token of a deleted client: introspection %s; userinfo %d %s", out.Body, info.Code, info.Body)
 	}
 }
 
