@@ -18,7 +18,7 @@ import (
 
 const account = "/am/XUI/account"
 
-// owner is a gallery in which somebody with devices is signed in.
+// owner returns a gallery and the session token of a user who has devices.
 func owner(t *testing.T, edit ...func(*apitest.Config)) (*gallery, session.TokenID) {
 	t.Helper()
 	g := newGallery(t, edit...)
@@ -37,8 +37,8 @@ func owner(t *testing.T, edit ...func(*apitest.Config)) (*gallery, session.Token
 	return g, token
 }
 
-// People see at a glance what is known of them and how they sign in, and find the way to change
-// it, and the journeys that the realm has for that.
+// The account page shows the user's profile and sign-in methods, with links to change them and to the realm's
+// account journeys.
 func TestAccount(t *testing.T) {
 	g, token := owner(t)
 	g.links = &realm.TreeLinks{Account: []realm.TreeLink{{Tree: "AddPasskey", Texts: map[string]string{"en": "Add a passkey"}}}}
@@ -52,17 +52,17 @@ func TestAccount(t *testing.T) {
 		}
 	}
 	if strings.Contains(page.text, "JBSWY3DP") {
-		t.Error("the page has a secret")
+		t.Error("the page contains the authenticator app's secret")
 	}
 	if again := g.get(account+"?saved=1", as(token)).Body.String(); !strings.Contains(again, `data-address="/am/XUI/account"`) {
-		t.Error("a reload says again that something was saved")
+		t.Error("the page does not remove saved=1 from its URL, so a reload would repeat the confirmation")
 	}
 	if at := g.get(account).Header().Get("Location"); at != "/am/XUI/?goto=%2Fam%2FXUI%2Faccount&realm=%2F" {
-		t.Errorf("a stranger is led to %q", at)
+		t.Errorf("a visitor without a session is redirected to %q, want the login page", at)
 	}
 }
 
-// Who has no password is not led to a form that asks for the old one.
+// A user without a password gets no link to the form that asks for the old password.
 func TestAccountWithoutPassword(t *testing.T) {
 	g, with := owner(t)
 	if _, err := g.rig.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/alpha", Name: "dora", Status: identity.Active}, false); err != nil {
@@ -76,7 +76,7 @@ func TestAccountWithoutPassword(t *testing.T) {
 	}
 }
 
-// People see which applications they let have what, and take it back from one.
+// The account page lists the applications that have access and their scopes, and the user can revoke access.
 func TestAllowed(t *testing.T) {
 	g, token := owner(t)
 	g.rig.Realms["/alpha"].Provider = &realm.Provider{Scopes: map[string]map[string]string{"openid": {"": ""}}}
@@ -94,21 +94,21 @@ func TestAllowed(t *testing.T) {
 	}
 	answer := g.do(http.MethodPost, account, page.submit(t, 0, "Revoke access", nil).Encode(), as(token))
 	if to := answer.Header().Get("Location"); to != account+"?saved=1" || len(g.rig.Grants.All) != 1 || g.rig.Grants.All[0].Client != "mail" {
-		t.Errorf("%d %s, left is %v", answer.Code, to, g.rig.Grants.All)
+		t.Errorf("%d %s, the remaining grants are %v", answer.Code, to, g.rig.Grants.All)
 	}
 	if answer := g.do(http.MethodPost, account, "", as(token)); answer.Code != http.StatusBadRequest || len(g.rig.Grants.All) != 1 {
-		t.Errorf("a form that names none: %d", answer.Code)
+		t.Errorf("a form without an application: got %d, want 400 and no revocation", answer.Code)
 	}
 }
 
-// Each form of the account changes what it says, and nothing when something is wrong with it.
+// Each account form makes its change, and changes nothing if its input is invalid.
 func TestAccountForms(t *testing.T) {
 	stored := func(g *gallery) identity.Identity { return g.rig.Users.All["/alpha"]["bjensen"] }
 	for name, tc := range map[string]struct {
 		path   string
 		button string
 		fill   url.Values
-		alert  string // empty: it is done
+		alert  string // empty if the form is accepted
 		want   func(identity.Identity) bool
 	}{
 		"name": {"/profile", "", url.Values{"givenName": {"Barbara"}}, "", func(i identity.Identity) bool {
@@ -146,13 +146,13 @@ func TestAccountForms(t *testing.T) {
 				t.Errorf("%d %s\n%s", answer.Code, to, words(parse(t, answer.Body.String()).all("main")[0]))
 			}
 			if !tc.want(stored(g)) {
-				t.Errorf("stored is %+v", stored(g))
+				t.Errorf("unexpected stored user %+v", stored(g))
 			}
 		})
 	}
 }
 
-// Whoever has a session that is long open signs in again before what matters, and comes back.
+// A user whose login is old must sign in again before a sensitive change, and then returns to the same page.
 func TestAccountAsksAgain(t *testing.T) {
 	g, _ := owner(t)
 	token, _ := g.rig.Login("/alpha", "bjensen", func(s *session.Session) { s.Created = s.Created.Add(-time.Hour) }, apitest.WithSecondFactor)
@@ -164,7 +164,7 @@ func TestAccountAsksAgain(t *testing.T) {
 	}
 }
 
-// Whoever has guessed too often hears that, and not to check the password.
+// The password form tells a locked-out user that the account is locked, not that the password is wrong.
 func TestLockedOutOfAccount(t *testing.T) {
 	g, token := owner(t)
 	who := g.rig.Users.All["/alpha"]["bjensen"]

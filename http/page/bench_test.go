@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// BenchmarkLogin is the login page, with a journey that costs nothing.
+// BenchmarkLogin measures the login page, with a fake journey of negligible cost.
 func BenchmarkLogin(b *testing.B) {
 	g := newGallery(b)
 	in := httptest.NewRequestWithContext(b.Context(), http.MethodGet, "http://login.example.com"+login, http.NoBody)

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/net/html"
 )
 
-// document is a page as a browser without script has it.
+// document is a parsed page, as a browser without JavaScript sees it.
 type document struct {
 	root *html.Node
 	text string
@@ -55,7 +55,7 @@ func words(n *html.Node) string {
 	return strings.TrimSpace(b.String())
 }
 
-// alert is what the page says has happened, empty for nothing.
+// alert returns the page's status or error message, or "" if there is none.
 func (d document) alert() string {
 	for _, n := range d.all("div") {
 		if id, _ := attr(n, "id"); id == "why" {
@@ -65,8 +65,8 @@ func (d document) alert() string {
 	return ""
 }
 
-// submit is what a browser sends when the i-th form's button of that text is pressed, or
-// Enter when it is empty, after the given fields were filled in.
+// submit returns the fields that a browser sends for the i-th form when the user enters fill and presses the
+// button with the given text. An empty button means the Enter key.
 func (d document) submit(t testing.TB, i int, button string, fill url.Values) url.Values {
 	t.Helper()
 	forms := d.all("form")

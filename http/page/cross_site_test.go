@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// A link of somebody else's page signs nobody out, whatever a browser says of it.
+// A link from another site never signs the user out, whether the browser sends Sec-Fetch-Site or only Referer.
 func TestForeignLinks(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
@@ -33,7 +33,7 @@ func TestForeignLinks(t *testing.T) {
 		token, x := g.rig.Login("/", "bjensen")
 		next := g.get("/am/XUI/?arg=newsession&service=Name", as(token), tc.from)
 		if _, there := g.rig.Store.All[x.ID]; there == tc.leave {
-			t.Errorf("%s: newsession leaves the session: %t", tc.name, there)
+			t.Errorf("%s: the session still exists after newsession: %t, want the opposite", tc.name, there)
 		}
 		if to := next.Header().Get("Location"); !tc.leave && to != "/am/XUI/logout?ask=1&goto=%2Fam%2FXUI%2F%3Fservice%3DName" {
 			t.Errorf("%s: newsession leads to %q", tc.name, to)
@@ -41,10 +41,10 @@ func TestForeignLinks(t *testing.T) {
 		token, _ = g.rig.Login("/", "bjensen")
 		page := parse(t, g.get("/am/XUI/logout", as(token), tc.from).Body.String())
 		if _, itself := attr(page.all("form")[0], "data-press"); itself != tc.leave {
-			t.Errorf("%s: the page signs out by itself: %t", tc.name, itself)
+			t.Errorf("%s: the logout page submits itself: %t, want the opposite", tc.name, itself)
 		}
 		if _, told := attr(page.all("html")[0], "data-foreign"); told == tc.leave {
-			t.Errorf("%s: the script is told of a foreign link: %t", tc.name, told)
+			t.Errorf("%s: the page has data-foreign: %t, want the opposite", tc.name, told)
 		}
 	}
 }
@@ -56,7 +56,7 @@ func plainly(referer string) func(*http.Request) {
 	}
 }
 
-// A proxy that changes the header Host has forms refused: the log names both names.
+// If a proxy changes the Host header, forms are rejected. The log then shows both the origin and the host.
 func TestRefusedForm(t *testing.T) {
 	var log bytes.Buffer
 	g := newGallery(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })

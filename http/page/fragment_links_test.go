@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Links of AM, whose page stands behind "#", lead there without script as well.
+// Links in PingAM's format, with the route in the URL fragment, are rewritten so that they work without
+// JavaScript.
 func TestLinks(t *testing.T) {
 	g := newGallery(t)
 	shown := parse(t, g.get(login+"?authIndexType=service&authIndexValue=Links&goto=%2Fa").Body.String())

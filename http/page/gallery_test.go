@@ -25,27 +25,27 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// gallery is a server whose trees show one thing each: the tree "Name" a form for a name
-// and a password, "Choice" a choice, "Locked" a failure.
+// gallery is a test server with fake journeys that each show one thing. For example, "Login" asks for a username
+// and a password, and "Choice" shows a choice. See scenes and failures.
 type gallery struct {
 	t    testing.TB
 	rig  *apitest.Rig
 	http http.Handler
 
 	mu sync.Mutex
-	// given are the answers that came last.
+	// given holds the most recent answers.
 	given []callback.Answer
-	// told are the parameters that came with them.
+	// told holds the request parameters that came with those answers.
 	told map[string][]string
-	// asked counts the journeys that began.
+	// asked counts the logins that were started.
 	asked int
-	// busy makes so many answers a 503.
+	// busy is the number of upcoming requests that fail with 503.
 	busy int
-	// gone are steps that are over.
+	// gone holds the logins that have ended.
 	gone map[journey.ID]bool
-	// passkeys are outcomes that browsers have sent.
+	// passkeys holds the WebAuthn outcomes that browsers have sent.
 	passkeys []string
-	// locales are the languages of the journey that began last.
+	// locales holds the languages of the most recently started login.
 	locales []string
 	// links are the journeys that pages link to.
 	links *realm.TreeLinks
@@ -85,7 +85,7 @@ func newGallery(t testing.TB, edit ...func(*apitest.Config)) *gallery {
 	return g
 }
 
-// Start begins the tree's scene.
+// Start returns the scene of the requested journey.
 func (g *gallery) Start(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -123,7 +123,7 @@ func (g *gallery) Start(_ context.Context, r journey.StartRequest) (journey.Repl
 	}, nil
 }
 
-// Resume takes answers as a journey does, and ends as the tree's name or the user's says.
+// Resume validates answers as a real journey does. The entered username or the journey's name selects the result.
 func (g *gallery) Resume(_ context.Context, r journey.ResumeRequest) (journey.Reply, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -175,7 +175,7 @@ func (g *gallery) Resume(_ context.Context, r journey.ResumeRequest) (journey.Re
 	return journey.Reply{Done: &journey.Done{Success: true, URL: url, Session: x}, Realm: r.Ref.Realm, Token: token}, nil
 }
 
-// ResumeSuspended knows one link, which is good once.
+// ResumeSuspended accepts one emailed link, and only once.
 func (g *gallery) ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error) {
 	g.mu.Lock()
 	used := g.gone[journey.ID{0xff}]
@@ -236,7 +236,7 @@ func nexts() map[string]next {
 	}
 }
 
-// failure is how a journey fails, for a user of that name or a tree.
+// failure is the result of a failed login. It is selected by the entered username or the journey's name.
 type failure struct {
 	done journey.Done
 	err  error
@@ -245,7 +245,7 @@ type failure struct {
 func failures() map[string]failure {
 	return map[string]failure{
 		"wrong":   {done: journey.Done{Because: node.WrongPassword}},
-		"old":     {done: journey.Done{}}, // of a member that tells no reasons
+		"old":     {done: journey.Done{}}, // from a member that reports no failure reasons
 		"code":    {done: journey.Done{Because: node.WrongCode}},
 		"answer":  {done: journey.Done{Because: node.WrongAnswer}},
 		"passkey": {done: journey.Done{Because: node.NoPasskey}},
@@ -266,7 +266,7 @@ func failures() map[string]failure {
 	}
 }
 
-// get asks for a page as a browser does.
+// get requests a page as a browser does.
 func (g *gallery) get(path string, edit ...func(*http.Request)) *httptest.ResponseRecorder {
 	return g.do(http.MethodGet, path, "", edit...)
 }

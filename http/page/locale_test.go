@@ -6,25 +6,25 @@ import (
 	"testing"
 )
 
-// A language that somebody has chosen holds for all pages that follow, and for journeys.
+// A language that the user chose applies to all later pages and to journeys.
 func TestChosenLanguage(t *testing.T) {
 	g := newGallery(t)
 	german := with("Accept-Language", "de-DE,de;q=0.9")
 	cookie := g.get(login+"?locale=en", german).Header().Get("Set-Cookie")
 	if !strings.HasPrefix(cookie, "locale=en; Path=/am/; HttpOnly") {
-		t.Fatalf("the choice is kept as %q", cookie)
+		t.Fatalf("wrong locale cookie %q", cookie)
 	}
 	token, _ := g.rig.Login("/", "bjensen")
 	for _, path := range []string{login, "/am/console", "/am/XUI/sessions", "/am/XUI/logout"} {
 		answer := g.get(path, german, as(token), func(r *http.Request) { r.Header.Set("Cookie", r.Header.Get("Cookie")+"; locale=en") })
 		if got := answer.Header().Get("Content-Language"); got != "en" {
-			t.Errorf("%s speaks %q", path, got)
+			t.Errorf("%s has the language %q, want en", path, got)
 		}
 	}
 	if g.get(login, german, with("Cookie", "locale=en")); g.locales[0] != "en" {
-		t.Errorf("the journey speaks %q", g.locales)
+		t.Errorf("the journey got the languages %q, want en first", g.locales)
 	}
 	if got := g.get(login+"?locale=fr", german, with("Cookie", "locale=en")).Header(); got.Get("Content-Language") != "fr" || !strings.HasPrefix(got.Get("Set-Cookie"), "locale=fr") {
-		t.Errorf("another choice: %v", got)
+		t.Errorf("choosing another language: got the headers %v", got)
 	}
 }

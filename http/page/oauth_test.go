@@ -15,10 +15,10 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// authorize is where the gallery's application asks for its user. It shows what the state says.
+// authorize is the gallery's fake authorization endpoint. The state parameter selects the page that it shows.
 const authorize = "/am/oauth2/authorize"
 
-// asks is how the application asks, for the page that shows something.
+// asks returns the URL of an authorization request that shows the page named by what.
 func asks(what string, more ...string) string {
 	query := url.Values{"realm": {"/"}, "client_id": {"plans"}, "redirect_uri": {"http://elsewhere.test/back?a=<b>"}, "state": {what}}
 	for i := 0; i+1 < len(more); i += 2 {
@@ -27,7 +27,8 @@ func asks(what string, more ...string) string {
 	return authorize + "?" + query.Encode()
 }
 
-// application serves these pages as somebody does who serves applications.
+// application returns the handler of the fake authorization endpoint, which calls the pages as package oauth2
+// does.
 func application(pages *page.Pages) func(*api.Request, error) {
 	client := &realm.Client{
 		ID: "plans", Name: map[string]string{"en": "Plans & <i>more</i>", "de_DE": "Pläne"}, Description: map[string]string{"": "Who works when."},
@@ -74,13 +75,13 @@ func application(pages *page.Pages) func(*api.Request, error) {
 	}
 }
 
-// unmarked is a text without the marks that keep names in it apart.
+// unmarked removes the Unicode bidirectional isolates that surround names in a text.
 func unmarked(text string) string {
 	return strings.NewReplacer("\u2068", "", "\u2069", "").Replace(text)
 }
 
-// People read who asks for what in whose name, in their language and as text, and either answer
-// comes with what the request had.
+// The consent page warns that a dynamic client is unverified, and shows where it redirects to and where its
+// details come from.
 func TestConsentWarnsOfDynamicClient(t *testing.T) {
 	g := newGallery(t)
 	token, _ := g.rig.Login("/", "bjensen")
@@ -92,6 +93,8 @@ func TestConsentWarnsOfDynamicClient(t *testing.T) {
 	}
 }
 
+// The consent page shows the application, the user and the scopes, in the user's language and without rendering
+// markup. Both the allow and the deny form repeat the parameters of the request.
 func TestConsent(t *testing.T) {
 	g := newGallery(t)
 	token, _ := g.rig.Login("/", "bjensen")
@@ -102,11 +105,11 @@ func TestConsent(t *testing.T) {
 		"Plans & <i>more</i> requests access", "bjensen", "Who works when.", "Your name and profile", "Your phone number", "Your <b>rota</b>", "x:y", "Whichever you choose, you will be redirected to elsewhere.test.",
 	} {
 		if !strings.Contains(main, part) {
-			t.Errorf("nobody reads %q:\n%s", part, main)
+			t.Errorf("the page lacks %q:\n%s", part, main)
 		}
 	}
 	if strings.Contains(main, "username") || strings.Contains(main, "openid") {
-		t.Errorf("a scope is shown that is not to be:\n%s", main)
+		t.Errorf("the page shows a scope that should be hidden:\n%s", main)
 	}
 	if german := unmarked(words(parse(t, g.get(asks("consent", "ui_locales", "tlh de"), as(token)).Body.String()).all("main")[0])); !strings.Contains(german, "Pläne bittet um Zugriff") || !strings.Contains(german, "Ihren Dienstplan") {
 		t.Errorf("in German:\n%s", german)
@@ -123,11 +126,12 @@ func TestConsent(t *testing.T) {
 	}
 	other, _ := attr(asked.all("a")[0], "href")
 	if u, err := url.Parse(other); err != nil || u.Path != "/am/XUI/logout" || u.Query().Get("goto") != asks("consent") {
-		t.Errorf("somebody else goes to %s", other)
+		t.Errorf("the link to switch users leads to %s, want the logout page with a return URL", other)
 	}
 }
 
-// An application that is at fault is told of to its developers, and its user is not sent to it.
+// An invalid authorization request shows an error for the application's developers, and does not send the user to
+// the application.
 func TestFault(t *testing.T) {
 	g := newGallery(t)
 	answer := g.get(asks("wrong"))
@@ -137,7 +141,8 @@ func TestFault(t *testing.T) {
 	}
 }
 
-// A server that is busy has the application's request made again, with all that it had.
+// The error page for a busy or failing server lets the user repeat the authorization request with all its
+// parameters.
 func TestApplicationWaits(t *testing.T) {
 	g := newGallery(t)
 	for state, status := range map[string]int{"busy": http.StatusServiceUnavailable, "broken": http.StatusInternalServerError} {
@@ -151,19 +156,19 @@ func TestApplicationWaits(t *testing.T) {
 	}
 }
 
-// An answer by a form goes to the application, and nowhere else.
+// The form_post page submits itself to the application, and has no other form.
 func TestPost(t *testing.T) {
 	g := newGallery(t)
 	page := parse(t, g.get(asks("post")).Body.String())
 	to, _ := attr(page.all("form")[0], "action")
 	_, byItself := attr(page.all("form")[0], "data-press")
 	if sent := page.submit(t, 0, "Continue", nil); !byItself || to != "http://elsewhere.test/back?a=%3cb%3e" || len(page.all("form")) != 1 || sent.Encode() != (url.Values{"code": {`a"b`}, "state": {"post"}}).Encode() {
-		t.Errorf("%v is sent to %s, by itself: %v", sent, to, byItself)
+		t.Errorf("the form sends %v to %s, submits itself: %v", sent, to, byItself)
 	}
 }
 
-// Whoever signs in for an application reads its name, where it is known at the address that it
-// names, and finds the user name that it expects.
+// The login page names the application if the client and its redirect URI are registered, and prefills the
+// username from login_hint.
 func TestSignInForApplication(t *testing.T) {
 	g := newGallery(t)
 	g.rig.Grants.Clients = map[string]*realm.Client{"plans": {ID: "plans", Name: map[string]string{"": "Plans"}, RedirectURIs: []string{"http://elsewhere.test/back?a=<b>"}}}
@@ -178,15 +183,15 @@ func TestSignInForApplication(t *testing.T) {
 			t.Errorf("%s: %s", to, said)
 		}
 		if back := strings.Contains(page.text, html.EscapeString(strings.ReplaceAll(to, "+", "%2B")+"&decision=deny")+`">Cancel</a>`); back != (want != "") {
-			t.Errorf("%s: there is a way back: %v\n%s", to, back, words(page.all("footer")[0]))
+			t.Errorf("%s: the page has a Cancel link: %v, want the opposite\n%s", to, back, words(page.all("footer")[0]))
 		}
 		if sent := page.submit(t, 0, "", nil); sent.Get("IDToken1") != `ann"` {
-			t.Errorf("the name is %q", sent.Get("IDToken1"))
+			t.Errorf("the username field is %q, want the login_hint", sent.Get("IDToken1"))
 		}
 	}
 	token, _ := g.rig.Login("/", "bjensen")
 	if page := parse(t, g.get(login+"?service=Secret&login_hint=ann", as(token)).Body.String()); strings.Contains(page.text, ">ann<") || !strings.Contains(page.text, "bjensen") {
-		t.Errorf("whose password is wanted says the application:\n%s", words(page.all("main")[0]))
+		t.Errorf("the password page must name the signed-in user, not the login_hint:\n%s", words(page.all("main")[0]))
 	}
 }
 

@@ -15,11 +15,11 @@ import (
 
 const login = "/am/XUI/"
 
-// Every type of callback can be shown and answered without script, and the journey gets
-// what the person meant.
+// Every callback type can be shown and answered without JavaScript, and the journey receives what the user
+// entered.
 func TestCallbacks(t *testing.T) {
 	const token = `"unsupported"`
-	seen := map[string]bool{"Impossible": true, "Suspended": true, "Away": true} // TestNothingToAnswer
+	seen := map[string]bool{"Impossible": true, "Suspended": true, "Away": true} // covered by TestNothingToAnswer
 	for tree, tc := range map[string]struct {
 		fill   url.Values
 		button string
@@ -98,12 +98,12 @@ func TestCallbacks(t *testing.T) {
 	}
 	for tree := range scenes() {
 		if !seen[tree] {
-			t.Errorf("nobody answers %s", tree)
+			t.Errorf("no test case covers the scene %s", tree)
 		}
 	}
 }
 
-// What people need to set an authenticator app up, and to show its codes, is there without script.
+// The pages for setting up an authenticator app and entering its codes work without JavaScript.
 func TestAuthenticatorApps(t *testing.T) {
 	g := newGallery(t)
 	for tree, wanted := range map[string][]string{
@@ -119,12 +119,11 @@ func TestAuthenticatorApps(t *testing.T) {
 		}
 	}
 	if shown := g.get(login + "?service=Scan").Body.String(); strings.Count(shown, "Scan ") != 2 {
-		t.Errorf("what to do is said more than once, and to who cannot see the picture:\n%s", shown)
+		t.Errorf("want the scan instruction once as text and once as the QR code's label:\n%s", shown)
 	}
 }
 
-// A journey that cannot be gone on with here says so, and one that waits for something
-// else offers nothing to press.
+// A step that this page cannot answer shows an error. A step that waits for an email or a redirect has no form.
 func TestNothingToAnswer(t *testing.T) {
 	g := newGallery(t)
 	for tree, want := range map[string]struct {
@@ -142,7 +141,7 @@ func TestNothingToAnswer(t *testing.T) {
 	}
 }
 
-// Each failure is told in words that help, and offers a way on.
+// Each failure has a helpful message, and a link or button to continue.
 func TestFailures(t *testing.T) {
 	for who, want := range map[string]struct{ text, kept string }{
 		"wrong":   {"Incorrect username or password.Check both and try again.", "wrong"},
@@ -171,13 +170,13 @@ func TestFailures(t *testing.T) {
 			t.Errorf("%s: %d %q, want %q", who, answer.Code, next.alert(), want.text)
 		}
 		if strings.Contains(next.text, "hunter2") || strings.Contains(next.text, "org.forgerock") {
-			t.Errorf("%s: the page has the password or a name of ours:\n%s", who, next.text)
+			t.Errorf("%s: the page contains the password or an internal class name:\n%s", who, next.text)
 		}
 		if want.kept != "" && !strings.Contains(next.text, `name="IDToken1" value="`+want.kept+`"`) {
-			t.Errorf("%s: the name is not kept:\n%s", who, next.text)
+			t.Errorf("%s: the username was not preserved:\n%s", who, next.text)
 		}
 		if len(next.all("a"))+len(next.all("button")) == 0 {
-			t.Errorf("%s: there is no way on", who)
+			t.Errorf("%s: the page has no link or button to continue", who)
 		}
 	}
 	g := newGallery(t)
@@ -187,9 +186,9 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-// A page that comes back says why, unless the journey does; nobody is to check what was not
-// asked for. Who was named on a page before stands on the password's own, for people and for
-// password managers.
+// A repeated step shows the reason, unless the journey shows its own message. The user is never told to check
+// input that the step does not ask for. A password-only page shows the username from the earlier page, for the
+// user and for password managers.
 func TestNextPage(t *testing.T) {
 	for who, want := range map[string]struct {
 		alert string
@@ -209,19 +208,19 @@ func TestNextPage(t *testing.T) {
 		g := newGallery(t)
 		first := parse(t, g.get(login+"?service=Name").Body.String())
 		if title := words(first.all("title")[0]); title != "Who is it?" {
-			t.Errorf("the tab is called %q", title)
+			t.Errorf("the page title is %q, want the step's header", title)
 		}
 		next := parse(t, g.do(http.MethodPost, login+"?service=Name", first.submit(t, 0, "", url.Values{"IDToken1": {who}}).Encode()).Body.String())
 		if next.alert() != want.alert {
 			t.Errorf("%s: %q, want %q", who, next.alert(), want.alert)
 		}
 		if named := strings.Contains(next.text, `autocomplete="username" value="`+who+`"`) && strings.Contains(next.text, "Not you?"); named != want.named {
-			t.Errorf("%s is named: %v\n%s", who, named, next.text)
+			t.Errorf("the page shows the username %s: %v, want the opposite\n%s", who, named, next.text)
 		}
 	}
 }
 
-// What is wrong with the address, or with the server, has its status.
+// An invalid URL or a server failure gives an error page with the matching status code.
 func TestOutages(t *testing.T) {
 	g := newGallery(t)
 	for path, want := range map[string]struct {
@@ -242,16 +241,16 @@ func TestOutages(t *testing.T) {
 			t.Errorf("%s: %d %q", path, answer.Code, page.alert())
 		}
 		if (want.status == 400 || want.status == 500) && !strings.Contains(page.alert(), "4f2a-17") {
-			t.Errorf("%s: an administrator gets no number: %q", path, page.alert())
+			t.Errorf("%s: the message lacks the request ID: %q", path, page.alert())
 		}
 		if len(page.all("a"))+len(page.all("button")) == 0 {
-			t.Errorf("%s: there is no way on", path)
+			t.Errorf("%s: the page has no link or button to continue", path)
 		}
 	}
 }
 
-// While the server is busy the same is sent again with one press, passwords included, and
-// nobody can read them in the page.
+// While the server is busy, one button resends the same answers, including passwords. The page contains them only
+// in encrypted form.
 func TestBusyKeepsAnswers(t *testing.T) {
 	g := newGallery(t)
 	page := parse(t, g.get(login).Body.String())
@@ -269,11 +268,11 @@ func TestBusyKeepsAnswers(t *testing.T) {
 	}
 	sent.Set("again", sent.Get("again")[4:])
 	if answer := g.do(http.MethodPost, login, sent.Encode()); answer.Code != http.StatusBadRequest {
-		t.Errorf("answers that somebody has changed are taken: %d", answer.Code)
+		t.Errorf("tampered answers got %d, want 400", answer.Code)
 	}
 }
 
-// The number that an administrator is told leads to the reason in the log.
+// The request ID on an error page leads to the reason in the log.
 func TestNumberInLog(t *testing.T) {
 	for path, why := range map[string]string{"?realm=/none": "Invalid realm, /none", "?authIndexType=x": "Unknown Authentication Index Type"} {
 		var log bytes.Buffer
@@ -285,8 +284,8 @@ func TestNumberInLog(t *testing.T) {
 	}
 }
 
-// Somebody who went back to correct an answer is not told that anything took too long,
-// unless the journey asks something else by then.
+// A user who goes back to correct an answer sees no timeout message, unless the journey now asks for something
+// else.
 func TestBack(t *testing.T) {
 	g := newGallery(t)
 	page := parse(t, g.get(login).Body.String())
@@ -305,12 +304,11 @@ func TestBack(t *testing.T) {
 	other := parse(t, g.get(login+"?service=Name").Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"bj"}})
 	g.do(http.MethodPost, login+"?service=Name", other.Encode())
 	if answer := parse(t, g.do(http.MethodPost, login, other.Encode()).Body.String()); answer.alert() != "Your sign-in timed out.For your security, please start again." || !strings.Contains(answer.text, `value="bj"`) {
-		t.Errorf("another question: %q\n%s", answer.alert(), answer.text)
+		t.Errorf("a step with other callbacks: got %q, want the timeout message and the entered username\n%s", answer.alert(), answer.text)
 	}
 }
 
-// A password that is repeated in another way is asked for again, by the server where the
-// browser did not judge it.
+// If the repeated password differs and the browser did not catch it, the server asks again.
 func TestRepeated(t *testing.T) {
 	g := newGallery(t)
 	page := parse(t, g.get(login+"?service=Repeat").Body.String())
@@ -353,11 +351,11 @@ func TestAddresses(t *testing.T) {
 		t.Errorf("signed in: %s", answer.Body)
 	}
 	if answer := g.get("/am/nothing", with("Accept", "application/json")); answer.Code != http.StatusNotFound || answer.Body.String() != `{"code":404,"reason":"Not Found","message":"Resource '/am/nothing' not found"}` {
-		t.Errorf("a program is told %d %s", answer.Code, answer.Body)
+		t.Errorf("an API client got %d %s, want a 404 in JSON", answer.Code, answer.Body)
 	}
 }
 
-// A post from another site is refused, and so is anything else that is no form of ours.
+// Cross-site posts and malformed forms are rejected.
 func TestForeignPosts(t *testing.T) {
 	g := newGallery(t)
 	sent := parse(t, g.get(login).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"eve"}, "IDToken2": {"x"}})
@@ -403,7 +401,7 @@ func TestLogout(t *testing.T) {
 	token, x := g.rig.Login("/", "bjensen")
 	asked := g.get("/am/XUI/logout", as(token))
 	if _, there := g.rig.Store.All[x.ID]; !there || !strings.Contains(asked.Body.String(), "Do you want to sign out?") {
-		t.Fatalf("a look at the page logs out: %s", asked.Body)
+		t.Fatalf("a GET of the logout page ended the session or did not ask for confirmation: %s", asked.Body)
 	}
 	answer := g.do(http.MethodPost, "/am/XUI/logout", "", as(token))
 	if _, there := g.rig.Store.All[x.ID]; there || parse(t, answer.Body.String()).alert() != "You are signed out.You can close this page." || !strings.Contains(strings.Join(answer.Header()["Set-Cookie"], ";"), "LOGOUT") {
@@ -411,7 +409,7 @@ func TestLogout(t *testing.T) {
 	}
 }
 
-// Users see where they are signed in, and end what they do not know.
+// Users can list their sessions, and end one or all of the others.
 func TestSessions(t *testing.T) {
 	g := newGallery(t)
 	here, _ := g.rig.Login("/alpha", "bjensen")
@@ -423,17 +421,17 @@ func TestSessions(t *testing.T) {
 		t.Fatalf("%d sessions are shown:\n%s", n, shown.text)
 	}
 	if answer := g.do(http.MethodPost, "/am/XUI/sessions", shown.submit(t, 0, "", nil).Encode(), as(here)); answer.Code != http.StatusSeeOther || len(g.rig.Store.All) != 3 {
-		t.Errorf("one is ended: %d, %d are left", answer.Code, len(g.rig.Store.All))
+		t.Errorf("ending one session: got %d with %d sessions left, want 303 and 3", answer.Code, len(g.rig.Store.All))
 	}
 	if answer := g.do(http.MethodPost, "/am/XUI/sessions", "others=1", as(here)); answer.Code != http.StatusSeeOther || len(g.rig.Store.All) != 2 {
-		t.Errorf("all others are ended: %d, %d are left", answer.Code, len(g.rig.Store.All))
+		t.Errorf("ending all other sessions: got %d with %d sessions left, want 303 and 2", answer.Code, len(g.rig.Store.All))
 	}
 	if answer := g.get("/am/XUI/sessions", as(here)); answer.Code != http.StatusOK {
-		t.Errorf("the own session is over: %d", answer.Code)
+		t.Errorf("the current session was ended too: got %d, want 200", answer.Code)
 	}
 }
 
-// Pages keep to themselves, and fit the first round trip.
+// Pages have strict security headers, load nothing from other sites, and fit into the first TCP round trip.
 func TestHeaders(t *testing.T) {
 	g := newGallery(t)
 	answer := g.get(login)
@@ -449,7 +447,7 @@ func TestHeaders(t *testing.T) {
 	if !strings.HasPrefix(policy, "default-src 'none'; ") || strings.Contains(policy, "unsafe") || strings.Contains(policy, "http") {
 		t.Errorf("the policy is %q", policy)
 	}
-	const firstFlight = 14_000 // bytes: what a server may send before it is answered
+	const firstFlight = 14_000 // bytes that fit into TCP's initial congestion window
 	if answer.Body.Len() > firstFlight {
 		t.Errorf("the first page has %d bytes", answer.Body.Len())
 	}
@@ -459,6 +457,6 @@ func TestHeaders(t *testing.T) {
 		script = g.get(at)
 	}
 	if !strings.Contains(script.Header().Get("Cache-Control"), "immutable") || script.Body.Len()+answer.Body.Len() > 30_000 {
-		t.Errorf("the script has %d bytes, kept %q", script.Body.Len(), script.Header().Get("Cache-Control"))
+		t.Errorf("the script has %d bytes and Cache-Control %q; want immutable, and at most 30,000 bytes with the page", script.Body.Len(), script.Header().Get("Cache-Control"))
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Whoever was sent to an identity provider comes back to the same journey, by a link or by
-// a form of the provider's; nobody else gets in that way.
+// A user who was sent to an identity provider returns to the same login, by a redirect or by the provider's form
+// post. A return with another state is rejected.
 func TestComeBack(t *testing.T) {
 	for _, post := range []bool{false, true} {
 		g := newGallery(t, func(c *apitest.Config) { c.API.ProcessSettings.Cookies.Secure = post })
@@ -44,7 +44,8 @@ func TestComeBack(t *testing.T) {
 	}
 }
 
-// Who comes back while no member can answer loses nothing, and reads that in the language of the page that was left.
+// A user who returns during an outage can retry without losing the login. The error page is in the language of the
+// page that the user left.
 func TestComeBackToAnOutage(t *testing.T) {
 	g := newGallery(t)
 	cookie := reentry(g.get(login + "?service=Away&realm=%2Falpha&locale=de"))
@@ -59,12 +60,12 @@ func TestComeBackToAnOutage(t *testing.T) {
 	}
 }
 
-// The login page links to each provider that is enabled, as they are now.
+// The login page links to each identity provider that is currently enabled.
 func TestLinksToProviders(t *testing.T) {
 	g := newGallery(t)
 	g.links = &realm.TreeLinks{Login: []realm.TreeLink{{Tree: "Provider", Texts: map[string]string{"en": "With {{provider}}"}}}}
 	if shown := g.get(login).Body.String(); strings.Contains(shown, "service=Provider") {
-		t.Errorf("without any: %s", shown)
+		t.Errorf("a provider link is shown although the realm has no identity providers: %s", shown)
 	}
 	changed := *g.rig.Realms["/"]
 	changed.IdentityProviders = realm.IdentityProviders{{Name: "a&b", UIConfig: map[string]string{"buttonDisplayName": "<A>"}}, {Name: "c"}, {Name: "off", Disabled: true}}
@@ -75,7 +76,8 @@ func TestLinksToProviders(t *testing.T) {
 	}
 }
 
-// The state is the provider's, whatever the page was opened with. The realm is the page's: in another one the step would be refused.
+// On return, state comes from the identity provider, even if the login page's URL had one. The realm comes from
+// the login page, because another realm would reject the step.
 func TestWhoseParametersCount(t *testing.T) {
 	g := newGallery(t)
 	cookie := reentry(g.get(login + "?service=Away&state=of-an-application"))
@@ -85,7 +87,8 @@ func TestWhoseParametersCount(t *testing.T) {
 	}
 }
 
-// In a realm without identity providers the parameter is somebody else's: a wrong password brings the form back.
+// In a realm without identity providers, the provider parameter has no special meaning, so a wrong password shows
+// the form again.
 func TestParameterProviderOfOthers(t *testing.T) {
 	g := newGallery(t)
 	const at = login + "?provider=billing"
@@ -95,7 +98,7 @@ func TestParameterProviderOfOthers(t *testing.T) {
 	}
 }
 
-// reentry is the cookie by which a browser comes back from where a page leads.
+// reentry returns the cookie that lets a browser resume the login after a redirect to another site.
 func reentry(shown *httptest.ResponseRecorder) (cookie string) {
 	for _, line := range shown.Header()["Set-Cookie"] {
 		if strings.HasPrefix(line, "reentry-") {

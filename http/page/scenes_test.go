@@ -4,13 +4,13 @@ import (
 	"sojourn/actors/callback"
 )
 
-// scene is the one step that a tree of the gallery shows.
+// scene is the single step that a journey of the gallery shows.
 type scene struct {
 	callbacks                  []callback.Callback
 	header, description, stage string
 }
 
-// judged are the callbacks after the first value was found wanting.
+// judged returns the callbacks after the first value has failed validation.
 func (s scene) judged() []callback.Callback {
 	again := append([]callback.Callback(nil), s.callbacks...)
 	c := again[0]
@@ -30,7 +30,7 @@ func of(kind callback.Type, inputs []callback.Entry, outputs ...callback.Entry) 
 
 func out(name string, value any) callback.Entry { return callback.Entry{Name: name, Value: value} }
 
-// plain is the one input that most callbacks have.
+// plain returns the single input that most callbacks have.
 func plain(value any) []callback.Entry { return []callback.Entry{{Value: value}} }
 
 func checked(value any) []callback.Entry {
@@ -59,7 +59,7 @@ func provider(id, name string) map[string]any {
 	return map[string]any{"provider": id, "uiConfig": map[string]any{"buttonDisplayName": name}}
 }
 
-// scenes has every type of callback that clients of AM know.
+// scenes returns the gallery's steps by journey name. They cover every callback type that PingAM's clients know.
 func scenes() map[string]scene {
 	name, password := callback.NewName("User Name", ""), callback.NewPassword("Password")
 	submit := `{"submitButtonText":{"en":"Next","de":"Los"},"pageFooter":{"en":"Need <b>help</b>? <a href=\"mailto:help@example.com\">Write</a>."},` +

@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// TestBrowser has Chromium look at all pages. BROWSER names a folder with the packages of
-// .ci/pages, PICTURES, if set, one for what it sees.
+// TestBrowser checks all pages in Chromium. BROWSER names a directory with the packages of .ci/pages. PICTURES, if
+// set, names a directory for screenshots.
 func TestBrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {

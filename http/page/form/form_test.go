@@ -16,7 +16,7 @@ import (
 	"sojourn/internal/language"
 )
 
-// What the field of kinds says of callbacks is read back, whatever they are called.
+// parseKinds reads back what encodeKinds writes, for any callback types and input names.
 func TestKinds(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		word := rapid.StringMatching(`[A-Za-z,:+= é]{0,6}`)
@@ -37,7 +37,7 @@ func TestKinds(t *testing.T) {
 		for i, c := range all {
 			for j, in := range c.Input {
 				want := in.Value
-				if want == true { // a box that is not ticked is not sent
+				if want == true { // browsers do not send an unchecked checkbox
 					want = false
 				}
 				if want == 0.0 {
@@ -57,7 +57,7 @@ func TestKinds(t *testing.T) {
 	})
 }
 
-// Whatever a form sends is refused, or a request that is JSON.
+// Any form is either rejected or converted to a request body that is valid JSON.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
 		"authId=x&t=Name,Password&IDToken1=a&IDToken2=b", "authId=x&t=Choice:n%3D1,Confirmation:n%3D100&IDToken1=٣", "authId=x&t=KbaCreate:squestion%2Bsanswer&IDToken1own=q",
@@ -77,7 +77,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// Password managers are told which passwords are chosen here, and which are known.
+// The autocomplete attribute tells password managers whether a field takes a new or the current password.
 func TestPurposes(t *testing.T) {
 	const old, fresh = "current-password", "new-password"
 	for name, tc := range map[string]struct {
@@ -115,7 +115,7 @@ func TestPurposes(t *testing.T) {
 	}
 }
 
-// Enter sends a new password, whatever AM's dialogue has for its default.
+// The Enter key submits a new password, even if the default option of PingAM's confirmation callback is Cancel.
 func TestEnter(t *testing.T) {
 	for name, tc := range map[string]struct {
 		prompt string
@@ -129,18 +129,17 @@ func TestEnter(t *testing.T) {
 		buttons := fields[len(fields)-1]
 		at := slices.IndexFunc(buttons.Options, func(o Option) bool { return o.Selected })
 		if got := buttons.Options[at].Label; !strings.EqualFold(got, tc.want) || buttons.DefaultLast != (at > 0) {
-			t.Errorf("%s: Enter means %s", name, got)
+			t.Errorf("%s: the Enter key selects the wrong button, %s", name, got)
 		}
 	}
 }
 
-// A question that is chosen twice, or not at all, is told at its field, and what was chosen
-// and answered stays.
+// A duplicate or missing security question gets an error at its field, and the user's input is preserved.
 func TestQuestionsAgain(t *testing.T) {
 	question := callback.NewQuestion("Select a security question", nil, true)
 	for i, out := range question.Output {
 		if out.Name == "predefinedQuestions" {
-			question.Output[i].Value = []any{"Pet?", "Town?"} // as it is read
+			question.Output[i].Value = []any{"Pet?", "Town?"} // the type that JSON decoding produces
 		}
 	}
 	step := wire.Step{AuthID: "x", Callbacks: []callback.Callback{question, question, question}}
@@ -160,7 +159,7 @@ func TestQuestionsAgain(t *testing.T) {
 		}
 	}
 	if f.Fields[2].Value != "Rex" || !f.Fields[0].Options[1].Selected || f.Fields[4].Value != "pet" || !f.HasExplanation {
-		t.Errorf("what was given is not kept: %+v", f.Fields)
+		t.Errorf("the user's input was not preserved: %+v", f.Fields)
 	}
 }
 
@@ -187,7 +186,7 @@ func TestClean(t *testing.T) {
 	}
 }
 
-// Nothing but the elements that are allowed comes through, and no attribute but links.
+// SanitizeHTML lets through only the allowed elements, and no attributes except rel and a safe href.
 func FuzzClean(f *testing.F) {
 	for _, seed := range []string{"<b>x</b>", `<a href="javascript:x">`, "<svg/onload=x>", "<p><script>", "&lt;img src=x&gt;", "<!--><img>", `<a href=" java	script:x">`, "<b", "<title><b>"} {
 		f.Add(seed)
