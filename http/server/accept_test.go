@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// exhausted has no file left for a connection.
+// exhausted is a listener that has run out of file descriptors.
 type exhausted struct{ net.Listener }
 
 func (exhausted) Accept() (net.Conn, error) {
 	return nil, &net.OpError{Op: "accept", Net: "tcp", Err: syscall.EMFILE}
 }
 
-// busy gives two connections, and then no more.
+// busy is a listener that accepts two connections and then reports that it is closed.
 type busy struct {
 	net.Listener
 
@@ -32,7 +32,7 @@ func (b *busy) Accept() (net.Conn, error) {
 	return ours, errors.Join(theirs.Close())
 }
 
-// Who operates a member learns that nobody gets through to it, once a minute.
+// Failed and refused connections are logged, at most once a minute.
 func TestRefusedConnectionsAreLogged(t *testing.T) {
 	var said bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&said, nil))
@@ -43,10 +43,10 @@ func TestRefusedConnectionsAreLogged(t *testing.T) {
 		}
 	}
 	one := &limitedListener{Listener: &busy{}, conns: newConnTracker(1, true), log: log}
-	for range 2 { // the second is refused, and then the listener is closed: nobody needs to know
+	for range 2 { // the second connection is refused; the listener's closing is not logged
 		_, _ = one.Accept()
 	}
 	if text := said.String(); strings.Count(text, "\n") != 2 || !strings.Contains(text, "too many open files") || !strings.Contains(text, "refusing connections") {
-		t.Errorf("said:\n%s", text)
+		t.Errorf("want one line for the accept error and one for the refusal, got the log:\n%s", text)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"sojourn/http/server"
 )
 
-// Some places are kept from requests that begin something.
+// Some request slots are reserved: requests that start new work cannot use them.
 func TestReservedPlaces(t *testing.T) {
 	entered, release := make(chan struct{}), make(chan struct{})
 	r := start(t, func(c *server.Config) {
@@ -36,10 +36,10 @@ func TestReservedPlaces(t *testing.T) {
 		<-entered
 	}
 	if resp, _ := answer(t, ask("/json/begin")); resp.StatusCode != 503 {
-		t.Errorf("one too many begins: %d", resp.StatusCode)
+		t.Errorf("new work beyond the limit: got %d, want 503", resp.StatusCode)
 	}
 	if resp, _ := answer(t, ask("/json/go-on")); resp.StatusCode != 200 {
-		t.Errorf("one that goes on: %d", resp.StatusCode)
+		t.Errorf("a request that continues earlier work: got %d, want 200", resp.StatusCode)
 	}
 	if m := r.server.Metrics(); m.InFlight != 2 || m.RefusedNewWork != 1 || m.Refused != 0 {
 		t.Errorf("%+v", m)
@@ -47,10 +47,10 @@ func TestReservedPlaces(t *testing.T) {
 	close(release)
 	for _, waiting := range begun {
 		if resp, _ := answer(t, waiting); resp.StatusCode != 200 {
-			t.Errorf("one that began: %d", resp.StatusCode)
+			t.Errorf("admitted new work: got %d, want 200", resp.StatusCode)
 		}
 	}
 	if !server.AdmitNewWork(t.Context()) {
-		t.Error("outside of a request nothing is full")
+		t.Error("AdmitNewWork returned false outside of a request")
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// SelfSigned makes a certificate for a common name and its key, both in PEM.
+// SelfSigned returns a self-signed certificate for a common name and its key, both in PEM.
 func SelfSigned(t *testing.T, name string) [2][]byte {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -59,13 +59,14 @@ func TestClientIP(t *testing.T) {
 				c.peer = "10.0.0.5:1234"
 			}
 			if got := from(&http.Request{RemoteAddr: c.peer, Header: c.header}); got != c.want {
-				t.Errorf("%v from %s is of %s, not of %s", c.header, c.peer, got, c.want)
+				t.Errorf("%v from %s: got the client IP %s, want %s", c.header, c.peer, got, c.want)
 			}
 		})
 	}
 }
 
-// A proxy that is not listed makes one client of all, so the operator is told of it once.
+// Behind a proxy that is not trusted, all clients appear to have the same IP address, so the server logs one
+// warning.
 func TestNotBelieved(t *testing.T) {
 	var log bytes.Buffer
 	from, err := ClientIP([]string{"10.0.0.0/8"}, slog.New(slog.NewTextHandler(&log, nil)))
@@ -83,8 +84,7 @@ func TestNotBelieved(t *testing.T) {
 	}
 }
 
-// What a client writes into a header of its own never says whose the request is,
-// once a proxy of ours has added whom it has seen.
+// A client cannot spoof its IP address with a header, once a trusted proxy has appended the address that it saw.
 func FuzzClientIP(f *testing.F) {
 	for _, seed := range []string{"", "198.51.100.1", `for="`, `for="\`, `for=198.51.100.1;host="`, "10.1.1.1,", "[::1]:7, \"", `\"`} {
 		f.Add(seed)
@@ -106,7 +106,7 @@ func FuzzClientIP(f *testing.F) {
 		}
 		got := from(&http.Request{RemoteAddr: "10.0.0.5:1", Header: http.Header{"X-Forwarded-For": {sent}, "Forwarded": {sent}}})
 		if _, err := netip.ParseAddr(got); err != nil {
-			t.Errorf("%q: %s is no address", sent, got)
+			t.Errorf("%q: %s is not an IP address", sent, got)
 		}
 	})
 }

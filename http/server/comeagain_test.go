@@ -9,8 +9,8 @@ import (
 	"sojourn/http/server"
 )
 
-// A browser that wants events and finds no place is told when to ask again, in the one
-// form that does not make it give up.
+// When the server is at its request limit, a browser that requests an event stream gets a 200 with a retry delay.
+// EventSource would not reconnect after an error status.
 func TestBrowsersComeAgain(t *testing.T) {
 	entered, release := make(chan struct{}), make(chan struct{})
 	r := start(t, func(c *server.Config) {

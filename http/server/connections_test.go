@@ -17,8 +17,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// A client sees its answer before the server counts its connection as idle, so
-// these have said nothing yet: they are idle from the moment they are accepted.
+// The connections send nothing at first, so they are idle from the moment they are accepted. A request would cause
+// a race, because a client sees its response before the server counts the connection as idle.
 func TestConnectionCapClosesTheIdlest(t *testing.T) {
 	r := start(t, func(c *server.Config) { c.Limits.Connections = 2 })
 	first, second, third := r.dial(), r.dial(), r.dial()
@@ -47,21 +47,21 @@ func TestConnectionCapRefusesWhenAllAreBusy(t *testing.T) {
 	}
 	send(t, busy, "{}")
 	if resp, _ := answer(t, br); resp.StatusCode != 200 {
-		t.Errorf("the busy one got %d", resp.StatusCode)
+		t.Errorf("the busy connection got %d, want 200", resp.StatusCode)
 	}
 }
 
 const dialerEnv = "SOJOURN_TEST_DIAL"
 
-// idleConnections must cost a bounded amount of memory: at most mostEach bytes,
-// buffers and stacks included.
+// TestIdleConnections opens idleConnections connections. Each may use at most mostEach bytes, including buffers
+// and stacks.
 const (
 	idleConnections = 10_000
 	mostEach        = 24 << 10
 )
 
-// dialIdle is the other process of TestIdleConnections: it opens connections,
-// makes one request on each, says so, and holds them until its input ends.
+// dialIdle is the child process of TestIdleConnections. It opens the connections, sends one request on each,
+// prints their number, and holds them until its standard input closes.
 func dialIdle() int {
 	conns := make([]net.Conn, 0, idleConnections)
 	for range idleConnections {
@@ -85,8 +85,8 @@ func dialIdle() int {
 	return 0
 }
 
-// Ten thousand idle connections, from a process of their own, cost the server
-// a bounded amount of memory and nobody else their answer.
+// Ten thousand idle connections from a separate process use a bounded amount of server memory, and do not delay
+// other clients.
 func TestIdleConnections(t *testing.T) {
 	testenv.SkipUnlessLong(t, "opens 10,000 sockets")
 	if err := raiseFileLimit(idleConnections + 500); err != nil {
@@ -109,7 +109,7 @@ func TestIdleConnections(t *testing.T) {
 	}
 	line, _ := bufio.NewReader(out).ReadString('\n')
 	if line != "idle "+strconv.Itoa(idleConnections)+"\n" {
-		t.Fatalf("the dialer said %q", line)
+		t.Fatalf("the child process printed %q", line)
 	}
 	each := (memory() - before) / idleConnections
 	t.Logf("%d bytes for each idle connection", each)
@@ -129,7 +129,7 @@ func TestIdleConnections(t *testing.T) {
 	}
 }
 
-// memory is what the runtime holds for heap and stacks, in bytes.
+// memory returns the bytes in use for heap and stacks.
 func memory() int64 {
 	runtime.GC()
 	runtime.GC()

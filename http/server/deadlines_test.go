@@ -17,8 +17,8 @@ import (
 	"sojourn/http/server"
 )
 
-// pipes is a listener in memory, whose connections keep virtual time: a write
-// waits until the other side reads.
+// pipes is an in-memory listener whose connections work in virtual time. A write blocks until the other side
+// reads.
 type pipes struct {
 	conns chan net.Conn
 	once  sync.Once
@@ -41,7 +41,7 @@ func (p *pipes) Close() error {
 
 func (*pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// watched tells when the server closes its side.
+// watched is a connection that signals when the server closes it.
 type watched struct {
 	net.Conn
 	once   sync.Once
@@ -53,7 +53,8 @@ func (w *watched) Close() error {
 	return w.Conn.Close()
 }
 
-// dial returns the client's side, and what is closed with the server's.
+// dial returns the client's side of a new connection, and a channel that is closed when the server closes its
+// side.
 func (p *pipes) dial() (net.Conn, <-chan struct{}) {
 	client, theirs := net.Pipe()
 	w := &watched{Conn: theirs, closed: make(chan struct{})}
@@ -61,7 +62,7 @@ func (p *pipes) dial() (net.Conn, <-chan struct{}) {
 	return client, w.closed
 }
 
-// Whatever a client leaves undone, its connection ends.
+// Whatever state a client stalls in, a deadline closes its connection.
 func TestEveryStateHasADeadline(t *testing.T) {
 	const header, body, write, idle = 3 * time.Second, 7 * time.Second, 20 * time.Second, 90 * time.Second
 	request := func(line, fields string) string { return line + " HTTP/1.1\r\nHost: a\r\n" + fields + "\r\n" }
@@ -145,7 +146,7 @@ func TestEveryStateHasADeadline(t *testing.T) {
 	}
 }
 
-// What goes on may take any time: each piece of it has a time of its own.
+// A streaming request may take any total time, because each read and write has its own deadline.
 func TestStreamingGoesOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &pipes{conns: make(chan net.Conn), over: make(chan struct{})}

@@ -14,7 +14,7 @@ import (
 	"sojourn/http/server"
 )
 
-// secure starts a server with TLS of its own, and a client that speaks HTTP/2.
+// secure starts a server with a self-signed certificate, and returns it with an HTTP/2 client.
 func secure(t *testing.T, edit func(*server.Config)) (*running, *http.Client) {
 	t.Helper()
 	dir := t.TempDir()
@@ -31,7 +31,7 @@ func secure(t *testing.T, edit func(*server.Config)) (*running, *http.Client) {
 			edit(c)
 		}
 	})
-	transport := &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // a certificate of this test's own
+	transport := &http.Transport{ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the test's self-signed certificate
 	t.Cleanup(transport.CloseIdleConnections)
 	return r, &http.Client{Transport: transport}
 }
@@ -55,7 +55,7 @@ func ask(t *testing.T, c *http.Client, addr string, body io.Reader) (proto strin
 	return out.Proto, out.StatusCode, string(raw)
 }
 
-// Browsers get HTTP/2, with the same limits on what they send.
+// The server supports HTTP/2, with the same limits on the size and duration of request bodies.
 func TestHTTP2(t *testing.T) {
 	r, c := secure(t, func(c *server.Config) { c.Limits.Body, c.Limits.BodyTime = 10, 200*time.Millisecond })
 	if proto, status, text := ask(t, c, r.addr, strings.NewReader("hello")); proto != "HTTP/2.0" || status != http.StatusOK || text != "hello" {
@@ -71,8 +71,7 @@ func TestHTTP2(t *testing.T) {
 	}
 }
 
-// One connection of HTTP/2 cannot have more requests under way than there could be
-// connections.
+// The connection limit also bounds concurrent HTTP/2 requests, even if they share one connection.
 func TestHTTP2Requests(t *testing.T) {
 	const most = 3
 	hold, arrived := make(chan struct{}), make(chan struct{}, 10)
@@ -87,7 +86,7 @@ func TestHTTP2Requests(t *testing.T) {
 	for range most {
 		waiting.Go(func() {
 			if _, status, _ := ask(t, c, r.addr, http.NoBody); status != http.StatusOK {
-				t.Errorf("held: %d", status)
+				t.Errorf("a request within the limit: got %d, want 200", status)
 			}
 		})
 	}
@@ -95,13 +94,13 @@ func TestHTTP2Requests(t *testing.T) {
 		<-arrived
 	}
 	if _, status, _ := ask(t, c, r.addr, http.NoBody); status != http.StatusServiceUnavailable {
-		t.Errorf("one more: %d", status)
+		t.Errorf("a request over the limit: got %d, want 503", status)
 	}
 	close(hold)
 	waiting.Wait()
 }
 
-// A stop lets requests of HTTP/2 end.
+// A graceful shutdown lets HTTP/2 requests finish.
 func TestHTTP2Stop(t *testing.T) {
 	arrived := make(chan struct{})
 	r, c := secure(t, func(c *server.Config) {
@@ -116,7 +115,7 @@ func TestHTTP2Stop(t *testing.T) {
 	var waiting sync.WaitGroup
 	waiting.Go(func() {
 		if _, status, _ := ask(t, c, r.addr, http.NoBody); status != http.StatusOK {
-			t.Errorf("cut: %d", status)
+			t.Errorf("a request during shutdown: got %d, want 200", status)
 		}
 	})
 	<-arrived

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Which connection goes is decided by when each became idle, not by when it was
-// opened; one that is at work never goes.
+// At the limit, the connection that has been idle longest is closed, regardless of when it was opened. An active
+// connection is never closed.
 func TestIdlestGoes(t *testing.T) {
 	all := newConnTracker(3, true)
 	open := func() *trackedConn {
@@ -27,7 +27,7 @@ func TestIdlestGoes(t *testing.T) {
 		all.onStateChange(c, http.StateActive)
 	}
 	if _, ok := all.admit(nil); ok {
-		t.Fatal("one more than the limit, and all are at work")
+		t.Fatal("admitted a connection over the limit although all are active")
 	}
 	for _, c := range []*trackedConn{second, third} {
 		all.onStateChange(c, http.StateIdle)
@@ -38,10 +38,10 @@ func TestIdlestGoes(t *testing.T) {
 		fresh := open()
 		all.onStateChange(fresh, http.StateActive)
 		if !victim.closed || first.closed || i == 0 && second.closed {
-			t.Fatalf("%d: first %t, second %t, third %t", i, first.closed, second.closed, third.closed)
+			t.Fatalf("round %d closed the wrong connection: first %t, second %t, third %t", i, first.closed, second.closed, third.closed)
 		}
 	}
 	if _, ok := all.admit(nil); ok || all.open != 3 {
-		t.Errorf("%d are open", all.open)
+		t.Errorf("%d connections are open, want 3 and no further admission", all.open)
 	}
 }

@@ -39,7 +39,7 @@ func TestCertificateFollowsItsFiles(t *testing.T) {
 	}
 	install(two, now.Add(time.Minute))
 	if got := name(); got != "one" {
-		t.Errorf("looked at the files too soon: %s", got)
+		t.Errorf("the files were reloaded before ReloadInterval: got certificate %s", got)
 	}
 	now = now.Add(ReloadInterval)
 	if got := name(); got != "two" {
@@ -48,7 +48,7 @@ func TestCertificateFollowsItsFiles(t *testing.T) {
 	install([2][]byte{one[0], two[1]}, now.Add(time.Hour))
 	now = now.Add(ReloadInterval)
 	if got := name(); got != "two" {
-		t.Errorf("a certificate without its key came into use: %s", got)
+		t.Errorf("a certificate with a mismatched key was loaded: %s", got)
 	}
 	if !strings.Contains(log.String(), "stays in use") {
 		t.Errorf("log: %s", log.String())

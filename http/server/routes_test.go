@@ -9,8 +9,8 @@ import (
 	"sojourn/http/server"
 )
 
-// Requests are counted by what they are for: as their mount says, else as their handler
-// does, and never under a name that a client has made up.
+// Request metrics use the route name of the mount, or else the name that the handler sets. A name that a client
+// made up is counted as "other".
 func TestRoutes(t *testing.T) {
 	r := start(t, func(c *server.Config) {
 		c.Routes = []string{"sessions", "users"}

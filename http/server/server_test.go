@@ -29,8 +29,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// echo answers what it was sent, or the status of the error that kept it from
-// reading.
+// echo responds with the request body, or with a status for the error that prevented reading it.
 func echo(w http.ResponseWriter, r *http.Request) {
 	raw, err := io.ReadAll(r.Body)
 	var tooLarge *http.MaxBytesError
@@ -116,14 +115,13 @@ func answer(t *testing.T, r *bufio.Reader) (*http.Response, string) {
 	return resp, string(body)
 }
 
-// cut waits until the server closes the connection and returns what it said
-// before.
+// cut waits until the server closes the connection, and returns what the server sent.
 func cut(t *testing.T, c net.Conn) string {
 	t.Helper()
 	raw, err := io.ReadAll(c)
 	var timeout net.Error
 	if errors.As(err, &timeout) && timeout.Timeout() {
-		t.Fatalf("the connection stayed open; it said %q", raw)
+		t.Fatalf("the connection stayed open; the server sent %q", raw)
 	}
 	return string(raw)
 }
@@ -161,7 +159,7 @@ func TestWhatMatchesNothing(t *testing.T) {
 			}
 			want := "max-age=60"
 			if tt.path == "/am/relayed" {
-				want = "" // it would hold for another host
+				want = "" // the header would apply to another host
 			}
 			if got := resp.Header.Get("Strict-Transport-Security"); got != want {
 				t.Errorf("Strict-Transport-Security: %q", got)
@@ -182,7 +180,7 @@ func TestKeepAliveAndPipelining(t *testing.T) {
 	for i := range 50 {
 		resp, body := answer(t, br)
 		if want := fmt.Sprintf(`{"n":%d}`, i); resp.StatusCode != 200 || body != want {
-			t.Fatalf("answer %d: %d %s, want %s", i, resp.StatusCode, body, want)
+			t.Fatalf("response %d: %d %s, want %s", i, resp.StatusCode, body, want)
 		}
 	}
 }
@@ -194,7 +192,7 @@ func TestSlowHeaderIsCut(t *testing.T) {
 	began := time.Now()
 	cut(t, c)
 	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("cut after %s", took)
+		t.Errorf("the connection was closed only after %s", took)
 	}
 }
 
@@ -209,8 +207,8 @@ func TestSlowBodyIsCut(t *testing.T) {
 	cut(t, c)
 }
 
-// A request that took its time after its body was in must not be taken for a
-// client that left.
+// The body deadline ends once the body has been read. It must not cancel a slow handler as if the client had
+// disconnected.
 func TestBodyTimeEndsWithTheBody(t *testing.T) {
 	released := make(chan struct{})
 	r := start(t, func(c *server.Config) {
@@ -229,7 +227,7 @@ func TestBodyTimeEndsWithTheBody(t *testing.T) {
 	send(t, c, post("{}"))
 	time.AfterFunc(200*time.Millisecond, func() { close(released) })
 	if resp, _ := answer(t, bufio.NewReader(c)); resp.StatusCode != http.StatusNoContent {
-		t.Errorf("the handler's context ended with the time for its body: %d", resp.StatusCode)
+		t.Errorf("the body deadline canceled the handler's context: got %d", resp.StatusCode)
 	}
 }
 
@@ -250,7 +248,7 @@ func TestSizes(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			c := r.dial()
 			send(t, c, tt.request)
-			// What was not read may reset the connection behind the status.
+			// Read only the header: unread request data may reset the connection after it.
 			resp, err := http.ReadResponse(bufio.NewReader(c), nil)
 			if err != nil {
 				t.Fatal(err)
@@ -284,7 +282,7 @@ func TestPanic(t *testing.T) {
 	c = r.dial()
 	send(t, c, "GET /am/json/half HTTP/1.1\r\nHost: a\r\n\r\n")
 	if said := cut(t, c); strings.HasSuffix(said, "0\r\n\r\n") {
-		t.Errorf("half an answer was finished as if it were whole: %q", said)
+		t.Errorf("a partial response was terminated as if it were complete: %q", said)
 	}
 	r.stop()
 	<-r.done
@@ -320,27 +318,27 @@ func TestInFlightCap(t *testing.T) {
 		send(t, c, "GET /am"+path+" HTTP/1.1\r\nHost: a\r\n\r\n")
 		return bufio.NewReader(c), c
 	}
-	// When the test fails, those that wait must not keep the server from stopping.
+	// If the test fails, blocked handlers must not keep the server from stopping.
 	finish := sync.OnceFunc(func() { close(release) })
 	defer finish()
-	// Bodies that do not come take no place.
+	// Requests that are waiting for their body do not count toward the in-flight limit.
 	for range slow {
 		send(t, r.dial(), "POST /am/json/slow HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n{")
 		select {
 		case <-reading:
 		case <-time.After(5 * time.Second):
-			t.Fatal("bodies that do not come take the places")
+			t.Fatal("a request was not admitted while others waited for their bodies")
 		}
-		// The handler gives its place back a moment later, when it waits for the rest.
+		// The handler releases its slot a moment later, when it blocks on the rest of the body.
 		for until := time.Now().Add(5 * time.Second); r.server.Metrics().InFlight > 0; time.Sleep(time.Millisecond) {
 			if time.Now().After(until) {
-				t.Fatal("a body that does not come takes a place")
+				t.Fatal("a request that waits for its body still counts as in flight")
 			}
 		}
 	}
 	quick, _ := get("/json/quick")
 	if resp, _ := answer(t, quick); resp.StatusCode != 200 {
-		t.Fatalf("got %d beside bodies that do not come", resp.StatusCode)
+		t.Fatalf("got %d while other requests wait for their bodies, want 200", resp.StatusCode)
 	}
 	one, _ := get("/json/x")
 	<-entered

@@ -12,8 +12,8 @@ import (
 	"sojourn/http/server"
 )
 
-// lasting answers with a first line, and ends when the stream does, of which it
-// tells the cause.
+// lasting returns a handler that starts a stream, writes one line and waits until the stream ends. It then sends
+// the cause to ended.
 func lasting(ended chan<- error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, err := server.Stream(r.Context(), r.URL.Query().Has("preferred"))
@@ -35,7 +35,7 @@ func lasting(ended chan<- error) http.Handler {
 
 const streamRequest = "GET /am/json/x HTTP/1.1\r\nHost: a\r\n\r\n"
 
-// stream opens one and returns what comes after its first line.
+// stream opens a stream, and returns its connection and a reader positioned after the first line.
 func (r *running) stream() (io.Closer, *bufio.Reader) {
 	r.t.Helper()
 	c := r.dial()
@@ -52,8 +52,7 @@ func (r *running) stream() (io.Closer, *bufio.Reader) {
 	return c, lines
 }
 
-// A stream outlives the times of a request, takes no place of one, and ends at
-// once when the server stops.
+// A stream is exempt from request timeouts and the in-flight limit, and ends at once when the server stops.
 func TestStreamLasts(t *testing.T) {
 	ended := make(chan error, 1)
 	r := start(t, func(c *server.Config) {
@@ -62,7 +61,7 @@ func TestStreamLasts(t *testing.T) {
 		c.Mounts[0].Handler = lasting(ended)
 	})
 	_, lines := r.stream()
-	_, others := r.stream() // there is one place for requests, and it is free
+	_, others := r.stream() // the only request slot is free again
 	if m := r.server.Metrics(); m.InFlight != 0 || m.Streams != 2 {
 		t.Errorf("with two streams: %+v", m)
 	}
@@ -89,8 +88,7 @@ func TestStreamLasts(t *testing.T) {
 	}
 }
 
-// One stream more than the limit is refused, and a place is free again when a
-// client leaves.
+// A stream over the limit is rejected, and a slot becomes free when a client disconnects.
 func TestStreamsAreLimited(t *testing.T) {
 	ended := make(chan error, 2)
 	r := start(t, func(c *server.Config) {
@@ -109,7 +107,7 @@ func TestStreamsAreLimited(t *testing.T) {
 	}
 	for end := time.Now().Add(5 * time.Second); r.server.Metrics().Streams > 0; <-time.After(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("the place of a client that left is not free")
+			t.Fatal("the slot of a disconnected client was not released")
 		}
 	}
 	r.stream()
@@ -119,7 +117,7 @@ func TestStreamsAreLimited(t *testing.T) {
 	}
 }
 
-// The last quarter is kept for those who are preferred.
+// The last quarter of the stream slots is reserved for preferred streams.
 func TestStreamsForThePreferred(t *testing.T) {
 	ended := make(chan error, 4)
 	r := start(t, func(c *server.Config) {
@@ -150,7 +148,7 @@ func TestStreamsForThePreferred(t *testing.T) {
 	}
 }
 
-// Without a server there is nothing to lift.
+// Outside of a request there are no limits to lift, so Stream returns the context unchanged.
 func TestStreamOutsideOfARequest(t *testing.T) {
 	if ctx, err := server.Stream(t.Context(), false); err != nil || ctx != t.Context() {
 		t.Errorf("got another context, %v", err)
