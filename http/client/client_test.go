@@ -128,7 +128,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// What a client prints never holds the token it sent.
+// Errors and formatted values never contain tokens or passwords.
 func TestErrorsHoldNoSecrets(t *testing.T) {
 	c, err := client.New(client.Config{Base: "http://127.0.0.1:1", Operator: "secret-operator"})
 	if err != nil {
@@ -140,13 +140,13 @@ func TestErrorsHoldNoSecrets(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if text := fmt.Sprintf("%v %+v", client.OperatorToken("secret"), wire.User{Password: "secret"}); strings.Contains(text, "secret") {
-		t.Errorf("printed %s", text)
+		t.Errorf("formatting reveals a secret: %s", text)
 	}
 }
 
 func TestTimeout(t *testing.T) {
 	c := serve(t, client.Config{Timeout: 50 * time.Millisecond}, func(_ http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body) // or the server does not notice that the client left
+		_, _ = io.Copy(io.Discard, r.Body) // otherwise the server does not notice the disconnect
 		<-r.Context().Done()
 	})
 	if _, err := c.Validate(t.Context(), "x"); !errors.Is(err, context.DeadlineExceeded) {
@@ -162,7 +162,7 @@ func TestRedirectIsNotFollowed(t *testing.T) {
 	})
 	_, _ = c.Validate(t.Context(), "x")
 	if asked.Load() != 1 {
-		t.Errorf("asked %d times", asked.Load())
+		t.Errorf("the server received %d requests, want 1", asked.Load())
 	}
 }
 
@@ -189,8 +189,7 @@ func TestLoginEnds(t *testing.T) {
 	}
 }
 
-// An import is cut into requests of bounded size, and line numbers stay those of
-// the whole.
+// An import is split into requests of bounded size. Line numbers in the report refer to the whole input.
 func TestImportInBatches(t *testing.T) {
 	var batches []int
 	c := serve(t, client.Config{Operator: "op"}, func(w http.ResponseWriter, r *http.Request) {
@@ -222,7 +221,7 @@ func TestImportInBatches(t *testing.T) {
 		t.Errorf("%+v, %v", report, err)
 	}
 	if fmt.Sprint(batches) != "[2000 2000 500]" || told != 3 {
-		t.Errorf("batches %v, told %d times", batches, told)
+		t.Errorf("got the batches %v and %d progress calls, want [2000 2000 500] and 3", batches, told)
 	}
 	batches = nil
 	if _, err := c.ImportUsers(t.Context(), "/", strings.NewReader(strings.Repeat(`{"userPassword":"x"}`+"\n", 60)), false, nil); err != nil || fmt.Sprint(batches) != "[50 10]" {
@@ -236,7 +235,7 @@ func TestImportInBatches(t *testing.T) {
 func TestNew(t *testing.T) {
 	for _, base := range []string{"", "localhost:8080", "ftp://x", "http://", "http://%"} {
 		if _, err := client.New(client.Config{Base: base}); err == nil {
-			t.Errorf("%q was taken", base)
+			t.Errorf("New accepted the invalid base URL %q", base)
 		}
 	}
 }

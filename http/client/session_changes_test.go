@@ -24,7 +24,7 @@ func TestChanges(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked := r.Method + " " + r.URL.String() + " " + r.Header.Get("Last-Event-ID") + " " + r.Header.Get("Accept") + " " + r.Header.Get("Authorization")
 		if asked != "GET /am/json/realms/root/realms/alpha/sessions/notifications 6.0 text/event-stream Bearer op" {
-			t.Errorf("asked for %s", asked)
+			t.Errorf("unexpected request: %s", asked)
 		}
 		_, _ = io.WriteString(w, ": hello\nretry: 5\n\n")
 		for _, c := range sent {
@@ -55,7 +55,7 @@ func TestChanges(t *testing.T) {
 		t.Fatalf("the stream began with %+v", got)
 	}
 	got = got[1:]
-	for i := range sent { // times are compared by what they mean
+	for i := range sent { // ignore the times, which are pointers
 		sent[i].Time, got[i].Time = nil, nil
 	}
 	if fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", sent) {
@@ -83,7 +83,8 @@ func TestChangesRefused(t *testing.T) {
 	}
 }
 
-// Whatever comes, reading ends, and what is an event is bounded.
+// For any input, readEvents ends with exactly one error. Each event has a kind, and neither its kind nor its ID
+// contains a newline.
 func FuzzEvents(f *testing.F) {
 	f.Add("event: ended\nid: 1.0\ndata: {\"reason\":\"LOGOUT\"}\n\n")
 	f.Add(": c\n\nevent:x\ndata: {\ndata: }\n\ndata:\n")
@@ -94,11 +95,11 @@ func FuzzEvents(f *testing.F) {
 			case err != nil:
 				ends++
 			case change.Kind == "" || strings.ContainsAny(change.Kind+change.Place, "\n"):
-				t.Errorf("an event %+v", change)
+				t.Errorf("invalid event %+v", change)
 			}
 		}
 		if ends != 1 {
-			t.Errorf("reading ended %d times", ends)
+			t.Errorf("readEvents returned %d errors, want 1", ends)
 		}
 	})
 }

@@ -22,7 +22,7 @@ func TestGroupRule(t *testing.T) {
 		"?realm=/alpha&group=ops&group=STAFF":        200,
 		"?realm=/alpha&group=ops":                    403,
 		"?realm=/alpha&group=":                       403,
-		"?group=staff":                               302, // the group of the top-level realm is another group
+		"?group=staff":                               302, // a group with this name in the top-level realm is a different group
 		"/nginx?realm=/alpha&group=ops":              403,
 		"/envoy;realm=alpha;group=ops;group=staff/x": 200,
 		"/envoy;realm=alpha;group=ops/x?group=staff": 403,

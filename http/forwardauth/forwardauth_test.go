@@ -52,7 +52,7 @@ func (s stand) ask(path string, headers ...string) *httptest.ResponseRecorder {
 
 const page = "text/html,*/*"
 
-// visit are the headers by which Traefik, Caddy, HAProxy and Apache name a request.
+// visit returns the headers with which Traefik, Caddy, HAProxy and Apache describe the original request.
 func visit(method, accept string) []string {
 	return []string{
 		"X-Forwarded-Method", method, "X-Forwarded-Proto", "http", "X-Forwarded-Host", "app.example.test:8080", "X-Forwarded-Uri", "/x?a=1&b=%C3%BC", "Accept", accept,
@@ -106,24 +106,24 @@ func TestVerdicts(t *testing.T) {
 				t.Errorf("%d %q, want %d %q", answer.Code, where, tc.status, tc.where)
 			}
 			if answer.Header().Get("Cache-Control") != "no-store" {
-				t.Errorf("somebody may keep the answer: %v", answer.Header())
+				t.Errorf("the response lacks Cache-Control: no-store: %v", answer.Header())
 			}
 			who := answer.Header()
 			if identified := len(who["Remote-User"]) == 1; identified != (tc.status == 200) {
-				t.Errorf("identity: %v", who)
+				t.Errorf("want Remote-User if and only if the status is 200, got the headers %v", who)
 			}
 			if others := "a=b; c=d"; tc.status == 200 && who.Get("Cookie") != others && name != "the same as a header, header" {
 				t.Errorf("the application gets the cookies %q, want %q", who.Get("Cookie"), others)
 			}
 			if tc.status == 200 && (who.Get("Remote-User") != "j%C3%BCrgen" || who.Get("Remote-Realm") != "/alpha" || who.Get("Remote-Email") != "j@example.test" || who.Get("Remote-Level") != "0") {
-				t.Errorf("identity: %v", who)
+				t.Errorf("wrong identity headers: %v", who)
 			}
 		})
 	}
 }
 
-// The operator is told once of users that applications may confuse, and of a login page
-// at a name that only the proxy knows.
+// Two configuration problems are each logged once: users from several realms, whom an application could confuse,
+// and a login page at a host name that only the proxy can resolve.
 func TestToldOnce(t *testing.T) {
 	var log bytes.Buffer
 	s := stand{Rig: apitest.New(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })}
@@ -158,7 +158,7 @@ func TestToldOnce(t *testing.T) {
 	said("set http.publicURL")
 }
 
-// What is not known is never a reason to log in again.
+// If the session cannot be verified, the response is 503, never a redirect to the login page.
 func TestCannotJudge(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.Login("/alpha", "bjensen")
@@ -169,7 +169,7 @@ func TestCannotJudge(t *testing.T) {
 	}
 }
 
-// A question counts as use of the session.
+// A forward auth request resets the session's idle time.
 func TestUse(t *testing.T) {
 	s := newStand(t)
 	token, x := s.Login("/alpha", "bjensen")

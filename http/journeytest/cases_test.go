@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The page shows the file that TestExample runs.
+// The guide shows the same file that TestExample runs.
 func TestPage(t *testing.T) {
 	page, err := os.ReadFile("../../docs/guides/testing-journeys.md")
 	if err != nil {

@@ -11,16 +11,17 @@ import (
 	"sojourn/actors/tree"
 )
 
-// part is a node of a chain: a script, or another type with its attributes.
+// part is one node of a chain: a script, or another node type with its attributes.
 type part struct {
 	script string
-	next   bool // of the newer generation
+	next   bool // whether the script is next-generation (evaluator version 2.0)
 	inputs string
 
 	typ, attributes string
 }
 
-// chain is a journey whose nodes follow each other by "true" and "outcome"; "false" and "Script Error" fail.
+// chain returns a journey whose nodes are connected in order by the outcomes "true" and "outcome". The outcomes
+// "false" and "Script Error" lead to failure.
 func chain(t *testing.T, parts []part) tree.Export {
 	t.Helper()
 	nodes, vertices, scripts := []string{}, []string{}, []string{}
@@ -54,12 +55,12 @@ func chain(t *testing.T, parts []part) tree.Export {
 	return export
 }
 
-// What scripts do with the journey around them.
+// Scripts can read and change the state, session and flow of the login that runs them.
 func TestScriptsInJourneys(t *testing.T) {
 	ask := part{typ: "UsernameCollectorNode"}
 	for name, tt := range map[string]struct {
 		parts []part
-		rest  string // of the case
+		rest  string // the YAML of the case after its name
 	}{
 		"state that a second script reads": {
 			[]part{{script: `sharedState.put("a", {b: 1}); outcome = "true"`}, {script: `sharedState.put("username", "bj"); outcome = String(sharedState.get("a").get("b") === 1)`}}, "  state: {username: bj}",
@@ -118,7 +119,8 @@ func TestScriptsInJourneys(t *testing.T) {
 	}
 }
 
-// passes runs a case of a chain. rest is all but its name.
+// passes runs one case against the chain of parts, and fails the test unless it passes. rest is the YAML of the
+// case after its name.
 func passes(t *testing.T, parts []part, rest string) {
 	t.Helper()
 	f, err := ParseFile([]byte("journeys: x\njourney: Chain\nusers: {bj: {password: Secret1!, mail: bj@example.com}}\ncases:\n- name: n\n" + rest))
@@ -135,7 +137,8 @@ func passes(t *testing.T, parts []part, rest string) {
 	}
 }
 
-// A node may go on when its script breaks. The log says so, for the way alone does not.
+// A node can continue with an error outcome when its script fails. The error is logged, because the node path does
+// not show it.
 func TestSurvived(t *testing.T) {
 	f, err := ParseFile([]byte("journeys: x\njourney: Chain\ncases:\n- name: n\n  end: failure"))
 	if err != nil {
@@ -148,12 +151,12 @@ func TestSurvived(t *testing.T) {
 	}
 	r, err := s.Run(t.Context(), &f.Cases[0])
 	if log := strings.Join(r.Log, "\n"); err != nil || !strings.Contains(log, `script "Greeting", line 2: TypeError`) {
-		t.Errorf("%v, %q logs %q", err, r.Failures, log)
+		t.Errorf("want the script's TypeError in the log: error %v, failures %q, log %q", err, r.Failures, log)
 	}
 }
 
-// The scripts of journeys that docs/guides/scripts.md shows do what it says of them. A third one is for
-// applications: TestScriptedClaims runs it.
+// The two journey scripts in docs/guides/scripts.md behave as the guide says. Its third script is a claims script,
+// which TestScriptedClaims runs.
 func TestScriptsPage(t *testing.T) {
 	page, err := os.ReadFile("../../docs/guides/scripts.md")
 	if err != nil {
@@ -161,7 +164,7 @@ func TestScriptsPage(t *testing.T) {
 	}
 	shown := regexp.MustCompile("(?s) script \\((\\S+)\\)\n\n```js\n(.*?)```").FindAllSubmatch(page, -1)
 	if len(shown) != 2 || strings.Count(string(page), "```js\n") != 3 {
-		t.Fatalf("%d scripts are shown with their generation, expected 2 and no others", len(shown))
+		t.Fatalf("the guide shows %d scripts with an evaluator version, want 2 of them and 3 scripts in total", len(shown))
 	}
 	const calls = "  steps: [{ask: {NameCallback: User name}, answer: [bj]}]\n  calls:\n    - POST https://api.example.com/risk: {sent: {mail: bj@example.com}, "
 	for _, s := range shown {

@@ -12,7 +12,7 @@ import (
 	"sojourn/actors/tree"
 )
 
-// suite reads a file of cases of testdata with its journeys.
+// suite reads a test file from testdata, and returns its suite and the parsed file.
 func suite(t testing.TB, name string) (*Suite, File) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", name))
@@ -47,7 +47,7 @@ func suiteOf(t testing.TB, text string) (*Suite, File) {
 	return s, f
 }
 
-// told runs all cases and says what came of them.
+// told runs all cases, and returns the node path and the failures of each as text.
 func told(t testing.TB, s *Suite, f File) string {
 	t.Helper()
 	var b strings.Builder
@@ -88,7 +88,7 @@ func BenchmarkCases(b *testing.B) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "cases/s")
 }
 
-// A case continues through a step-up of the server, whose nodes are in no journey file.
+// A case continues through a step-up that the server adds, whose nodes are in no journey file.
 func TestStepUp(t *testing.T) {
 	s, f := suiteOf(t, `journeys: login.json
 journey: Login
@@ -102,7 +102,7 @@ cases:
 `)
 	r, err := s.Run(t.Context(), &f.Cases[0])
 	if err != nil || len(r.Failures) > 0 || !slices.Contains(r.NodePath, "TOTP code: successOutcome") {
-		t.Errorf("%q by %q, %v", r.Failures, r.NodePath, err)
+		t.Errorf("failures %q, node path %q, error %v", r.Failures, r.NodePath, err)
 	}
 }
 
@@ -138,7 +138,7 @@ cases:
 	}
 	for i := range f.Cases {
 		if r, err := s.Run(t.Context(), &f.Cases[i]); err != nil || len(r.Failures) > 0 {
-			t.Errorf("%s: %q by %q, %v", r.Name, r.Failures, r.NodePath, err)
+			t.Errorf("%s: failures %q, node path %q, error %v", r.Name, r.Failures, r.NodePath, err)
 		}
 	}
 }

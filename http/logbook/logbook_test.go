@@ -25,7 +25,7 @@ func add(l *logbook.Login, s logbook.Step) {
 	l.Settle(s)
 }
 
-// A login that went from member to member is one, in the order of time.
+// Merge combines the records of a login that ran on several members, with the steps in chronological order.
 func TestMerge(t *testing.T) {
 	one := logbook.Login{ID: "a", User: "alice", Began: at(0), Expires: at(300)}
 	add(&one, step(1, "one", logbook.Waits, ""))
@@ -60,12 +60,12 @@ func TestTextFinds(t *testing.T) {
 		"tx": false, "bob": false, "192.0.2.10": false,
 	} {
 		if q := (logbook.Query{Text: text}); q.Matches(&l) != want {
-			t.Errorf("%q: %v", text, !want)
+			t.Errorf("text %q: Matches = %v, want the opposite", text, !want)
 		}
 	}
 }
 
-// Each condition lets through what it names, and nothing else.
+// Each condition of a query matches exactly the logins that it describes.
 func TestMatches(t *testing.T) {
 	l := logbook.Login{Realm: "/alpha/eu", Client: "10.1.2.3", Latest: at(10)}
 	network := func(text string) netip.Prefix {
@@ -94,12 +94,12 @@ func TestMatches(t *testing.T) {
 		{logbook.Query{Until: at(9)}, false},
 	} {
 		if got := tt.q.Matches(&l); got != tt.want {
-			t.Errorf("%+v: %v", tt.q, got)
+			t.Errorf("%+v: Matches = %v, want the opposite", tt.q, got)
 		}
 	}
 }
 
-// What is counted beyond the bound is not lost.
+// Names beyond the limit are counted under Other.
 func TestCounts(t *testing.T) {
 	c := logbook.Counts{Most: 2}
 	for i, name := range []string{"a", "b", "c", "d", "b"} {
@@ -110,7 +110,7 @@ func TestCounts(t *testing.T) {
 	}
 }
 
-// The hour passes by, and what failed for many reasons is still counted.
+// Tally covers the last hour. Failures with more than MaxReasons different reasons are counted under Other.
 func TestTally(t *testing.T) {
 	var tally logbook.Tally
 	for i := range 200 {
@@ -139,14 +139,14 @@ func TestTimesOut(t *testing.T) {
 	l := logbook.Login{Expires: at(10)}
 	add(&l, step(1, "one", logbook.Waits, ""))
 	if now := l.At(at(9)); now.Outcome != logbook.Waits {
-		t.Errorf("before its end: %+v", now)
+		t.Errorf("before the expiry: got %+v, want Waits", now)
 	}
 	if now := l.At(at(11)); now.Outcome != logbook.TimedOut || now.Reason == "" || !now.Latest.Equal(at(10)) {
-		t.Errorf("after its end: %+v", now)
+		t.Errorf("after the expiry: got %+v, want TimedOut", now)
 	}
 	add(&l, step(2, "one", logbook.Succeeded, ""))
 	if now := l.At(at(11)); now.Outcome != logbook.Succeeded {
-		t.Errorf("one that succeeded: %+v", now)
+		t.Errorf("a successful login after the expiry: got %+v, want Succeeded", now)
 	}
 }
 

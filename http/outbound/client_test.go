@@ -32,7 +32,7 @@ func TestInternal(t *testing.T) {
 	}
 }
 
-// This machine has more addresses than those of its loopback.
+// All addresses of this machine's interfaces are blocked, not only loopback addresses.
 func TestOwnAddresses(t *testing.T) {
 	all, err := net.InterfaceAddrs()
 	if err != nil {
@@ -48,7 +48,8 @@ func TestOwnAddresses(t *testing.T) {
 	}
 }
 
-// A script calls whom the operator lists, and this machine only where its name is listed.
+// A script can call only hosts on the allowlist. It can call this machine only if the host is listed explicitly,
+// not by a wildcard.
 func TestCall(t *testing.T) {
 	calls := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -74,7 +75,7 @@ func TestCall(t *testing.T) {
 	for name, tt := range map[string]struct {
 		hosts []string
 		url   string
-		want  string // the body, or a part of the refusal
+		want  string // the response body, or part of the error
 		fails bool
 	}{
 		"listed with its port": {[]string{at.Host}, server.URL, "hello", false},
@@ -96,7 +97,7 @@ func TestCall(t *testing.T) {
 			case tt.fails && (!isRefused || !strings.Contains(refused.Text, tt.want)):
 				t.Errorf("got %+v, %v; want a refusal with %q", got, err, tt.want)
 			case tt.fails && !strings.Contains(tt.url, "large") && calls != before:
-				t.Error("it was called")
+				t.Error("the server received a request that should have been blocked")
 			case !tt.fails && (err != nil || got.Status != 200 || got.Body != tt.want || got.Headers["X-Got"][0] != "POST1"):
 				t.Errorf("got %+v, %v", got, err)
 			}
@@ -120,7 +121,7 @@ func TestCall(t *testing.T) {
 	}
 }
 
-// A certificate is shown to the server that a call is for, and to no other.
+// A client certificate is sent only with the call that specifies it, not with other calls to the same server.
 func TestOwnCertificate(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, len(r.TLS.PeerCertificates))
@@ -140,11 +141,11 @@ func TestOwnCertificate(t *testing.T) {
 		for certificate, want := range map[string]string{own: "1", "": "0"} {
 			got, err := c.Call(t.Context(), script.Request{Method: "GET", URL: server.URL, Certificate: certificate})
 			if err != nil || got.Body != want {
-				t.Errorf("%s certificates were shown, want %s: %v", got.Body, want, err)
+				t.Errorf("the server received %s client certificates, want %s: %v", got.Body, want, err)
 			}
 		}
 	}
 	if _, err := c.Call(t.Context(), script.Request{Method: "GET", URL: server.URL, Certificate: "none"}); err == nil {
-		t.Error("what is no certificate is shown")
+		t.Error("an invalid client certificate was accepted")
 	}
 }

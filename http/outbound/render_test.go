@@ -102,7 +102,7 @@ func TestRender(t *testing.T) {
 	}
 	large := realm.Webhook{URL: "https://h/p", Body: strings.Repeat("${long}", 100)}
 	if _, err := renderWebhook(large, of(aSession(map[string]string{"long": strings.Repeat("x", 4<<10)}), session.Logout)); err == nil {
-		t.Error("a call of 400 KiB is made")
+		t.Error("a request of 400 KiB was rendered, want an error")
 	}
 }
 
@@ -117,9 +117,8 @@ func TestContentType(t *testing.T) {
 	}
 }
 
-// Whatever is in a session, its values stay values: the host is the webhook's, the
-// query has as many parameters as in the webhook, JSON has as many members, and a
-// header line is one.
+// No session property can inject anything into a webhook request. The host, the number of query parameters and the
+// number of JSON members stay the same, and a header value stays on one line.
 func TestValuesStayValues(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := rapid.String().Draw(rt, "value")
@@ -144,8 +143,7 @@ func TestValuesStayValues(t *testing.T) {
 	})
 }
 
-// Whatever is in a session, it is one text in XML: in an element, an attribute and
-// a section that is not escaped.
+// In an XML body, any session property remains plain text: in an element, an attribute and a CDATA section.
 func TestValuesStayTextInXML(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := rapid.OneOf(rapid.String(), rapid.StringOf(rapid.SampledFrom([]rune("]]>]]><![CDATA[&;'\"ü\x01")))).Draw(rt, "value")
@@ -165,15 +163,15 @@ func TestValuesStayTextInXML(t *testing.T) {
 			rt.Fatalf("the body is %q, %v", c.body, err)
 		}
 		want := replaceInvalidXMLChars(strings.ToValidUTF8(value, "\ufffd"))
-		lines := strings.NewReplacer("\r\n", "\n", "\r", "\n") // XML reads them so where they are not escaped
+		lines := strings.NewReplacer("\r\n", "\n", "\r", "\n") // XML parsers normalize unescaped line ends
 		if got.A != want || got.B != want || got.T != want || got.C != lines.Replace(want) {
 			rt.Fatalf("%q became %+q", value, got)
 		}
 	})
 }
 
-// Expanding is what the slow twin does, which replaces one known name after the
-// other in a text whose values hold no variable.
+// expand agrees with a simple reference implementation that replaces one variable after another. The values
+// contain no variables.
 func TestExpandIsReplacement(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		values := rapid.MapOf(rapid.StringMatching(`[a-c.]{1,3}`), rapid.StringMatching(`[x-z]*`)).Draw(rt, "values")

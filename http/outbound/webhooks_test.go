@@ -26,14 +26,14 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// receiver is a listener that keeps what it is told.
+// receiver is a test server that records the webhook requests that it receives.
 type receiver struct {
 	*httptest.Server
 	mu     sync.Mutex
 	told   []string
 	answer func(n int, w http.ResponseWriter)
 	came   chan struct{}
-	conns  atomic.Int64 // that were opened
+	conns  atomic.Int64 // the number of connections opened
 }
 
 func newReceiver(t *testing.T) *receiver {
@@ -63,14 +63,14 @@ func newReceiver(t *testing.T) *receiver {
 
 func (r *receiver) host() string { return strings.TrimPrefix(r.URL, "http://") }
 
-// await returns all that was told once there were n calls.
+// await waits for n more requests, and returns all requests received so far.
 func (r *receiver) await(t *testing.T, n int) []string {
 	t.Helper()
 	for range n {
 		select {
 		case <-r.came:
 		case <-time.After(10 * time.Second):
-			t.Fatalf("fewer than %d calls came: %q", n, r.told)
+			t.Fatalf("fewer than %d requests arrived: %q", n, r.told)
 		}
 	}
 	r.mu.Lock()
@@ -78,7 +78,7 @@ func (r *receiver) await(t *testing.T, n int) []string {
 	return r.told
 }
 
-// stored are webhooks by name.
+// stored is a fake document store that maps webhook names to their definitions.
 type stored map[string]string
 
 func (s stored) Document(_ context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
@@ -109,7 +109,7 @@ func with(names ...string) session.Session {
 	return aSession(map[string]string{"AMCtxId": "ctx-1", session.PropertyWebhooks: all})
 }
 
-// settled waits until webhooks have done so many calls, well or not.
+// settled waits until n calls have been sent, failed or been dropped, and returns the metrics.
 func settled(t *testing.T, s *Webhooks, n int64) WebhookMetrics {
 	t.Helper()
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); <-time.After(time.Millisecond) {
@@ -121,8 +121,7 @@ func settled(t *testing.T, s *Webhooks, n int64) WebhookMetrics {
 	return WebhookMetrics{}
 }
 
-// Each webhook of a session is told once, with the reason, over a real
-// connection.
+// When a session ends, each of its webhooks is called once with the reason, over a real connection.
 func TestEachReasonIsToldOnce(t *testing.T) {
 	r := newReceiver(t)
 	s := newSender(t, WebhooksConfig{Hosts: []string{r.host()}, Documents: stored{
@@ -133,21 +132,20 @@ func TestEachReasonIsToldOnce(t *testing.T) {
 		s.Ended(with("one"), reason)
 		got := r.await(t, 1)
 		if want := `POST /one?id=ctx-1 k {"type":"` + reason.String() + `"}`; got[len(got)-1] != want {
-			t.Errorf("told %q, want %q", got[len(got)-1], want)
+			t.Errorf("received %q, want %q", got[len(got)-1], want)
 		}
 	}
 	s.Ended(with(), session.Logout)
 	s.Ended(with("two", "one", "two"), session.Logout)
 	if got := r.await(t, 2); len(got) != 7 {
-		t.Errorf("%d calls came, want 7: %q", len(got), got)
+		t.Errorf("received %d requests, want 7: %q", len(got), got)
 	}
 	if m := settled(t, s, 7); m != (WebhookMetrics{Sent: 7}) {
 		t.Errorf("the metrics are %+v", m)
 	}
 }
 
-// What fails for a while is tried again, what is refused is not, and nobody is
-// redirected.
+// Temporary failures are retried, rejections are not, and redirects are never followed.
 func TestAttempts(t *testing.T) {
 	for name, tt := range map[string]struct {
 		answer func(n int, w http.ResponseWriter)
@@ -180,7 +178,7 @@ func TestAttempts(t *testing.T) {
 				t.Errorf("the metrics are %+v, want %+v", m, tt.want)
 			}
 			if got := r.await(t, 0); len(got) != tt.calls {
-				t.Errorf("%d calls came, want %d: %q", len(got), tt.calls, got)
+				t.Errorf("received %d requests, want %d: %q", len(got), tt.calls, got)
 			}
 		})
 	}
@@ -192,8 +190,8 @@ func cutOff(n int) {
 	}
 }
 
-// Who is not listed is not called without TLS, nor at an internal address,
-// whatever name leads there.
+// A host that is not on the allowlist is never called without TLS or at an internal address, whichever name
+// resolves to it.
 func TestHosts(t *testing.T) {
 	r := newReceiver(t)
 	_, port, err := net.SplitHostPort(r.host())
@@ -222,14 +220,14 @@ func TestHosts(t *testing.T) {
 			if m := settled(t, s, 1); m.Sent != tt.sent {
 				t.Errorf("the metrics are %+v, want %d sent", m, tt.sent)
 			}
-			if opened := r.conns.Load() - before; opened != tt.sent { // before any certificate is looked at
+			if opened := r.conns.Load() - before; opened != tt.sent { // counted before any TLS handshake
 				t.Errorf("%d connections were opened, want %d", opened, tt.sent)
 			}
 		})
 	}
 }
 
-// A receiver that does not answer holds up the calls of its own webhook alone.
+// A receiver that hangs delays only the calls of its own webhook.
 func TestOneThatHangs(t *testing.T) {
 	r, release := newReceiver(t), make(chan struct{})
 	var hanging atomic.Int64
@@ -256,10 +254,10 @@ func TestOneThatHangs(t *testing.T) {
 	s.Ended(with("two"), session.Logout)
 	r.await(t, 1)
 	if took := time.Since(begun); took > attemptTimeout/2 {
-		t.Errorf("the other was called after %v", took)
+		t.Errorf("the other webhook was called only after %v", took)
 	}
 	if n := hanging.Load(); n > maxCallsPerWebhook {
-		t.Errorf("%d calls of one webhook are under way, want %d", n, maxCallsPerWebhook)
+		t.Errorf("%d calls of one webhook are in progress, want at most %d", n, maxCallsPerWebhook)
 	}
 	close(release)
 	if m := settled(t, s, all+1); m != (WebhookMetrics{Sent: 1, Failed: all}) {
@@ -267,8 +265,8 @@ func TestOneThatHangs(t *testing.T) {
 	}
 }
 
-// A receiver that does not answer holds up nobody who ends a session, and what
-// does not fit into the queue is dropped and counted.
+// A receiver that hangs does not delay the ending of sessions. Calls that do not fit into the queue are dropped
+// and counted.
 func TestBounded(t *testing.T) {
 	release := make(chan struct{})
 	s := newSender(t, WebhooksConfig{
@@ -301,7 +299,7 @@ func TestBounded(t *testing.T) {
 	}
 }
 
-// A webhook that is not there, or that is none, is given up at once.
+// A call fails without retries if its webhook is missing or invalid.
 func TestDefinitions(t *testing.T) {
 	s := newSender(t, WebhooksConfig{Documents: stored{"none": `{"url":"ftp://h/"}`}})
 	s.Ended(with("none"), session.Logout)
@@ -311,8 +309,8 @@ func TestDefinitions(t *testing.T) {
 	}
 }
 
-// A message goes to the gateway once, with its values in their places. One that may have been
-// taken is not to be sent again.
+// Deliver sends a message to the gateway once, with its values substituted. If the gateway may have accepted the
+// message, the error is permanent so that it is not sent again.
 func TestDeliver(t *testing.T) {
 	r := newReceiver(t)
 	s := newSender(t, WebhooksConfig{
@@ -342,7 +340,7 @@ func TestDeliver(t *testing.T) {
 		}
 		err := s.Deliver(t.Context(), m)
 		if got := r.await(t, 1); got[len(got)-1] != "PUT /a s3cret To=%2B15550109999&Body=Code%3A%201%262&Id=a1" {
-			t.Errorf("%d: told %q", status, got)
+			t.Errorf("status %d: the gateway received %q", status, got)
 		}
 		if _, unsent := errors.AsType[*mail.PermanentError](err); unsent != final || (err == nil) != (status == 200) {
 			t.Errorf("%d: %v", status, err)

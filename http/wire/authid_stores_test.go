@@ -12,8 +12,8 @@ import (
 	"sojourn/http/wire"
 )
 
-// The authId of each store, byte for byte. That of the In-Memory store is what
-// every release has written; running clients and older members hold it.
+// The authId of each store has a fixed encoding. The In-Memory format is the one that every release has written,
+// and running clients and older members depend on it.
 func TestAuthIDsOfTheStores(t *testing.T) {
 	sealed := wire.Sealed("eyJ0eXAiOiJKV1QifQ.Y29udGVudA.c2ln-_")
 	listed := [16]byte{0x0f, 0x1e, 0x2d, 0x3c, 0x4b, 0x5a, 0x69, 0x78, 0x87, 0x96, 0xa5, 0xb4, 0xc3, 0xd2, 0xe1, 0xf0}
@@ -69,7 +69,7 @@ func TestAuthIDsOfTheStores(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// As AM's own pages read it: the middle one of three parts.
+			// Decode the second of the three parts, as PingAM's own pages do.
 			claims, err := base64.RawURLEncoding.DecodeString(strings.Split(string(signed), ".")[1])
 			if err != nil || string(claims) != c.want {
 				t.Errorf("got  %s, %v\nwant %s", claims, err, c.want)
@@ -81,8 +81,7 @@ func TestAuthIDsOfTheStores(t *testing.T) {
 	}
 }
 
-// What an older release, another store's type or a client's own text may say of
-// sessionId, and what of it is refused.
+// Verify accepts the sessionId formats of older releases and of other store types, and rejects malformed ones.
 func TestSessionIDClaims(t *testing.T) {
 	const good = `{"typ":"JWT","alg":"HS256"}`
 	const id = "ab0102030405060708090a0b0c0d0e0f"
@@ -124,7 +123,7 @@ func TestSessionIDClaims(t *testing.T) {
 	}
 }
 
-// Only what a client carries makes an authId long.
+// Only an authId with client-side state may be longer than MaxAuthID.
 func TestSealedAuthIDsMayBeLonger(t *testing.T) {
 	a := example()
 	a.Trace, a.Store, a.Sealed = nil, realm.JWT, wire.Sealed(strings.Repeat("x", wire.MaxSealedAuthID/2))
@@ -136,7 +135,7 @@ func TestSealedAuthIDsMayBeLonger(t *testing.T) {
 		t.Errorf("read as %d bytes, %v", len(got.Sealed), err)
 	}
 	if printed := fmt.Sprintf("%v %+v %#v", a.Sealed, a, a); strings.Contains(printed, "xxx") {
-		t.Errorf("prints what it is: %.200s", printed)
+		t.Errorf("formatting reveals the client-side state: %.200s", printed)
 	}
 	a.Sealed = wire.Sealed(strings.Repeat("x", wire.MaxSealedAuthID))
 	if _, err := keys.Sign(a); !errors.Is(err, wire.ErrAuthIDSize) {
@@ -144,6 +143,6 @@ func TestSealedAuthIDsMayBeLonger(t *testing.T) {
 	}
 	long := `{"realm":"` + strings.Repeat("x", wire.MaxAuthID) + `","sessionId":"ab0102030405060708090a0b0c0d0e0f**","exp":1772359500,"iat":0}`
 	if _, err := keys.Verify(forge(active, `{"typ":"JWT","alg":"HS256"}`, long), at); !errors.Is(err, wire.ErrNotJWT) {
-		t.Errorf("a long one that carries nothing: %v", err)
+		t.Errorf("a long authId without client-side state: got %v, want ErrNotJWT", err)
 	}
 }

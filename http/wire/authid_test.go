@@ -23,7 +23,7 @@ import (
 var (
 	active = bytes.Repeat([]byte{1}, wire.MinKey)
 	older  = bytes.Repeat([]byte{2}, wire.MinKey)
-	keys   = ready(wire.AuthIDKeys{Active: active, Older: [][]byte{older}}) // tests here run one after the other
+	keys   = ready(wire.AuthIDKeys{Active: active, Older: [][]byte{older}}) // shared, because these tests run sequentially
 	at     = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 )
 
@@ -43,8 +43,8 @@ func example() wire.AuthID {
 	}
 }
 
-// The form is AM's: header, order of claims, and a session id that AM's grammar
-// reads.
+// An authId has PingAM's format: the same header, the same order of claims, and a session ID that PingAM can
+// parse.
 func TestAuthIDIsReadableAsAMs(t *testing.T) {
 	signed, err := keys.Sign(example())
 	if err != nil {
@@ -66,7 +66,7 @@ func TestAuthIDIsReadableAsAMs(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", claims, want)
 	}
 	if fmt.Sprintf("%v %+v %#v", signed, signed, signed) != "[redacted] [redacted] [redacted]" {
-		t.Error("prints what it is")
+		t.Error("formatting an authId does not redact it")
 	}
 }
 
@@ -103,7 +103,7 @@ func TestAuthIDRoundTrip(t *testing.T) {
 			t.Fatalf("got %+v, %v\nwant %+v", got, err, a)
 		}
 		if _, err := keys.Verify(signed, a.Expires); !errors.Is(err, wire.ErrExpired) {
-			t.Fatalf("at its end: %v", err)
+			t.Fatalf("at the expiry time: got %v, want ErrExpired", err)
 		}
 	})
 }
@@ -121,8 +121,8 @@ func TestAuthIDTimesAreWholeSeconds(t *testing.T) {
 	}
 }
 
-// An independent implementation accepts what we sign, and what it signs in the
-// same form we accept.
+// An independent implementation verifies the authIds that we sign. Both implementations accept a token that is
+// signed with the older key.
 func TestAuthIDAgreesWithGoJose(t *testing.T) {
 	signed, err := keys.Sign(example())
 	if err != nil {
@@ -170,7 +170,7 @@ func TestVerifyRefuses(t *testing.T) {
 	claims := string(raw)
 	const good = `{"typ":"JWT","alg":"HS256"}`
 	if _, err := keys.Verify(forge(active, good, claims), at); err != nil {
-		t.Fatalf("the forger itself is broken: %v", err)
+		t.Fatalf("forge does not produce a valid authId: %v", err)
 	}
 	for _, c := range []struct {
 		name string
@@ -250,12 +250,12 @@ func TestKeysMustBeLongEnough(t *testing.T) {
 		"short older": {Active: active, Older: [][]byte{older, older[1:]}},
 	} {
 		if _, err := wire.NewAuthIDs(k); err == nil {
-			t.Errorf("%s: taken", name)
+			t.Errorf("%s: NewAuthIDs accepted the keys", name)
 		}
 	}
 }
 
-// Whatever is verified was signed: changed anywhere, it is refused.
+// Verify accepts only the exact text that was signed.
 func FuzzVerify(f *testing.F) {
 	signed, err := keys.Sign(example())
 	if err != nil {
@@ -267,7 +267,7 @@ func FuzzVerify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := keys.Verify(wire.SignedAuthID(text), at)
 		if err == nil && text != string(signed) {
-			t.Fatalf("%q means %+v", text, got)
+			t.Fatalf("accepted the unsigned text %q as %+v", text, got)
 		}
 		if err != nil && !errors.Is(err, wire.ErrNotJWT) && !errors.Is(err, wire.ErrSignature) {
 			t.Fatalf("%q: %v", text, err)
@@ -275,8 +275,8 @@ func FuzzVerify(f *testing.F) {
 	})
 }
 
-// FuzzClaims signs arbitrary claims: what an older or newer version might have
-// signed must not break a reader.
+// FuzzClaims checks that Verify handles any correctly signed claims, because an older or newer release may have
+// signed them.
 func FuzzClaims(f *testing.F) {
 	f.Add(`{"sessionId":"ab0102030405060708090a0b0c0d0e0f**","exp":1772359500,"iat":0,"step":1}`)
 	f.Add(`{"sessionId":"*AAJTSQACMDEABHR5cGUACEpXVF9BVVRIAAJTMQACMDE.*a.b.c","otk":"lc0g40o40k30e209185gu38e1s","exp":1772359500,"iat":0}`)

@@ -110,7 +110,7 @@ func TestDecodeContinuationRefuses(t *testing.T) {
 			b.WriteString(`,"k` + strings.Repeat("x", i) + `":1`)
 		}
 		if _, err := wire.DecodeContinuation([]byte("{" + b.String()[1:] + "}")); err == nil {
-			t.Error("taken")
+			t.Error("an object with too many keys was accepted")
 		}
 	})
 	t.Run("as deep as allowed", func(t *testing.T) {
@@ -121,8 +121,8 @@ func TestDecodeContinuationRefuses(t *testing.T) {
 	})
 }
 
-// What a client decodes is what the server encoded, and the request that it
-// makes of it by filling the inputs in is read as those answers.
+// A client decodes the same step that the server encoded. When the client posts the step back, the server reads
+// its inputs as the answers.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		step := wire.Step{
@@ -233,8 +233,7 @@ func callbacks() *rapid.Generator[callback.Callback] {
 	})
 }
 
-// What DecodeContinuation takes, encoding/json takes too, and both mean the
-// same.
+// Any body that DecodeContinuation accepts is also accepted by encoding/json, with the same result.
 func FuzzDecodeContinuation(f *testing.F) {
 	f.Add([]byte(`{"authId":"a.b.c","callbacks":[{"type":"NameCallback","input":[{"name":"IDToken1","value":"b\u00e9"}]}],"ok":true}`))
 	f.Add([]byte(`{"callbacks":[{"input":[{"value":[1e3,-0.5,{"\ud83d\ude00":null}]}]}]}`))
@@ -264,7 +263,7 @@ func FuzzDecodeContinuation(f *testing.F) {
 			}
 		}
 		if json.Unmarshal(body, &twin) != nil {
-			return // a folded key deeper down
+			return // a nested key that differs only in case
 		}
 		if string(got.AuthID) != twin.AuthID || len(got.Answers) != len(twin.Callbacks) {
 			t.Fatalf("%q: got %#v, encoding/json has %#v", body, got, twin)
@@ -272,7 +271,7 @@ func FuzzDecodeContinuation(f *testing.F) {
 	})
 }
 
-// What DecodeReply takes and AppendStep writes again means the same.
+// A step that DecodeReply accepts survives a round trip through AppendStep.
 func FuzzDecodeReply(f *testing.F) {
 	f.Add([]byte(`{"authId":"a","callbacks":[{"type":"NameCallback","output":[{"name":"prompt","value":"x"}],"input":[{"name":"IDToken1","value":""}],"_id":0}],"stage":"s"}`))
 	f.Add([]byte(`{"tokenId":"t","successUrl":"/","realm":"/","extra":{"a":[1]}}`))
@@ -293,7 +292,7 @@ func FuzzDecodeReply(f *testing.F) {
 	})
 }
 
-// Value agrees with encoding/json on everything that it takes.
+// Value agrees with encoding/json on every input that it accepts.
 func FuzzValue(f *testing.F) {
 	f.Add([]byte(`{"a":[1,-2.5e3,"x\u0041\/",true,false,null,{}]}`))
 	f.Add([]byte(`"\ud83d\ude00"`))

@@ -42,7 +42,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// What is taken is in its last form: read again, it is the same.
+// ParseOrigin returns the canonical form: parsing the result again does not change it.
 func FuzzOrigin(f *testing.F) {
 	for _, seed := range []string{"https://app.example.com:443", "http://[::1]:80", "https://münchen.example", "capacitor://localhost", "https://xn--a"} {
 		f.Add(seed)
@@ -53,7 +53,7 @@ func FuzzOrigin(f *testing.F) {
 			return
 		}
 		if again, err := wire.ParseOrigin(got); again != got || err != nil {
-			t.Errorf("%q is %q, and that is %q, %v", text, got, again, err)
+			t.Errorf("%q was parsed as %q, which parses as %q, %v", text, got, again, err)
 		}
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The fast path must say what the strict reader says, or nothing.
+// The fast path either agrees with the strict parser or declines the input.
 func FuzzNamedToken(f *testing.F) {
 	for _, seed := range []string{
 		``, `{}`, ` { } `, `{"tokenId":"AQIC5w*AAJ*"}`, ` {"tokenId" : "x" } `, `{"tokenId":"a","tokenId":"b"}`,
@@ -29,7 +29,7 @@ func FuzzNamedToken(f *testing.F) {
 				return err
 			})
 			if err != nil {
-				t.Fatalf("the fast path took %q, which is refused: %v", body, err)
+				t.Fatalf("the fast path accepted %q, which the strict parser rejects: %v", body, err)
 			}
 		}
 		if string(token) != want {
@@ -38,7 +38,7 @@ func FuzzNamedToken(f *testing.F) {
 	})
 }
 
-// What is appended is what a client reads back.
+// encoding/json reads back the session responses that the Append functions write.
 func TestSessionShapes(t *testing.T) {
 	info := SessionInfo{Username: "a\"b", Properties: Properties{{"x", "1"}, {"a", ""}}}
 	var back SessionInfo
@@ -68,7 +68,7 @@ func TestBodiesOfSessionCalls(t *testing.T) {
 	}
 	for _, body := range []string{`[]`, `{"properties":{}}`, `{"properties":[1]}`, `{"properties":["a"]`} {
 		if _, _, err := PropertyNames([]byte(body)); err == nil {
-			t.Errorf("%s was taken", body)
+			t.Errorf("the invalid body %s was accepted", body)
 		}
 	}
 }

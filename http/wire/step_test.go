@@ -120,8 +120,7 @@ func TestCallbackEncodings(t *testing.T) {
 	}
 }
 
-// Inputs are numbered by the position of their callback, output-only ones
-// counted.
+// Inputs are numbered by the position of their callback. Output-only callbacks count too.
 func TestInputsAreNumberedByPosition(t *testing.T) {
 	got := string(wire.AppendStep(nil, wire.Step{AuthID: "a", Callbacks: []callback.Callback{
 		callback.NewTextOutput(callback.Information, "Hello"), callback.NewPassword("P"),

@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// What is read as a user can be written as a client writes it, and is read as
-// the same user.
+// A decoded user survives a round trip through the client's encoding.
 func FuzzUser(f *testing.F) {
 	for _, seed := range []string{
 		`{}`, `{"username":"a","userpassword":"b","mail":["x","y"],"cn":"z","_admin":true,"inetUserStatus":["Active"]}`,
@@ -23,7 +22,7 @@ func FuzzUser(f *testing.F) {
 		if u.UnmarshalJSON(text) != nil {
 			return
 		}
-		u.Rev, u.Realm, u.LockedUntil, u.CodeLocks, u.Left = "", "", "", nil, nil // the server's to say
+		u.Rev, u.Realm, u.LockedUntil, u.CodeLocks, u.Left = "", "", "", nil, nil // set only by the server
 		raw, err := json.Marshal(u)
 		if err != nil {
 			t.Fatal(err)
@@ -42,7 +41,7 @@ func FuzzUser(f *testing.F) {
 		if !reflect.DeepEqual(u, again) {
 			t.Fatalf("%s: %+v, then %+v", text, u, again)
 		}
-		// As a server shows it, it is JSON, without the secrets.
+		// The server's encoding is valid JSON, and omits the password and its hash.
 		shown := AppendUser(nil, u)
 		var back User
 		if err := back.UnmarshalJSON(shown); err != nil || back.Password != "" || back.Hash != "" {
@@ -51,8 +50,7 @@ func FuzzUser(f *testing.F) {
 	})
 }
 
-// A patch that is read means the same once it is written as a client writes it, but for whether
-// a value was a list.
+// A decoded patch survives a round trip through the client's encoding, except for whether a value was a list.
 func FuzzPatch(f *testing.F) {
 	for _, seed := range []string{
 		`[]`, `[{"operation":"add","field":"/mail/-","value":["x","y"]},{"op":"remove","path":"/sn"}]`, `[{"op":"replace","path":"/n","value":1.5}]`,
@@ -100,8 +98,8 @@ func TestUserValues(t *testing.T) {
 	}
 }
 
-// A password is one under either of its names, and is never shown, not even where it was
-// kept as an attribute.
+// A password is recognized under either of its names, in any letter case. It is never returned, even if it was
+// stored as an attribute.
 func TestPasswordNames(t *testing.T) {
 	for _, name := range []string{"userpassword", "userPassword", "password", "Password"} {
 		var u User
@@ -114,7 +112,7 @@ func TestPasswordNames(t *testing.T) {
 	}
 }
 
-// What would be read back as something else than an attribute is not written.
+// Encoding rejects attribute names that would not be decoded as attributes.
 func TestAttributeNames(t *testing.T) {
 	for name, ok := range map[string]bool{
 		"mail": true, "uid": true, "DN": true, "Realm": true,

@@ -64,7 +64,7 @@ func TestHelpDeskActions(t *testing.T) {
 			},
 		} {
 			s := newServer(t)
-			s.Realms["/"].Passwords.KeepSessions = true // applies only to users who change their own password
+			s.Realms["/"].Passwords.KeepSessions = true // the console revokes sessions anyway
 			browser := s.SignIn("/", viewer)
 			if isShown := strings.Contains(browser.Get("?user=anna").HTML, `value="`+action+`"`); isShown != isAllowed {
 				t.Errorf("%s sees the button %s: %t", viewer, action, isShown)

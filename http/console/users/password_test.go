@@ -22,6 +22,6 @@ func TestReadable(t *testing.T) {
 		}
 	}
 	if text, err := generatePronounceablePassword(iotest.ErrReader(errors.New("no chance")), 8); err == nil {
-		t.Errorf("without chance it is %q", text)
+		t.Errorf("generated the password %q although the random source failed", text)
 	}
 }
