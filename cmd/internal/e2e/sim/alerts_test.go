@@ -31,9 +31,8 @@ const (
 	loginEvery  = 3 * time.Second
 )
 
-// TestAlerts: each alert that docs/monitoring has fires when that happens to a cluster which
-// it is for, and stays silent when something else does. promtool judges what the members
-// told when they were asked.
+// TestAlerts checks that each scenario fires its alert from docs/monitoring, and no other alert. promtool
+// evaluates the rules against the metrics that were scraped from the members.
 func TestAlerts(t *testing.T) {
 	testenv.SkipInRaceRun(t, "it is about what members tell")
 	tool, err := exec.LookPath("promtool")
@@ -93,14 +92,13 @@ func TestAlerts(t *testing.T) {
 			told := &monitor{series: map[string][]string{}, names: seriesOf(t)}
 			synctest.Test(t, func(t *testing.T) { monitored(t, dir, told, scenario.happen) })
 			if got := told.alerts(t, tool, dir, scenario.fires); got != "" {
-				t.Errorf("want %q to fire: %s", scenario.fires, got)
+				t.Errorf("the alerts that fired differ from the expected %q: %s", scenario.fires, got)
 			}
 		})
 	}
 }
 
-// monitored has something happen to a cluster where people log in, while it is asked for its
-// metrics.
+// monitored runs the scenario happen on a cluster, while users log in and the members' metrics are scraped.
 func monitored(t *testing.T, dir string, told *monitor, happen func(*testing.T, *cluster, *guesser)) {
 	c := newCluster(t, simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond}), 3, dir)
 	c.edit = func(s *config.Config) {
@@ -134,18 +132,18 @@ func monitored(t *testing.T, dir string, told *monitor, happen func(*testing.T, 
 	<-ended
 }
 
-// leader is the member that leads.
+// leader returns the member whose metrics report that it is the Raft leader.
 func (c *cluster) leader() *member {
 	for _, m := range c.members {
 		if all, err := m.scrape(c.t.Context()); err == nil && bytes.Contains(all, []byte("\nsojourn_leader 1\n")) {
 			return m
 		}
 	}
-	c.t.Fatal("nobody leads")
+	c.t.Fatal("no member reports that it is the leader")
 	return nil
 }
 
-// loseJourneys restarts a member that alone has some journeys.
+// loseJourneys crashes and restarts a member that holds the only replica of some logins.
 func loseJourneys(t *testing.T, c *cluster, g *guesser) {
 	ask := map[string]any{}
 	publish(t.Context(), t, g.clients[0], "Long", 1, map[int]sketch{
@@ -153,7 +151,7 @@ func loseJourneys(t *testing.T, c *cluster, g *guesser) {
 		2: {"UsernameCollectorNode", ask, map[string]string{"outcome": nodeID(3)}},
 		3: {"UsernameCollectorNode", ask, map[string]string{"outcome": treeFailure}},
 	})
-	time.Sleep(time.Second) // until all know the tree
+	time.Sleep(time.Second) // until all members have the journey
 	answer := func(step *wire.Step) wire.Step {
 		must(t, client.Credentials("demo", "")(step))
 		return *step
@@ -177,19 +175,19 @@ func loseJourneys(t *testing.T, c *cluster, g *guesser) {
 		}
 	}
 	if lost == 0 || lost == len(begun) {
-		t.Errorf("%d of %d journeys are lost", lost, len(begun))
+		t.Errorf("%d of %d logins were lost, want some but not all", lost, len(begun))
 	}
 	time.Sleep(time.Minute)
 }
 
-// monitor keeps what members told, a value for each scrape and series, in promtool's notation.
+// monitor stores scraped metrics in promtool's notation, with one value for each scrape and series.
 type monitor struct {
-	names   map[string]bool // of series that rules ask for
+	names   map[string]bool // metric names that the rules use
 	series  map[string][]string
 	scrapes int
 }
 
-// seriesOf are the names in the rules.
+// seriesOf returns the metric names that the alert rules use.
 func seriesOf(t *testing.T) map[string]bool {
 	t.Helper()
 	rules, err := os.ReadFile(rulesFile)
@@ -238,8 +236,8 @@ func (x *monitor) note(name, labels, member, value string) {
 	x.series[series] = append(x.untold(series), value)
 }
 
-// untold are the values of a series until the last scrape. Where it was not told, Prometheus
-// notes that it is stale.
+// untold returns the values of a series up to the last scrape. Scrapes that lacked the series are marked as stale,
+// as Prometheus does.
 func (x *monitor) untold(series string) []string {
 	values := x.series[series]
 	for len(values) < x.scrapes {
@@ -248,7 +246,8 @@ func (x *monitor) untold(series string) []string {
 	return values
 }
 
-// alerts says what is wrong with the alerts that fired.
+// alerts checks with promtool that only the alert want fired, or none if want is empty. It returns promtool's
+// output if the check fails.
 func (x *monitor) alerts(t *testing.T, tool, dir, want string) string {
 	t.Helper()
 	rules, err := filepath.Abs(rulesFile)

@@ -250,7 +250,7 @@ func TestLogoutNotificationOutlivesTheLeader(t *testing.T) {
 		time.Sleep(500 * time.Millisecond) // between the first attempt and the second
 		status, err := s.clients[(leader+1)%3].LogoutStatus(s.t.Context(), logoutRealm, "wiki")
 		if err != nil || status.Pending != 1 || len(status.Failures) != 1 || status.Failures[0].User != u.name || !strings.Contains(status.Failures[0].Error, "502") {
-			s.t.Errorf("status at a follower: %+v, %v", status, err)
+			s.t.Errorf("logout status at a follower: %+v, %v; want one pending delivery that failed with 502", status, err)
 		}
 		s.members[leader].crash()
 		s.setDown(false)

@@ -173,7 +173,7 @@ func TestLeadersClockJumps(t *testing.T) {
 			c.valid = c.login(c.others(wrong)[0])
 			c.wantRefusing(wrong)
 			if c.leader() == wrong || time.Since(before) > time.Second/2 {
-				t.Fatalf("%s leads after %v", c.leader().name, time.Since(before))
+				t.Fatalf("the leader is %s after %v, want a member with a correct clock within 0.5 s", c.leader().name, time.Since(before))
 			}
 			operator := http.Header{"Authorization": {"Bearer " + string(c.operator())}}
 			if status, body := c.request(wrong, http.MethodGet, "/json/global-config/sojourn/members?_queryFilter=true", operator); status != http.StatusOK {
@@ -222,7 +222,7 @@ func TestBootstrapWithWrongClock(t *testing.T) {
 				time.Sleep(2 * reactionTime)
 				for k, m := range c.members {
 					if status, body := c.request(m, http.MethodGet, "/json/health/ready", http.Header{}); (status == http.StatusOK) == (k == i) {
-						t.Errorf("readiness of %s: %d %s", m.name, status, body)
+						t.Errorf("readiness of %s: %d %s; want 200 if and only if its clock is correct", m.name, status, body)
 					}
 				}
 			})

@@ -31,17 +31,17 @@ import (
 const (
 	clusterPort = 7000
 	httpPort    = 8080
-	// handoverTime is how long one that crashed goes on trying, unheard.
+	// handoverTime is how long a crashed member keeps trying to hand over its logins, although it reaches nobody.
 	handoverTime = 2 * time.Second
-	// openTime is how long a member reads its files: others reach it already, and gossip
-	// does not know it yet.
+	// openTime is the simulated time that a member needs to open its files. During that time, other members can
+	// connect to it, but it has not joined gossip yet.
 	openTime = time.Second
 )
 
-// fabric makes a host's network of the simulated one what a member wants.
+// fabric adapts a simulated host to the network interface that a member needs.
 type fabric struct {
 	*simnet.Host
-	opened bool // its files
+	opened bool // whether the member has opened its files
 }
 
 func (f *fabric) Listen(addr string) (net.Listener, error) {
@@ -49,7 +49,7 @@ func (f *fabric) Listen(addr string) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	if port == httpPort && !f.opened { // they are open now, which took no time on the simulated clock
+	if port == httpPort && !f.opened { // opening the files took no virtual time, so add the delay here
 		f.opened = true
 		time.Sleep(openTime)
 	}
@@ -72,7 +72,7 @@ func portOf(addr string) (int, error) {
 	return strconv.Atoi(port)
 }
 
-// cluster is the members of one run, in one bubble.
+// cluster holds the members of one simulation run, in one synctest bubble.
 type cluster struct {
 	t       *testing.T
 	network *simnet.Network
@@ -80,16 +80,16 @@ type cluster struct {
 	dir     string
 	begun   time.Time
 	members []*member
-	retired int                  // members that have left for good
-	load    *load.Load           // is told of members that join
-	edit    func(*config.Config) // changes what members are started with; may be nil
+	retired int                  // number of members that have left permanently
+	load    *load.Load           // notified when a member joins
+	edit    func(*config.Config) // changes a member's configuration before it starts; may be nil
 }
 
-// member is one of them, running or not.
+// member is a member of the cluster, running or stopped.
 type member struct {
 	cluster    *cluster
 	name       string
-	expect     int // founders of the cluster
+	expect     int // number of members needed to bootstrap the cluster
 	host       *simnet.Host
 	running    *daemon.Daemon
 	crashed    bool
@@ -112,15 +112,15 @@ func newCluster(t *testing.T, network *simnet.Network, members int, dir string) 
 	return c
 }
 
-// A cluster has so many members.
+// The smallest and the largest cluster size in TestSimulatedFaults.
 const (
 	least = 3
 	most  = 4
 )
 
-// grow starts one more member, which joins those that are there.
+// grow starts one more member, which joins the existing cluster.
 func (c *cluster) grow() (*member, error) {
-	m := &member{cluster: c, name: fmt.Sprint("m", len(c.members)+c.retired+1), expect: 1} // founds nothing
+	m := &member{cluster: c, name: fmt.Sprint("m", len(c.members)+c.retired+1), expect: 1} // does not bootstrap a cluster
 	c.members = append(c.members, m)
 	return m, errors.Join(m.start(), c.load.AddMember(c.bases()[len(c.members)-1]))
 }
@@ -143,7 +143,7 @@ func (c *cluster) bases() []string {
 	return all
 }
 
-// start opens a member and serves until stopped.
+// start creates the member's daemon and runs it in the background.
 func (m *member) start() error {
 	c := m.cluster
 	m.host = c.network.Host(m.name)
@@ -173,7 +173,7 @@ func (m *member) start() error {
 	return nil
 }
 
-// ready waits until a member answers.
+// ready waits until the member is ready to serve requests.
 func (m *member) ready(ctx context.Context) error {
 	if err := m.running.WaitReady(ctx); err != nil {
 		return fmt.Errorf("%s is not ready: %w", m.name, err)
@@ -181,16 +181,16 @@ func (m *member) ready(ctx context.Context) error {
 	return nil
 }
 
-// crash ends all connections of a member and has it closed: it may try to leave
-// in order, but reaches nobody. Its folder stays.
+// crash drops all connections of a member and stops it. The member may try to leave gracefully, but it reaches
+// nobody. Its data directory is preserved.
 func (m *member) crash() {
 	m.host.Crash()
 	m.stop()
 	m.crashed = true
 }
 
-// close stops a member in order, or waits for the end of one that crashed. That
-// it was cut off is then what ends it, and no fault.
+// close stops a member gracefully, or waits for a crashed member to exit. A crashed member may exit with an error
+// because it was cut off, so that error is only logged.
 func (m *member) close() error {
 	if m.running == nil {
 		return nil
@@ -208,7 +208,7 @@ func (m *member) close() error {
 	return nil
 }
 
-// restart starts a member again that is closed or has crashed.
+// restart stops the member if necessary, and starts it again.
 func (m *member) restart() error {
 	if err := m.close(); err != nil {
 		return err
@@ -216,7 +216,7 @@ func (m *member) restart() error {
 	return m.start()
 }
 
-// begin starts all members, and returns when the cluster can do without any of them.
+// begin starts all members, and returns when the cluster tolerates the loss of any one of them.
 func (c *cluster) begin() {
 	c.t.Helper()
 	must(c.t, c.all((*member).start))
@@ -224,11 +224,11 @@ func (c *cluster) begin() {
 	defer cancel()
 	must(c.t, c.all(func(m *member) error { return m.ready(ctx) }))
 	if !c.whole(ctx) {
-		c.t.Fatal("the cluster is not whole after its start")
+		c.t.Fatal("the cluster did not become healthy after its start")
 	}
 }
 
-// end stops all members, and waits for what outlives them.
+// end stops all members, and waits for gossip probes that outlive them.
 func (c *cluster) end() {
 	c.t.Helper()
 	if err := c.all((*member).close); err != nil {
@@ -237,12 +237,11 @@ func (c *cluster) end() {
 	time.Sleep(probeTime)
 }
 
-// look is how often a cluster is asked whether it is whole.
+// look is the interval at which tests poll the cluster's state.
 const look = 100 * time.Millisecond
 
-// whole waits until all members name the same processes, all of them alive, so many of
-// them vote that one can be done without, and no journey lacks a replica; false when ctx
-// ended before.
+// whole waits until the cluster is healthy: all members list the same processes as alive, enough members are
+// voters to tolerate one failure, and no login lacks a replica. It returns false if ctx ends first.
 func (c *cluster) whole(ctx context.Context) bool {
 	var clients []*client.Client
 	for _, base := range c.bases() {
@@ -263,7 +262,7 @@ func (c *cluster) agreed(ctx context.Context, clients []*client.Client) bool {
 	processes, voters := map[string]bool{}, map[string]bool{}
 	for _, one := range clients {
 		all, err := one.Members(ctx)
-		all = slices.DeleteFunc(all, func(m wire.ClusterMember) bool { return m.State != wire.MemberAlive && !m.Voter }) // may be retired
+		all = slices.DeleteFunc(all, func(m wire.ClusterMember) bool { return m.State != wire.MemberAlive && !m.Voter }) // ignore members that may have left permanently
 		if err != nil || len(all) != len(clients) {
 			return false
 		}
@@ -280,7 +279,7 @@ func (c *cluster) agreed(ctx context.Context, clients []*client.Client) bool {
 	return len(processes) == len(clients) && len(voters) >= min(len(clients), 3)
 }
 
-// journeysWait has journeys that begin from now on wait in a store.
+// journeysWait selects the store for the state of logins that start from now on.
 func (c *cluster) journeysWait(store string) error {
 	to, err := client.New(client.Config{
 		Base: c.bases()[0], Operator: c.operator(), Transport: &http.Transport{DialContext: c.dial},
@@ -293,17 +292,17 @@ func (c *cluster) journeysWait(store string) error {
 		fmt.Appendf(nil, `{"trees":{"authenticationSessionsStateManagement":%q}}`, store))
 }
 
-// operator is the token that may ask for the members.
+// operator returns the operator token, which may list the members.
 func (c *cluster) operator() client.OperatorToken {
 	return client.OperatorToken(c.secret.OperatorToken().Reveal())
 }
 
-// dial connects a client, which no fault reaches, to a member.
+// dial connects a client to a member. Network faults do not affect clients.
 func (c *cluster) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 	return c.network.Host("clients").Dial(ctx, addr)
 }
 
-// all does something with every member at once.
+// all calls do for all members concurrently.
 func (c *cluster) all(do func(*member) error) error {
 	results := make(chan error, len(c.members))
 	for _, m := range c.members {
@@ -324,7 +323,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestMain(m *testing.M) {
-	if slices.Equal(os.Args[1:], []string{workers.Subcommand}) { // members of tests have scripts, too
+	if slices.Equal(os.Args[1:], []string{workers.Subcommand}) { // members start the test binary as their script worker
 		os.Exit(workers.Main())
 	}
 	testenv.UseTmpfs()

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// Names of nodes and ends, as their ids say them.
+// The IDs of the success and failure nodes, and the retry limit in TestCounts.
 const (
 	treeSuccess = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
 	treeFailure = "e301438c-0bd0-429c-ab0c-66126501069a"
@@ -23,15 +23,14 @@ const (
 
 func nodeID(n int) string { return fmt.Sprintf("c0047000-0000-4000-8000-%012d", n) }
 
-// sketch is a node of a tree for a test: its type, its attributes, and where its
-// outcomes lead.
+// sketch describes a node of a test journey: its type, its attributes, and the target of each outcome.
 type sketch struct {
 	kind   string
 	config map[string]any
 	next   map[string]string
 }
 
-// publish stores a tree that begins at the node first, under its number.
+// publish stores a journey. The nodes are keyed by number, and first is the number of the entry node.
 func publish(ctx context.Context, t *testing.T, c *client.Client, name string, first int, nodes map[int]sketch) {
 	t.Helper()
 	vertices := map[string]any{}
@@ -48,10 +47,9 @@ func publish(ctx context.Context, t *testing.T, c *client.Client, name string, f
 	must(t, err)
 }
 
-// TestCounts: journeys at all members count a login and pass a retry limit on
-// their user at the same time, asked again wherever an answer was lost, while a
-// member is cut off or crashes. Each counts once, and exactly as many pass as the
-// limit allows.
+// TestCounts runs concurrent logins at all members while one member is cut off or crashes. Each login increments
+// the same user's login count and passes through a retry limit, and clients retry when a response is lost. Each
+// login must count once, and exactly as many must pass as the limit allows.
 func TestCounts(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		journeys := 1000
@@ -73,7 +71,7 @@ func counts(t *testing.T, seed uint64, dir string, journeys int) {
 	demo, err := c.members[0].running.Seed(ctx)
 	must(t, err)
 	g := newGuesser(t, c, demo)
-	must(t, g.clients[0].PutSettings(ctx, "/", "authentication", []byte(`{"accountlockout":{"loginFailureLockoutMode":false}}`))) // journeys fail here on purpose
+	must(t, g.clients[0].PutSettings(ctx, "/", "authentication", []byte(`{"accountlockout":{"loginFailureLockoutMode":false}}`))) // logins fail on purpose here
 	publish(ctx, t, g.clients[0], "Tries", 1, map[int]sketch{
 		1: {"UsernameCollectorNode", map[string]any{}, map[string]string{"outcome": nodeID(2)}},
 		2: {"IncrementLoginCountNode", map[string]any{"identityAttribute": "userName"}, map[string]string{"outcome": nodeID(3)}},
@@ -98,7 +96,7 @@ func counts(t *testing.T, seed uint64, dir string, journeys int) {
 				break
 			}
 			if !wait(ctx, 10*time.Millisecond) {
-				t.Fatal("a member does not begin a tree that was stored")
+				t.Fatal("a member still cannot start the stored journey")
 			}
 		}
 	}
@@ -118,12 +116,12 @@ func counts(t *testing.T, seed uint64, dir string, journeys int) {
 	took := time.Since(from)
 	must(t, <-ended)
 	rejected := journeys / (retryLimit + 1)
-	t.Logf("seed %d: without %s after %v (crash: %t); %d journeys in %v told %v", seed, hit.name, when, crashes, journeys, took, told)
+	t.Logf("seed %d: lost %s after %v (crash: %t); %d logins in %v, results %v", seed, hit.name, when, crashes, journeys, took, told)
 	if told[another] != journeys-rejected || told["Login failure"] != rejected {
-		t.Errorf("seed %d: want %d that pass and %d that do not", seed, journeys-rejected, rejected)
+		t.Errorf("seed %d: want %d logins to pass the retry limit and %d to be rejected", seed, journeys-rejected, rejected)
 	}
 	g.tree = "Count"
 	if answer := g.login(0, "", func() {}); answer != "" {
-		t.Errorf("seed %d: the user's logins are not counted as %d: %s", seed, journeys, answer)
+		t.Errorf("seed %d: the user's login count is not %d: %s", seed, journeys, answer)
 	}
 }

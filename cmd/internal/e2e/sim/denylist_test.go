@@ -14,15 +14,13 @@ import (
 
 const (
 	deniedSessions = 30
-	deniedLife     = time.Minute     // the shortest that a realm can give its sessions
-	denialsGo      = 5 * time.Minute // a denial outlives its session by up to two
+	deniedLife     = time.Minute     // the shortest session lifetime that a realm allows
+	denialsGo      = 5 * time.Minute // a denylist entry outlives its session by up to two minutes
 	applyTime      = time.Second     // until a member that knows of a logout has applied it
 )
 
-// TestDenylist: sessions that their holders keep are logged out at one member, and
-// are refused at every member when the call returns; they stay so when all members
-// are started again; and when the sessions would have ended by themselves, nobody
-// keeps anything of them any more.
+// TestDenylist logs out client-side sessions at one member. Every member must reject a session as soon as the
+// logout returns, and also after all members restart. After the sessions have expired, the denylist must be empty.
 func TestDenylist(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, c *cluster, g *guesser) {
@@ -40,14 +38,14 @@ func TestDenylist(t *testing.T) {
 		for i, token := range tokens[1:] {
 			ended, err := g.clients[i%3].Logout(t.Context(), token)
 			if err != nil || !ended {
-				t.Fatalf("logout %d: %t, %v", i, ended, err)
+				t.Fatalf("logout %d: got %t, %v; want success", i, ended, err)
 			}
 			g.agree(t, token, false)
 		}
 		time.Sleep(applyTime)
 		for _, m := range c.members {
 			if n := m.running.RevokedSessionCount(); n != deniedSessions-1 {
-				t.Errorf("%s has %d denials, want %d", m.name, n, deniedSessions-1)
+				t.Errorf("%s has %d denylist entries, want %d", m.name, n, deniedSessions-1)
 			}
 		}
 		must(t, c.all((*member).close))
@@ -55,13 +53,13 @@ func TestDenylist(t *testing.T) {
 		for _, token := range tokens[1:] {
 			g.agree(t, token, false)
 		}
-		if time.Since(begun) < deniedLife/2 { // else its time may be over
+		if time.Since(begun) < deniedLife/2 { // otherwise the session may have expired
 			g.agree(t, tokens[0], true)
 		}
 		time.Sleep(denialsGo - time.Since(begun))
 		for _, m := range c.members {
 			if n := m.running.RevokedSessionCount(); n != 0 {
-				t.Errorf("%s still has %d denials after the end of all sessions", m.name, n)
+				t.Errorf("%s still has %d denylist entries after all sessions have expired", m.name, n)
 			}
 		}
 		for _, token := range tokens {
@@ -70,14 +68,13 @@ func TestDenylist(t *testing.T) {
 	})
 }
 
-// inThree runs a test in virtual time against three members that nothing happens
-// to but what the test does; g asks all of them.
+// inThree runs a test in virtual time on three members, without injecting faults. g has a client for each member.
 func inThree(t *testing.T, test func(t *testing.T, c *cluster, g *guesser)) {
 	t.Helper()
 	inThreeWith(t, nil, test)
 }
 
-// inThreeWith has members whose configuration is changed.
+// inThreeWith is like inThree, but applies edit to each member's configuration.
 func inThreeWith(t *testing.T, edit func(*config.Config), test func(t *testing.T, c *cluster, g *guesser)) {
 	t.Helper()
 	dir := t.TempDir()
@@ -93,13 +90,13 @@ func inThreeWith(t *testing.T, edit func(*config.Config), test func(t *testing.T
 	})
 }
 
-// agree wants all members to call a session valid, or none.
+// agree checks that every member reports the session's validity as want.
 func (g *guesser) agree(t *testing.T, token wire.TokenID, want bool) {
 	t.Helper()
 	for i, c := range g.clients {
 		v, err := c.Peek(t.Context(), token)
 		if err != nil || v.Valid != want {
-			t.Errorf("member %d calls a session valid: %t, %v; want %t", i+1, v.Valid, err, want)
+			t.Errorf("session validity at member %d: got %t, %v; want %t", i+1, v.Valid, err, want)
 		}
 	}
 }

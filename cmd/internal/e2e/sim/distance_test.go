@@ -168,14 +168,14 @@ func TestDistance(t *testing.T) {
 						took := c.visit(i, (i+1)%len(c.members), 30)
 						t.Logf("%s (leader: %t): %v", m.name, i == leader, took)
 						if got := took.median("validation"); got > 2*nearRoundTrip {
-							t.Errorf("a validation at %s takes %v", m.name, got)
+							t.Errorf("the median validation at %s takes %v, too long for a local read", m.name, got)
 						}
 					})
 				}
 				wg.Wait()
 				time.Sleep(time.Minute)
 				if now := c.members[leader].running.RaftTerm(); now != term || c.leader() != leader {
-					t.Errorf("the term went from %d to %d", term, now)
+					t.Errorf("an election took place: the Raft term went from %d to %d", term, now)
 				}
 			})
 		})
@@ -209,13 +209,13 @@ func TestSlowMember(t *testing.T) {
 					}
 				}
 				if status := c.status(slow); !status.ReadIndex || status.RoundTrip == nil {
-					t.Errorf("the slow member reports %+v", status)
+					t.Errorf("the slow member reports %+v, want ReadIndex and a round-trip time", status)
 				}
 				c.network.Heal()
 				c.members[slow].flushDelay.Store(0)
 				c.visit(leader, slow, 10)
 				if status := c.status(slow); status.ReadIndex || c.leader() != leader {
-					t.Errorf("after its recovery, the member reports %+v", status)
+					t.Errorf("after its recovery, the member reports %+v; want a read lease and an unchanged leader", status)
 				}
 			})
 		})

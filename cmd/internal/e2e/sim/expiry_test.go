@@ -13,16 +13,15 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// waiting is a journey in its middle, and a session, of one combination of stores.
+// waiting holds a login in progress and a session, for one combination of login store and session store.
 type waiting struct {
 	name    string
 	step    wire.Step
 	session wire.TokenID
 }
 
-// TestTimesOfStores: whatever keeps them, journeys end when their time is over,
-// with the answer on which clients begin again, and sessions when theirs is, at
-// every member.
+// TestTimesOfStores checks that logins and sessions expire on time at every member, whichever store holds them. An
+// expired login returns error code 110, on which clients start a new login.
 func TestTimesOfStores(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, _ *cluster, g *guesser) {
@@ -41,10 +40,10 @@ func TestTimesOfStores(t *testing.T) {
 			g.agree(t, w.session, true)
 		}
 		time.Sleep(2*time.Minute + time.Second)
-		for i, w := range all { // the sessions' time is over, the journeys' is not
+		for i, w := range all { // the sessions have expired, but the logins have not
 			g.agree(t, w.session, false)
 			if reply, err := g.clients[i%3].Next(t.Context(), "/", w.step); err != nil || reply.Success == nil {
-				t.Errorf("%s: a journey within its time: %+v, %v", w.name, reply, err)
+				t.Errorf("%s: a login that has not expired returned %+v, %v; want success", w.name, reply, err)
 			}
 		}
 		late := g.begin(t, "late")
@@ -54,20 +53,19 @@ func TestTimesOfStores(t *testing.T) {
 				reply, err := at.Next(t.Context(), "/", w.step)
 				var said *client.Error
 				if !errors.As(err, &said) || !slices.Contains(said.Detail, callback.Entry{Name: "errorCode", Value: "110"}) {
-					t.Errorf("%s (%d): a journey after its time: %+v, %v; want error 110", w.name, i, reply, err)
+					t.Errorf("%s (%d): an expired login returned %+v, %v; want error 110", w.name, i, reply, err)
 				}
 			}
 		}
 	})
 }
 
-// begin makes a session, and takes a journey to its second page, which is filled
-// in.
+// begin creates a session, and advances another login to its second page, which it fills in but does not submit.
 func (g *guesser) begin(t *testing.T, name string) waiting {
 	t.Helper()
 	reply, err := g.clients[0].Start(t.Context(), client.Journey{Username: g.demo.User, Password: wire.Password(g.demo.Password)})
 	if err != nil || reply.Success == nil {
-		t.Fatalf("%s: a login: %+v, %v", name, reply, err)
+		t.Fatalf("%s: the login returned %+v, %v; want success", name, reply, err)
 	}
 	w := waiting{name: name, session: reply.Success.TokenID}
 	reply, err = g.clients[1].Start(t.Context(), client.Journey{Tree: "Choice"})
@@ -75,7 +73,7 @@ func (g *guesser) begin(t *testing.T, name string) waiting {
 	must(t, client.Credentials(g.demo.User, wire.Password(g.demo.Password))(reply.Step))
 	reply, err = g.clients[2].Next(t.Context(), "/", *reply.Step)
 	if err != nil || reply.Step == nil {
-		t.Fatalf("%s: the first page: %+v, %v", name, reply, err)
+		t.Fatalf("%s: submitting the first page returned %+v, %v; want a second page", name, reply, err)
 	}
 	w.step = *reply.Step
 	w.step.Callbacks[0].Input[0].Value = 0

@@ -22,28 +22,27 @@ import (
 
 const (
 	guessLimit = 5                // failures that lock an account
-	guessTime  = 20 * time.Second // that a client keeps asking for; less than identity.PermitTTL
-	askTime    = 4 * time.Second  // that it waits for one member
-	guessCut   = 2 * time.Second  // that a member is cut off for
+	guessTime  = 20 * time.Second // how long a client keeps retrying; less than identity.PermitTTL
+	askTime    = 4 * time.Second  // how long a client waits for one member
+	guessCut   = 2 * time.Second  // how long a member is cut off
 	lockedOut  = "User Locked Out."
 	another    = "another step"
 )
 
-// TestGuesses: a thousand journeys give a wrong password at all members at the
-// same time, one of which is cut off meanwhile. Wrong passwords are checked no
-// more often than the limit says, at any member, for any reason; and a thousand
-// right ones before them have all passed.
+// TestGuesses submits up to a thousand wrong passwords concurrently at all members, while one member is cut off or
+// crashes. The whole cluster must not verify more wrong passwords than the lockout limit allows. Before that, as
+// many concurrent logins with the correct password must all succeed.
 func TestGuesses(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		guesses := 1000
 		if seed > *first || !testenv.Long() {
-			guesses = 150 // other moments for the cut
+			guesses = 150 // further seeds only vary the time of the fault
 		}
 		synctest.Test(t, func(t *testing.T) { guess(t, seed, dir, guesses) })
 	})
 }
 
-// guess is one run.
+// guess runs TestGuesses for one seed.
 func guess(t *testing.T, seed uint64, dir string, count int) {
 	draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
@@ -58,7 +57,7 @@ func guess(t *testing.T, seed uint64, dir string, count int) {
 
 	right := g.all(count, func(int) string { return demo.Password }, nil)
 	if right[""] != count {
-		t.Errorf("seed %d: of %d right passwords passed %v", seed, count, right)
+		t.Errorf("seed %d: not all %d logins with the correct password succeeded: %v", seed, count, right)
 	}
 	checked := g.checked()
 	begun := make(chan struct{})
@@ -76,18 +75,17 @@ func guess(t *testing.T, seed uint64, dir string, count int) {
 	took := time.Since(from)
 	must(t, <-ended)
 	checks := g.checked() - checked
-	t.Logf("seed %d: without %s after %v (crash: %t); %d checks of wrong passwords in %v, answers %v",
+	t.Logf("seed %d: lost %s after %v (crash: %t); %d checks of wrong passwords in %v, results %v",
 		seed, hit.name, when, crashes, checks, took, wrong)
 	if checks > guessLimit || wrong[""] > 0 {
-		t.Errorf("seed %d: %d wrong passwords were checked under a limit of %d; answers %v", seed, checks, guessLimit, wrong)
+		t.Errorf("seed %d: %d wrong passwords were checked, want at most %d and no successful login; results %v", seed, checks, guessLimit, wrong)
 	}
-	if wrong[lockedOut] == 0 && !crashes { // who crashed may have had the last permits
-		t.Errorf("seed %d: nobody was told that the account is locked: %v", seed, wrong)
+	if wrong[lockedOut] == 0 && !crashes { // the crashed member may have held the last permits
+		t.Errorf("seed %d: no login reported that the account is locked: %v", seed, wrong)
 	}
 }
 
-// without is a while without a member: it is cut off from the others, or crashes
-// and comes back.
+// without removes a member for guessCut. The member is either cut off from the others, or crashes and restarts.
 func (c *cluster) without(m *member, crashes bool) error {
 	if crashes {
 		m.crash()
@@ -104,12 +102,12 @@ func (c *cluster) without(m *member, crashes bool) error {
 	return nil
 }
 
-// guesser logs demo in at any member.
+// guesser logs in as the demo user, with a client for each member.
 type guesser struct {
 	clients []*client.Client
-	members []*daemon.Daemon // that were there at the beginning
+	members []*daemon.Daemon // the daemons that were running when the guesser was created
 	demo    daemon.Demo
-	tree    string // the seeded one when empty
+	tree    string // the journey to run; empty means the demo journey
 }
 
 func newGuesser(t *testing.T, c *cluster, demo daemon.Demo) *guesser {
@@ -141,9 +139,9 @@ func (g *guesser) checked() (n uint64) {
 	return n
 }
 
-// all runs so many logins at once, each step at another member, and counts what
-// they were told in the end; a success is told nothing. begun, if any, is closed
-// when the first password has been given.
+// all runs count logins concurrently, each step at a different member, and counts their results. The result of a
+// successful login is the empty string. If begun is not nil, it is closed just before the first password is
+// submitted.
 func (g *guesser) all(count int, password func(i int) string, begun chan struct{}) map[string]int {
 	var mu sync.Mutex
 	var begin sync.Once
@@ -165,7 +163,8 @@ func (g *guesser) all(count int, password func(i int) string, begun chan struct{
 	return told
 }
 
-// login is one journey. What it is told in the end is a failure's message.
+// login runs one login, and calls given before it submits the password. It returns the failure message, or the
+// empty string on success.
 func (g *guesser) login(i int, password string, given func()) string {
 	ctx, cancel := context.WithTimeout(context.Background(), guessTime)
 	defer cancel()
@@ -193,7 +192,7 @@ func (g *guesser) login(i int, password string, given func()) string {
 	return ""
 }
 
-// ask sends one request to one member after the other until one knows an answer.
+// ask sends a request to each member in turn, until one returns success or 401, or ctx ends.
 func (g *guesser) ask(ctx context.Context, at int, send func(context.Context, *client.Client) (wire.Reply, error)) (reply wire.Reply, err error) {
 	for ; ; at++ {
 		once, cancel := context.WithTimeout(ctx, askTime)

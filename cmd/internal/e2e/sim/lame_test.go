@@ -10,11 +10,11 @@ import (
 	"sojourn/http/wire"
 )
 
-// lameness is what a bad network adds to each way between a member and the others.
+// lameness is the delay that a slow network adds in each direction between one member and the others.
 const lameness = 30 * time.Millisecond
 
-// TestLameNetworkShows: a bad network shows in the time that a login takes at the member
-// that has it, and not at the others.
+// TestLameNetworkShows checks that a member's slow network raises the median login time that is reported for that
+// member, and not for the others.
 func TestLameNetworkShows(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) { limp(t, seed, dir) })
@@ -31,7 +31,7 @@ func limp(t *testing.T, seed uint64, dir string) {
 	g := newGuesser(t, c, demo)
 	listed, err := g.clients[0].Members(t.Context())
 	must(t, err)
-	// All logins wait for the member that leads, so its network is everybody's.
+	// Choose a follower: all logins wait for the leader, so a slow leader would slow down every member.
 	lame := listed[slices.IndexFunc(listed, func(m wire.ClusterMember) bool { return !m.Leader })].Name
 	for _, m := range c.members {
 		if m.name != lame {
@@ -43,7 +43,7 @@ func limp(t *testing.T, seed uint64, dir string) {
 	const logins, maxRounds = 15, 10
 	for range maxRounds {
 		if results := g.all(logins, func(int) string { return demo.Password }, nil); results[""] != logins {
-			t.Fatalf("seed %d: of %d logins passed %v", seed, logins, results)
+			t.Fatalf("seed %d: not all %d logins succeeded: %v", seed, logins, results)
 		}
 		listed, err = g.clients[0].Members(t.Context())
 		must(t, err)
@@ -53,10 +53,10 @@ func limp(t *testing.T, seed uint64, dir string) {
 	}
 	for _, m := range listed {
 		if m.Median == nil {
-			t.Fatalf("seed %d: nobody has logged in at %s", seed, m.Name)
+			t.Fatalf("seed %d: %s reports no median login time", seed, m.Name)
 		}
 		if slow := *m.Median > lameness.Seconds(); slow != (m.Name == lame) {
-			t.Errorf("seed %d: a login takes %g s at %s, and %s has the bad network", seed, *m.Median, m.Name, lame)
+			t.Errorf("seed %d: the median login takes %g s at %s, want slow logins at %s and nowhere else", seed, *m.Median, m.Name, lame)
 		}
 	}
 }

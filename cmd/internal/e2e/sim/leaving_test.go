@@ -11,8 +11,8 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// TestNoticeTime: a member that has nothing left to do goes on answering until a load
-// balancer has seen that it is not ready, and each answer is the last of its connection.
+// TestNoticeTime checks that an idle member that shuts down keeps serving for the notice time, so that a load
+// balancer can see that it is not ready. Its responses close their connections during that time.
 func TestNoticeTime(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestNoticeTime(t *testing.T) {
 			return answer.StatusCode, answer.Close, answer.Body.Close()
 		}
 		if status, last, err := ask("/json/health/ready"); status != http.StatusOK || last || err != nil {
-			t.Fatalf("before: %d, last %t, %v", status, last, err)
+			t.Fatalf("readiness before the shutdown: status %d, connection closed %t, %v; want 200 and an open connection", status, last, err)
 		}
 		begun := time.Now()
 		c.members[0].stop()
@@ -48,17 +48,17 @@ func TestNoticeTime(t *testing.T) {
 			var status int
 			var last bool
 			if status, last, err = ask("/json/health/ready"); err == nil && (status != http.StatusServiceUnavailable || !last) {
-				t.Errorf("after %v: %d, last %t", time.Since(begun), status, last)
+				t.Errorf("readiness %v into the shutdown: status %d, connection closed %t; want 503 and a closed connection", time.Since(begun), status, last)
 			}
 			if status, _, failed := ask("/json/serverinfo/*"); err == nil && status != http.StatusOK {
 				err = errors.Join(failed)
 				if failed == nil {
-					t.Errorf("after %v: %d", time.Since(begun), status)
+					t.Errorf("serverinfo %v into the shutdown: status %d, want 200", time.Since(begun), status)
 				}
 			}
 		}
 		if took := time.Since(begun); took < notice || took > notice+time.Second {
-			t.Errorf("answered for %v", took)
+			t.Errorf("the member kept serving for %v, want the notice time and at most 1 s more", took)
 		}
 	})
 }

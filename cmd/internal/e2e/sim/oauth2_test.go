@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// signer is an application and the cluster by which it signs users in.
+// signer is an OAuth application, with the cluster that signs its users in.
 type signer struct {
 	*load.App
 	*cluster
@@ -27,7 +27,7 @@ type signer struct {
 	bases []string
 }
 
-// withApp runs a test in a cluster of three that knows an application.
+// withApp runs a test on a cluster of three members with a registered application.
 func withApp(t *testing.T, test func(t *testing.T, s *signer)) {
 	t.Helper()
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
@@ -44,7 +44,7 @@ func withApp(t *testing.T, test func(t *testing.T, s *signer)) {
 	})
 }
 
-// login is a session of the demonstration's user.
+// login logs in as the demo user and returns the session token.
 func (s *signer) login(t *testing.T) wire.TokenID {
 	t.Helper()
 	reply, err := s.clients[0].Start(t.Context(), client.Journey{Username: s.demo.User, Password: wire.Password(s.demo.Password)})
@@ -59,20 +59,21 @@ func (s *signer) code(t *testing.T, session wire.TokenID) string {
 	return code
 }
 
-// says wants all members that answer to say the same of an access token.
+// says introspects an access token at each member, and checks that the result equals active. A member may return
+// 503 instead.
 func (s *signer) says(t *testing.T, access string, active bool) {
 	t.Helper()
 	for _, base := range s.bases {
 		if said, err := s.Introspect(t.Context(), base, access); err == nil && said != active {
-			t.Errorf("%s calls an access token active: %t", base, said)
+			t.Errorf("introspection at %s returned active=%t, want the opposite", base, said)
 		} else if err != nil && !client.IsStatus(err, http.StatusServiceUnavailable) {
 			t.Errorf("%s: %v", base, err)
 		}
 	}
 }
 
-// Hundreds come with one code, to all members at once, while one of these is cut off and another
-// crashes. One gets tokens at most, and everybody else hears 400 or 503.
+// Hundreds of requests redeem one code concurrently at all members, while one member is cut off and another
+// crashes. At most one request gets tokens, and all other responses are 400 or 503.
 func TestOneCodeIsOneAnswer(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		for round, trouble := range []func(){
@@ -87,7 +88,7 @@ func TestOneCodeIsOneAnswer(t *testing.T) {
 			var all sync.WaitGroup
 			for i := range 500 {
 				all.Go(func() {
-					time.Sleep(time.Duration(i/20) * time.Millisecond) // the trouble comes in between
+					time.Sleep(time.Duration(i/20) * time.Millisecond) // the fault starts between these requests
 					tokens, err := s.RedeemCode(t.Context(), s.bases[i%3], code)
 					mu.Lock()
 					defer mu.Unlock()
@@ -101,7 +102,7 @@ func TestOneCodeIsOneAnswer(t *testing.T) {
 						said["503"]++
 					default:
 						said["none"]++
-						if round < 2 { // nobody had to lose an answer
+						if round < 2 { // only a crash may lose a response
 							t.Errorf("round %d: %v", round, err)
 						}
 					}
@@ -112,7 +113,7 @@ func TestOneCodeIsOneAnswer(t *testing.T) {
 			all.Wait()
 			t.Logf("round %d: %v", round, said)
 			if len(got) > 1 || round == 0 && said["400"] != 499 || round == 1 && len(got)+said["503"] == 0 || said["400"] < 100 {
-				t.Errorf("round %d: %d got tokens, of %v", round, len(got), said)
+				t.Errorf("round %d: %d requests got tokens, with an unexpected mix of responses: %v", round, len(got), said)
 			}
 			s.network.Heal()
 			for _, m := range s.cluster.members {
@@ -125,18 +126,17 @@ func TestOneCodeIsOneAnswer(t *testing.T) {
 			if !s.whole(ctx) {
 				t.Fatal("the cluster does not recover")
 			}
-			for _, tokens := range got { // the code came twice
+			for _, tokens := range got { // reuse of the code has revoked these tokens
 				s.says(t, tokens.Access, false)
 				if _, err := s.Refresh(t.Context(), s.bases[0], tokens.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
-					t.Errorf("the refresh token that came of a code used twice: %v", err)
+					t.Errorf("refresh token from a reused code: got %v, want invalid_grant", err)
 				}
 			}
 		}
 	})
 }
 
-// A refresh token is good once, wherever it comes. If it comes again, everything has ended that
-// came of the login.
+// A refresh token can be used once, at any member. Reuse revokes all tokens of the grant.
 func TestRefreshTokensAreGoodOnce(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		first, err := s.RedeemCode(t.Context(), s.bases[0], s.code(t, s.login(t)))
@@ -147,16 +147,16 @@ func TestRefreshTokensAreGoodOnce(t *testing.T) {
 		must(t, err)
 		s.says(t, third.Access, true)
 		if _, err := s.Refresh(t.Context(), s.bases[0], first.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
-			t.Errorf("the first once more: %v", err)
+			t.Errorf("reuse of the first refresh token: got %v, want invalid_grant", err)
 		}
 		for _, tokens := range []load.Tokens{first, second, third} {
 			s.says(t, tokens.Access, false)
 		}
 		if _, err := s.Refresh(t.Context(), s.bases[1], third.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
-			t.Errorf("the latest: %v", err)
+			t.Errorf("latest refresh token after reuse of the first: got %v, want invalid_grant", err)
 		}
 
-		// Who has not got the answer asks another member.
+		// Within the grace period, a client that lost the response can retry at another member.
 		must(t, s.clients[0].PutSettings(t.Context(), "/", "oauth-oidc", []byte(`{"consent":{"clientsCanSkipConsent":true},"advancedOAuth2Config":{"refreshTokenGracePeriod":10}}`)))
 		first, err = s.RedeemCode(t.Context(), s.bases[0], s.code(t, s.login(t)))
 		must(t, err)
@@ -169,24 +169,24 @@ func TestRefreshTokensAreGoodOnce(t *testing.T) {
 		s.says(t, third.Access, true)
 		time.Sleep(11 * time.Second)
 		if _, err := s.Refresh(t.Context(), s.bases[1], second.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
-			t.Errorf("after the grace: %v", err)
+			t.Errorf("reuse after the grace period: got %v, want invalid_grant", err)
 		}
 		s.says(t, third.Access, false)
 	})
 }
 
-// A member that is cut off says that it cannot know, and leaves the code as it is.
+// A member that is cut off returns 503 for an authorization code, and does not use up the code.
 func TestACodeOutlivesAMinority(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		code := s.code(t, s.login(t))
 		s.part([]int{0}, []int{1, 2})
-		time.Sleep(3 * time.Second) // leases end, and another leads
+		time.Sleep(3 * time.Second) // until leases expire and the majority has a leader
 		if _, err := s.RedeemCode(t.Context(), s.bases[0], code); !client.IsStatus(err, http.StatusServiceUnavailable) {
-			t.Errorf("the minority: %v", err)
+			t.Errorf("redeeming the code at the minority: got %v, want 503", err)
 		}
 		tokens, err := s.RedeemCode(t.Context(), s.bases[1], code)
 		if err != nil {
-			t.Fatalf("the majority: %v", err)
+			t.Fatalf("redeeming the code at the majority: %v", err)
 		}
 		s.says(t, tokens.Access, true)
 		s.network.Heal()
@@ -194,14 +194,14 @@ func TestACodeOutlivesAMinority(t *testing.T) {
 		defer cancel()
 		s.whole(ctx)
 		if _, err := s.RedeemCode(t.Context(), s.bases[0], code); !errors.Is(err, load.ErrInvalidGrant) {
-			t.Errorf("the code once more: %v", err)
+			t.Errorf("reuse of the code: got %v, want invalid_grant", err)
 		}
 		s.says(t, tokens.Access, false)
 	})
 }
 
-// When a logout or a revocation returns, no member calls anything good that it ended; also while
-// one of them is cut off. A time-out ends nothing.
+// Once a logout or a revocation returns, no member reports the revoked tokens as active, even while one member is
+// cut off. A session timeout revokes no tokens.
 func TestGoneIsGoneForApplications(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		for round := range 12 {
@@ -228,7 +228,7 @@ func TestGoneIsGoneForApplications(t *testing.T) {
 				s.says(t, all[1].Access, true)
 			}
 			if ended, err := s.clients[round%2].Logout(t.Context(), session); err != nil || !ended {
-				t.Errorf("logout: %t, %v", ended, err)
+				t.Errorf("logout: got %t, %v; want success", ended, err)
 			}
 			for _, tokens := range all {
 				s.says(t, tokens.Access, false)
@@ -251,7 +251,7 @@ func TestGoneIsGoneForApplications(t *testing.T) {
 	})
 }
 
-// A logout takes back also what is given while it is under way.
+// A logout also revokes tokens that are issued while the logout is in progress.
 func TestASignInMeetsALogout(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		given := 0
@@ -262,7 +262,7 @@ func TestASignInMeetsALogout(t *testing.T) {
 			both.Go(func() {
 				code, err := s.RequestCode(t.Context(), s.bases[round%3], session)
 				if err == nil {
-					tokens, _ = s.RedeemCode(t.Context(), s.bases[(round+1)%3], code) // refused is as good
+					tokens, _ = s.RedeemCode(t.Context(), s.bases[(round+1)%3], code) // a rejected code is also correct
 				}
 			})
 			time.Sleep(time.Duration(round) * 50 * time.Microsecond)
@@ -276,26 +276,25 @@ func TestASignInMeetsALogout(t *testing.T) {
 			}
 		}
 		if given < 5 {
-			t.Errorf("only %d sign-ins met a logout", given)
+			t.Errorf("only %d sign-ins got tokens during a logout, want at least 5", given)
 		}
 	})
 }
 
-// A silent sign-in costs two writes, and one if its session gave something before; introspection
-// costs none. Behind the first one, of which all members have to know, the log has an entry that
-// says nothing.
+// A silent sign-in costs two writes, or one if tokens were already issued in its session. Introspection costs
+// none. All members must learn of the session's first write, so the Raft log also gets a no-op entry after it.
 func TestWhatASignInWrites(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		session := s.login(t)
 		var access string
 		for i, most := range []uint64{2 + 1, 1, 1} {
-			time.Sleep(10 * time.Second) // nothing else is written
+			time.Sleep(10 * time.Second) // so that no other write is counted
 			before := s.written(t)
 			tokens, err := s.RedeemCode(t.Context(), s.bases[i], s.code(t, session))
 			must(t, err)
 			access = tokens.Access
 			if wrote := s.written(t) - before; wrote > most {
-				t.Errorf("sign-in %d: %d writes, want %d", i+1, wrote, most)
+				t.Errorf("sign-in %d: %d writes, want at most %d", i+1, wrote, most)
 			}
 		}
 		before := s.written(t)
@@ -303,12 +302,12 @@ func TestWhatASignInWrites(t *testing.T) {
 			s.says(t, access, true)
 		}
 		if wrote := s.written(t) - before; wrote > 0 {
-			t.Errorf("%d writes by introspection", wrote)
+			t.Errorf("introspection caused %d writes, want 0", wrote)
 		}
 	})
 }
 
-// written is how many commands the members have put into the log.
+// written returns how many commands the members have written to the Raft log.
 func (s *signer) written(t *testing.T) (all uint64) {
 	t.Helper()
 	for _, m := range s.cluster.members {

@@ -20,24 +20,24 @@ import (
 
 const (
 	openPages = 16
-	// partTime is for two members to find that they do not reach each other, and for
-	// journeys to be answered by one of them all the same.
+	// partTime is long enough for two members to detect that they cannot reach each other, and for one of them to
+	// complete a login step anyway.
 	partTime = 2 * time.Second
-	// pageTime is how long somebody waits for the answer to a page while a member dies.
+	// pageTime is how long a user waits for the response to a page while a member crashes.
 	pageTime = time.Second
 )
 
-// TestPagesOfTheRestarted: people have pages open while a member is restarted at its
-// address. Half of them answer while the two others do not reach each other, and answer
-// differently at the member that has not heard of it: that is refused. The others
-// answer when one more member has just died, and none of them notices.
+// TestPagesOfTheRestarted restarts a member at the same address while users have first pages open. Half of the
+// users submit their page while the other two members cannot reach each other. They then submit a different answer
+// at the member that missed the first one, which must not accept it. The other users submit just after another
+// member has crashed, and must get a response within pageTime.
 func TestPagesOfTheRestarted(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) { answerPages(t, seed, dir) })
 	})
 }
 
-// page is one that somebody has open. It asks for a text, and the next one shows it.
+// page is a login page that a user has open. It asks for a text, which the next page shows.
 type page struct {
 	wire.Step
 	taken string // the text that was acknowledged
@@ -51,12 +51,12 @@ func answerPages(t *testing.T, seed uint64, dir string) {
 	c.begin()
 	load, err := load.New(load.Config{BaseURLs: c.bases(), Operator: c.operator(), Dial: c.dial, Seed: seed, Users: 1})
 	must(t, err)
-	must(t, load.Prepare(t.Context())) // for its trees
+	must(t, load.Prepare(t.Context())) // stores the load's journeys
 	g := newGuesser(t, c, daemon.Demo{})
 	whole, cancel := context.WithTimeout(t.Context(), formTime)
 	defer cancel()
 	if !c.whole(whole) {
-		t.Fatal("the cluster is not whole")
+		t.Fatal("the cluster did not become healthy")
 	}
 	order := draw.Perm(3)
 	knows, ignorant, restarted := order[0], order[1], order[2]
@@ -90,7 +90,7 @@ func answerPages(t *testing.T, seed uint64, dir string) {
 	healed, cancel := context.WithTimeout(t.Context(), healTime)
 	defer cancel()
 	if !c.whole(healed) {
-		t.Fatalf("seed %d: the cluster is not whole again", seed)
+		t.Fatalf("seed %d: the cluster did not recover", seed)
 	}
 
 	c.members[knows].crash()
@@ -101,7 +101,7 @@ func answerPages(t *testing.T, seed uint64, dir string) {
 			if took := time.Since(begun); err == nil && took <= pageTime {
 				return
 			} else if took > pageTime {
-				t.Errorf("seed %d: a page waits for %v when a member dies: %v", seed, took, err)
+				t.Errorf("seed %d: submitting a page took %v after a member crashed, longer than pageTime: %v", seed, took, err)
 				return
 			}
 			time.Sleep(10 * time.Millisecond)
@@ -109,7 +109,7 @@ func answerPages(t *testing.T, seed uint64, dir string) {
 	})
 }
 
-// each does something with all pages at once.
+// each calls do for all pages concurrently.
 func each(pages []*page, do func(*page)) {
 	var work sync.WaitGroup
 	for _, p := range pages {
@@ -118,7 +118,7 @@ func each(pages []*page, do func(*page)) {
 	work.Wait()
 }
 
-// answer gives a text, and returns the one that the next page shows.
+// answer submits a text, and returns the text that the next page shows.
 func (p *page) answer(ctx context.Context, at *client.Client, text string, patience time.Duration) (shown string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

@@ -9,12 +9,12 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// quietWait is what a request may wait for members that have nothing else to do: for some
-// messages, and for the leader's word to a follower that an entry is committed.
+// quietWait is how long a request to an idle cluster may take. It allows for a few messages, and for the leader to
+// notify a follower that an entry is committed.
 const quietWait = 100 * time.Millisecond
 
-// TestQuietCluster: who comes after a while without others waits no longer than among many.
-// Leases are renewed seldom then, and nobody may need the next one.
+// TestQuietCluster checks that a request to an idle cluster is not slower than one to a busy cluster. An idle
+// cluster renews leases rarely, so no request may wait for the next renewal.
 func TestQuietCluster(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, c *cluster, g *guesser) {
@@ -45,7 +45,7 @@ func TestQuietCluster(t *testing.T) {
 					begun := time.Now()
 					must(t, op.do())
 					if took := time.Since(begun); took > quietWait {
-						t.Errorf("%s at %s took %v, with %s", op.what, c.members[i].name, took, settings)
+						t.Errorf("%s at %s took %v, longer than quietWait, with settings %s", op.what, c.members[i].name, took, settings)
 					}
 				}
 			}

@@ -17,21 +17,20 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// Quotas are tried with so many members, sessions and logins.
+// Parameters of the session quota test.
 const (
 	quotaMembers = 5
 	quotaLimit   = 5
 	quotaClass   = "org.forgerock.openam.session.service."
 	atLimit      = "You have reached your session limit."
-	lookPause    = 100 * time.Microsecond // between two looks at a member
-	apart        = 4 * time.Second        // between two sessions that are made one after another
-	touchTime    = 10 * time.Second       // until an access is stored
+	lookPause    = 100 * time.Microsecond // between two polls of a member
+	apart        = 4 * time.Second        // between sessions that are created in sequence
+	touchTime    = 10 * time.Second       // until a session's last access time is stored
 )
 
-// TestQuota: many logins of one user at once, at all of five members, under
-// a quota of five. No member ever has more than five of them, whenever it is
-// looked; each session that the quota ended is invalid everywhere; and what is left
-// in the end is what AM's action leaves.
+// TestQuota runs many concurrent logins of one user at five members, with a quota of five sessions. No member may
+// ever list more than five sessions, and each evicted session must be invalid at all members. The remaining
+// sessions must be the ones that PingAM's quota action leaves.
 func TestQuota(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	logins := 500
@@ -40,13 +39,13 @@ func TestQuota(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		action string
-		// alive and refused are how many sessions are left and how many logins are
-		// told that the limit is reached.
+		// alive is the number of sessions that remain, and refused is the number of logins that fail because of
+		// the session limit.
 		alive, refused int
 	}{
 		{"DestroyNextExpiringAction", quotaLimit, 0},
 		{"DestroyOldestAction", quotaLimit, 0},
-		{"DestroyAllAction", -1, 0}, // between one and the limit, by where it stopped
+		{"DestroyAllAction", -1, 0}, // between one and the limit, depending on the last eviction
 		{"DenyAccessAction", quotaLimit, logins - quotaLimit},
 	} {
 		t.Run(tt.action, func(t *testing.T) {
@@ -62,7 +61,7 @@ func TestQuota(t *testing.T) {
 	}
 }
 
-// quota is one run: a cluster, and what its clients were told.
+// quota holds one test run: a cluster, and the responses that its clients received.
 type quota struct {
 	t *testing.T
 	*guesser
@@ -72,7 +71,7 @@ type quota struct {
 	tokens  []wire.TokenID
 	refused int
 	looks   int
-	most    int // sessions that a member had at a time
+	most    int // the most sessions that a member listed at once
 }
 
 func newQuota(t *testing.T, dir, action string) *quota {
@@ -102,7 +101,7 @@ func (q *quota) close() {
 	time.Sleep(probeTime)
 }
 
-// login logs demo in with one request at some member, until one knows an answer.
+// login logs in as the demo user with a single request, which it retries at other members if necessary.
 func (q *quota) login(at int) (wire.TokenID, error) {
 	ctx, cancel := context.WithTimeout(q.t.Context(), guessTime)
 	defer cancel()
@@ -118,8 +117,7 @@ func (q *quota) login(at int) (wire.TokenID, error) {
 	return reply.Success.TokenID, nil
 }
 
-// storm runs so many logins at once, while all members are asked all the time how
-// many sessions there are.
+// storm runs the logins concurrently, while it polls all members for the number of sessions.
 func (q *quota) storm(logins int) {
 	q.t.Helper()
 	over, stop := context.WithCancel(q.t.Context())
@@ -143,7 +141,7 @@ func (q *quota) storm(logins int) {
 			case errors.As(err, &said) && said.Status == http.StatusUnauthorized && said.Message == atLimit:
 				q.refused++
 			default:
-				q.t.Errorf("a login: %v", err)
+				q.t.Errorf("a login failed for a reason other than the quota: %v", err)
 			}
 		})
 	}
@@ -152,11 +150,11 @@ func (q *quota) storm(logins int) {
 	looking.Wait()
 }
 
-// look asks one member for the user's sessions.
+// look lists the user's sessions at one member, and records the highest count.
 func (q *quota) look(ctx context.Context, at int) {
 	all, err := q.clients[at].SessionsOf(ctx, "/", q.demo.User)
 	if err != nil {
-		return // it is unavailable, or the test is over
+		return // the member is unavailable, or the test is over
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -164,16 +162,16 @@ func (q *quota) look(ctx context.Context, at int) {
 	q.most = max(q.most, len(all))
 }
 
-// judge looks at what is left, by the tokens that clients were given.
+// judge checks the number of remaining sessions and of refused logins, using the tokens that clients received.
 func (q *quota) judge(alive, refused int) {
 	q.t.Helper()
 	left := q.valid(q.tokens)
-	q.t.Logf("%d sessions made, %d logins refused; at most %d sessions in %d looks, %d left", len(q.tokens), q.refused, q.most, q.looks, len(left))
+	q.t.Logf("%d sessions created, %d logins refused; at most %d sessions in %d polls, %d left", len(q.tokens), q.refused, q.most, q.looks, len(left))
 	if q.most > quotaLimit || len(left) > quotaLimit {
 		q.t.Errorf("there were %d sessions at a time, and %d are left, under a quota of %d", q.most, len(left), quotaLimit)
 	}
 	if q.looks < quotaMembers {
-		q.t.Errorf("only %d looks", q.looks)
+		q.t.Errorf("only %d polls of the session list succeeded", q.looks)
 	}
 	if alive >= 0 && len(left) != alive || len(left) == 0 {
 		q.t.Errorf("%d sessions are left, want %d", len(left), alive)
@@ -183,8 +181,7 @@ func (q *quota) judge(alive, refused int) {
 	}
 }
 
-// valid returns the tokens that open a session, and demands that all members agree
-// on that.
+// valid returns the tokens whose sessions are valid, and checks that all members agree.
 func (q *quota) valid(tokens []wire.TokenID) (valid []wire.TokenID) {
 	q.t.Helper()
 	for i, token := range tokens {
@@ -199,7 +196,7 @@ func (q *quota) valid(tokens []wire.TokenID) (valid []wire.TokenID) {
 			}
 		}
 		if says != 0 && says != len(q.clients) {
-			q.t.Errorf("%d of %d members call session %d valid", says, len(q.clients), i)
+			q.t.Errorf("only %d of %d members report session %d as valid, want all or none", says, len(q.clients), i)
 		}
 		if says > 0 {
 			valid = append(valid, token)
@@ -208,8 +205,8 @@ func (q *quota) valid(tokens []wire.TokenID) (valid []wire.TokenID) {
 	return valid
 }
 
-// inTurn fills the quota with sessions that differ in age and in their latest
-// access, logs in once more, and looks which of them are left.
+// inTurn fills the quota with sessions that differ in age and last access time, logs in once more, and checks
+// which sessions remain.
 func (q *quota) inTurn(action string) {
 	q.t.Helper()
 	must(q.t, q.clients[0].LogoutByUser(q.t.Context(), "/", q.demo.User))
@@ -220,8 +217,8 @@ func (q *quota) inTurn(action string) {
 		made = append(made, token)
 		time.Sleep(apart)
 	}
-	// The oldest is used now, so that the second would expire first: by its idle
-	// time, which is shorter than what is left of any life.
+	// Use the oldest session now, so that the second oldest expires first. The idle timeout decides, because it is
+	// shorter than any session's remaining lifetime.
 	if _, err := q.clients[1].Validate(q.t.Context(), made[0]); err != nil {
 		q.t.Fatal(err)
 	}
@@ -234,17 +231,17 @@ func (q *quota) inTurn(action string) {
 		"DenyAccessAction":          made,
 	}[action]
 	if denied := action == "DenyAccessAction"; denied != (err != nil) {
-		q.t.Errorf("one session more: %v", err)
+		q.t.Errorf("login beyond the quota: got %v, want an error only for DenyAccessAction", err)
 	}
 	if err == nil {
 		made = append(made, newest)
 	}
 	if got := q.valid(made); !slices.Equal(got, want) {
-		q.t.Errorf("after one session more these are left: %v; want %v", places(got, made), places(want, made))
+		q.t.Errorf("sessions left after a login beyond the quota: got %v, want %v", places(got, made), places(want, made))
 	}
 }
 
-// places names tokens by the order in which they were made.
+// places returns the position of each token in the order of creation.
 func places(tokens, made []wire.TokenID) (at []int) {
 	for _, token := range tokens {
 		at = append(at, slices.Index(made, token))

@@ -71,7 +71,7 @@ func TestParallelRegistrationsCreateOneAccount(t *testing.T) {
 			accounts++
 		}
 		if created.Load() != 1 || accounts != 1 {
-			t.Errorf("%d registrations succeeded, and %d accounts have the address", created.Load(), accounts)
+			t.Errorf("%d registrations succeeded, and %d accounts have the email address; want 1 of each", created.Load(), accounts)
 		}
 	})
 }

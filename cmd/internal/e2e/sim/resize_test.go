@@ -52,7 +52,7 @@ func (c *cluster) scaleOut(n int) {
 	}
 }
 
-// retire shuts members down gracefully, at once and for good.
+// retire shuts members down gracefully, concurrently and permanently.
 func (c *cluster) retire(members ...*member) {
 	c.forEach(members, func(m *member) error {
 		var number int

@@ -12,17 +12,16 @@ import (
 	"sojourn/cmd/internal/chaos/load"
 )
 
-// rollingWait is what a request may wait for other members while one is restarted. Disks
-// and processors, which take no time here, have the rest of a tenth of a second.
+// rollingWait is how long a request may wait for other members during a restart. The rest of a 100 ms budget is
+// for disks and CPUs, which take no time in the simulation.
 const rollingWait = 50 * time.Millisecond
 
-// leavingTime is what a member may take to leave in order: its journeys move, and the
-// others have been told for long enough (config.Limits.NoticeTime).
+// leavingTime is how long a graceful shutdown may take. It includes handing over logins and the notice period
+// (config.Limits.NoticeTime).
 const leavingTime = time.Second
 
-// TestRollingRestart restarts all members one after the other under load: no request
-// waits, and none is sent away. Connections that are refused are not counted: a client
-// goes to another member at once.
+// TestRollingRestart restarts one member at a time under load. No request may be delayed or get 503. Refused
+// connections do not count, because the client immediately tries another member.
 func TestRollingRestart(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) { restartAll(t, seed, dir) })
@@ -54,7 +53,7 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 		must(t, m.start())
 		whole, cancel := context.WithTimeout(t.Context(), healTime)
 		if !c.whole(whole) {
-			t.Errorf("the cluster is not whole again after the restart of %s", m.name)
+			t.Errorf("the cluster did not recover after the restart of %s", m.name)
 		}
 		cancel()
 	}
@@ -62,7 +61,7 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 	must(t, <-ended)
 	judge := func(what any, member int, start, end time.Duration, o history.Outcome) {
 		if end-start > rollingWait || o == history.Unavailable {
-			t.Errorf("seed %d: %v at %s, %v after the start: %v after %v", seed, what, c.members[member].name, start, o, end-start)
+			t.Errorf("seed %d: %v at %s, sent %v into the run, was slow or unavailable: %v after %v", seed, what, c.members[member].name, start, o, end-start)
 		}
 	}
 	for _, op := range load.History() {
@@ -73,8 +72,8 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 	}
 }
 
-// TestComingBack: a member that is started again refuses clients until it can answer, for
-// then they go to another one at once. If its cluster is not there it tells them so.
+// TestComingBack checks that a restarted member refuses connections until it is ready, so that clients immediately
+// try another member. If the rest of the cluster is down, it returns 503.
 func TestComingBack(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -100,13 +99,13 @@ func TestComingBack(t *testing.T) {
 			}
 		}
 		if status := firstAnswer(); status != http.StatusOK {
-			t.Errorf("back in its cluster: %d", status)
+			t.Errorf("first response after rejoining the cluster: status %d, want 200", status)
 		}
 		for _, other := range c.members[1:] {
 			must(t, other.close())
 		}
 		if status := firstAnswer(); status != http.StatusServiceUnavailable {
-			t.Errorf("alone: %d", status)
+			t.Errorf("first response while the other members are down: status %d, want 503", status)
 		}
 	})
 }

@@ -15,9 +15,8 @@ import (
 	"sojourn/http/wire"
 )
 
-// TestChangeSecret: members with encrypted folders get another cluster secret, one after the other.
-// Who was logged in still is, wherever the session is kept, and at the end the old secret opens
-// nothing.
+// TestChangeSecret rotates the cluster secret with rolling restarts of members whose data directories are
+// encrypted. Server-side and client-side sessions must stay valid, and in the end the old secret must be rejected.
 func TestChangeSecret(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -53,7 +52,7 @@ func TestChangeSecret(t *testing.T) {
 				must(t, m.start())
 				whole, cancel := context.WithTimeout(t.Context(), healTime)
 				if !c.whole(whole) {
-					t.Fatalf("the cluster is not whole again after the restart of %s", m.name)
+					t.Fatalf("the cluster did not recover after the restart of %s", m.name)
 				}
 				cancel()
 				login(g.clients[i])
@@ -63,7 +62,7 @@ func TestChangeSecret(t *testing.T) {
 			}
 		}
 		if _, err := first.Members(t.Context()); !client.IsStatus(err, http.StatusUnauthorized) {
-			t.Errorf("an operator with the old secret: %v", err)
+			t.Errorf("operator token from the old secret: got %v, want 401", err)
 		}
 	})
 }

@@ -22,7 +22,7 @@ var (
 	store = flag.String("store", "", "where journeys wait: In-Memory, CTS or JWT; by default the seed says")
 )
 
-// storeOf is where the journeys of a seed's run wait.
+// storeOf returns the store for logins in progress that a seed's run uses.
 func storeOf(seed uint64) string {
 	if *store != "" {
 		return *store
@@ -30,20 +30,19 @@ func storeOf(seed uint64) string {
 	return []string{"In-Memory", "JWT", "CTS"}[seed%3]
 }
 
-// TestSimulatedFaults runs a cluster under load for each seed, with faults that
-// the seed draws, and judges what the clients were told of sessions and of the
-// steps of journeys. It has three members, or a fourth from the start or from
-// some time on; they leave and come back, crash, and are cut off.
+// TestSimulatedFaults runs a cluster under load for each seed, with faults that the seed determines. It then
+// checks the history of session requests and login steps for consistency. The cluster has three members, and a
+// fourth may be present from the start or join later. Members leave and return, crash, and are cut off.
 func TestSimulatedFaults(t *testing.T) {
 	eachSeed(t, 2, func(t *testing.T, seed uint64, dir string) {
 		var seen told
 		synctest.Test(t, func(t *testing.T) { seen = simulate(t, seed, dir) })
-		seen.judge(t, seed) // outside: the search for an order is bounded by a clock that must run
+		seen.judge(t, seed) // outside the bubble, because the linearizability check needs a real clock for its timeout
 	})
 }
 
-// eachSeed runs a test for every seed that is asked for, with -short for so many at
-// most, each with a folder of its own.
+// eachSeed runs a test for each requested seed, each in its own directory. With -short, it runs at most short
+// seeds.
 func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64, dir string)) {
 	t.Helper()
 	count := *seeds
@@ -65,21 +64,20 @@ func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64, dir s
 }
 
 const (
-	formTime = 30 * time.Second // to found a cluster, at most
-	healTime = 2 * time.Minute  // for all members to be well again and to be read
-	endTime  = time.Minute      // for journeys to end
+	formTime = 30 * time.Second // limit for bootstrapping a cluster
+	healTime = 2 * time.Minute  // limit for all members to recover and for reading all sessions
+	endTime  = time.Minute      // limit for finishing the logins in progress
 	loadTime = 4 * time.Second
-	// noticeTime is more than two members take to leave two others out of their
-	// view, whom they cannot ask.
+	// noticeTime is more than two members need to remove two unreachable members from their view.
 	noticeTime = 9 * time.Second
 	adaptTime  = 2 * time.Second        // for members to measure a new round trip or flush time
-	restTime   = 2 * time.Second        // of an idle journey between two steps, on average
+	restTime   = 2 * time.Second        // average pause between two steps of an idle login
 	faultGap   = 500 * time.Millisecond // between faults, on average
 	faultTime  = 1200 * time.Millisecond
 	probeTime  = 10 * time.Second // the last probe of gossip may outlive its member
 )
 
-// told is what the clients of a run were told, and what had happened.
+// told holds the responses that the clients of a run received, and the faults that were injected.
 type told struct {
 	sessions []history.Op
 	journeys []history.Step
@@ -91,7 +89,7 @@ type told struct {
 func (x told) judge(t *testing.T, seed uint64) {
 	t.Helper()
 	sessions, journeys := history.CheckSessions(x.sessions, x.members), history.CheckJourneys(x.journeys)
-	t.Logf("seed %d, %s: %d requests for %d sessions, %d logouts; %d for %d journeys, %d steps, %d of them at another member; faults: %q",
+	t.Logf("seed %d, %s: %d requests for %d sessions, %d logouts; %d requests for %d logins, %d steps, %d of them at another member; faults: %q",
 		seed, storeOf(seed), len(x.sessions), sessions.Acknowledged, sessions.LoggedOut, len(x.journeys), journeys.Started, journeys.Steps, journeys.MemberChanges, x.story)
 	if err := errors.Join(sessions.Err(), journeys.Err()); err != nil {
 		t.Errorf("seed %d: %v\n%q", seed, err, x.samples)
@@ -102,10 +100,10 @@ func (x told) judge(t *testing.T, seed uint64) {
 	}
 }
 
-// toldOf is how many journeys are told request by request when they are wrong.
+// toldOf is the maximum number of inconsistent logins whose requests are logged.
 const toldOf = 3
 
-// simulate is one run.
+// simulate runs TestSimulatedFaults for one seed.
 func simulate(t *testing.T, seed uint64, dir string) told {
 	draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
@@ -159,7 +157,7 @@ func (c *cluster) runUnderLoad(seed uint64, injectFaults func(context.Context) (
 	return told{load.History(), load.JourneyHistory(), len(c.members), story, load.ErrorSamples()}
 }
 
-// trouble makes faults until ctx ends, and tells them.
+// trouble injects faults until ctx ends, and returns their descriptions.
 func (c *cluster) trouble(ctx context.Context, draw *rand.Rand) (story []string) {
 	for wait(ctx, time.Duration(draw.Int64N(int64(2*faultGap)))) {
 		kind := draw.IntN(faultKinds)
@@ -180,16 +178,15 @@ func (c *cluster) trouble(ctx context.Context, draw *rand.Rand) (story []string)
 	return story
 }
 
-// fault is one that has begun.
+// fault is an active fault.
 type fault struct {
 	what  string
-	least time.Duration // how long it stays at least
+	least time.Duration // minimum duration
 	mend  func() error
 }
 
-// The kinds of faults. From leaves on a member is lost with all that it had in
-// memory, which a cluster bears one at a time: the others must have had time to
-// give its journeys to another.
+// The kinds of faults. With leaves and the kinds after it, a member may lose its in-memory state. A cluster
+// tolerates only one such loss at a time, so the logins must have been replicated again before the next one.
 const (
 	cut = iota
 	cutOneWay
@@ -211,7 +208,7 @@ const (
 	faultKinds
 )
 
-// fault begins one fault.
+// fault injects a fault of the given kind.
 func (c *cluster) fault(draw *rand.Rand, kind int) fault {
 	order := draw.Perm(len(c.members))
 	a, b := c.members[order[0]], c.members[order[1]]
@@ -230,7 +227,7 @@ func (c *cluster) fault(draw *rand.Rand, kind int) fault {
 	case cutOneWay:
 		c.network.CutOneWay(a.name, b.name)
 		return fault{what: fmt.Sprintf("%s -| %s", a.name, b.name), mend: heal}
-	case alone: // from all others, but not from the clients
+	case alone: // cut off from all other members, but not from the clients
 		c.part(order[:1], order[1:])
 		return fault{what: a.name + " alone", mend: heal}
 	case mute:
@@ -290,7 +287,7 @@ func (c *cluster) fault(draw *rand.Rand, kind int) fault {
 		c.scaleOut(1)
 		c.retire(a)
 		return fault{what: a.name + " is replaced", mend: func() error { return nil }}
-	case restarts: // at its address, while what it knew is with one of two that do not reach each other
+	case restarts: // at the same address, while only one of two disconnected members has a copy of its state
 		again := c.members[order[2]]
 		c.network.Cut(a.name, b.name)
 		time.Sleep(time.Duration(draw.Int64N(int64(faultTime))))
@@ -303,7 +300,7 @@ func (c *cluster) fault(draw *rand.Rand, kind int) fault {
 	panic("no such fault")
 }
 
-// part cuts some members off from the others.
+// part partitions two groups of members, which are given by index.
 func (c *cluster) part(these, those []int) {
 	for _, i := range these {
 		for _, k := range those {
@@ -312,7 +309,7 @@ func (c *cluster) part(these, those []int) {
 	}
 }
 
-// wait reports whether ctx lasted so long.
+// wait sleeps for d. It returns false if ctx ends first.
 func wait(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()

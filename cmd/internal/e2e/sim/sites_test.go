@@ -186,7 +186,7 @@ func (s *sites) wantFenced(members ...*member) {
 	for _, m := range members {
 		s.separate(m)
 		if err := m.start(); err == nil || !strings.Contains(err.Error(), "empty data directory") {
-			s.t.Errorf("start of the fenced member %s: %v", m.name, err)
+			s.t.Errorf("start of the fenced member %s: got %v, want an error that asks for an empty data directory", m.name, err)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func TestStandbyTakesOverFromLostSite(t *testing.T) {
 
 		p := s.promote(false, s.standby...)
 		if p.AlreadyPromoted || p.Source != s.standby[2].name || len(p.Members) != 3 || p.Behind == nil || *p.Behind > 6 {
-			t.Errorf("promotion: %+v", p)
+			t.Errorf("unexpected result of the promotion: %+v", p)
 		}
 		s.wantSession("a replicated session", kept, true, s.standby...)
 		s.wantSession("a replicated logout", ended, false, s.standby...)
@@ -82,7 +82,7 @@ func TestStandbyTakesOverFromLostSite(t *testing.T) {
 			s.wantStatus(err, http.StatusUnauthorized, "timed out")
 		}
 		if again := s.promote(true, s.standby[1]); !again.AlreadyPromoted || !again.PromotedAt.Equal(p.PromotedAt) {
-			t.Errorf("repeated promotion: %+v", again)
+			t.Errorf("repeated promotion: got %+v, want AlreadyPromoted and the original time", again)
 		}
 		s.wantRoles(s.standby[0], "voter voter voter")
 
@@ -129,7 +129,8 @@ func (s *sites) beginLogins(m *member) (pages []wire.Step) {
 	return pages
 }
 
-// A single server is promoted away from while it runs, and then becomes the primary site again.
+// The standby is promoted by force while the single primary server still runs. That server then rejoins as a
+// standby, and is promoted back.
 func TestStandbyForcedPromotionAndFailback(t *testing.T) {
 	withSites(t, 1, 1, func(t *testing.T, s *sites) {
 		home, away := s.primary[0], s.standby[0]
@@ -147,7 +148,7 @@ func TestStandbyForcedPromotionAndFailback(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		must(t, away.close())
 		if p := s.promote(false, home); p.MissingEntries != 0 {
-			t.Errorf("failback: %+v", p)
+			t.Errorf("failback: got %+v, want no missing entries", p)
 		}
 		s.wantSession("a session of the first site", first, true, home)
 		s.wantSession("a session of the second site", second, true, home)
@@ -176,8 +177,8 @@ func TestStandbyFinishesPromotionAfterCrash(t *testing.T) {
 	})
 }
 
-// An idle session must expire without the opinion of a standby member, even one that the primary
-// site has not seen since its restart.
+// An idle session must expire without waiting for a standby member, even one that the primary site has not seen
+// since its restart.
 func TestStandbyDownDoesNotDelayIdleTimeout(t *testing.T) {
 	withSites(t, 1, 1, func(t *testing.T, s *sites) {
 		home := s.primary[0]

@@ -22,12 +22,12 @@ const (
 	hookPort  = 9000
 	hookTree  = "Hooked"
 	hookTime  = 5 * time.Second // until a webhook has been called
-	idleLimit = time.Minute     // of the realm's sessions
+	idleLimit = time.Minute     // idle timeout of the realm's sessions
 	lifeLimit = 2 * time.Minute
-	sweepTime = 3 * time.Minute // until an end by time is noticed: expiry counts minutes
+	sweepTime = 3 * time.Minute // until a timeout is detected; expiry has a resolution of minutes
 )
 
-// receiver is who the webhooks call, a host of the simulated network.
+// receiver is the webhook endpoint, on a host of the simulated network.
 type receiver struct {
 	mu     sync.Mutex
 	calls  []string
@@ -52,15 +52,15 @@ func receive(t *testing.T, host *simnet.Host) *receiver {
 	return r
 }
 
-// since returns what was called after the first n calls.
+// since returns the calls after the first n.
 func (r *receiver) since(n int) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.calls[n:])
 }
 
-// TestWebhooks: whatever ends a session, wherever it was asked for, exactly one
-// member of three calls the session's webhook, once, with the reason.
+// TestWebhooks checks that a session's webhook is called exactly once, with the reason, however the session ends
+// and whichever of three members receives the request.
 func TestWebhooks(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	dir := t.TempDir()
@@ -86,20 +86,20 @@ func TestWebhooks(t *testing.T) {
 		h.want(t, "LOGOUT", func() {
 			ended, err := h.at(1).Logout(t.Context(), h.session(t, 0))
 			if err != nil || !ended {
-				t.Errorf("logout: %t, %v", ended, err)
+				t.Errorf("logout: got %t, %v; want success", ended, err)
 			}
 		})
 		h.want(t, "UPGRADE", func() {
 			h.again(t, 2, h.session(t, 1))
 		})
-		must(t, h.at(0).LogoutByUser(t.Context(), "/", demo.User)) // of what the upgrade made
+		must(t, h.at(0).LogoutByUser(t.Context(), "/", demo.User)) // ends the session that the upgrade created
 		time.Sleep(hookTime)
 		h.want(t, "DESTROY", func() {
 			h.session(t, 2)
-			time.Sleep(applyTime) // a list is what the member has applied
+			time.Sleep(applyTime) // a member lists only the sessions that it has applied
 			all, err := h.at(1).SessionsOf(t.Context(), "/", demo.User)
 			if err != nil || len(all) != 1 {
-				t.Fatalf("%d sessions, %v", len(all), err)
+				t.Fatalf("got %d sessions, %v; want 1", len(all), err)
 			}
 			_, err = h.at(0).LogoutByHandle(t.Context(), all[0].Handle)
 			must(t, err)
@@ -117,7 +117,7 @@ func TestWebhooks(t *testing.T) {
 			}
 			time.Sleep(sweepTime)
 		})
-		// A session that its holder keeps tells its webhook where it is logged out.
+		// For a client-side session, the member that handles the logout calls the webhook.
 		must(t, h.at(0).PutSettings(t.Context(), "/", "authentication", []byte(`{"general":{"statelessSessionsEnabled":true}}`)))
 		h.want(t, "LOGOUT", func() {
 			ended, err := h.at(1).Logout(t.Context(), h.session(t, 0))
@@ -128,7 +128,7 @@ func TestWebhooks(t *testing.T) {
 	})
 }
 
-// hooked logs in to sessions with a webhook.
+// hooked creates sessions that have a logout webhook.
 type hooked struct {
 	*guesser
 	receiver *receiver
@@ -136,7 +136,7 @@ type hooked struct {
 
 func (h *hooked) at(i int) *client.Client { return h.clients[i] }
 
-// prepare stores the webhook, the journey that registers it, and short times.
+// prepare stores the webhook, the journey that registers it, and short session timeouts.
 func (h *hooked) prepare(t *testing.T, url string) {
 	t.Helper()
 	must(t, h.at(0).PutWebhook(t.Context(), "/", "ends", fmt.Appendf(nil,
@@ -160,7 +160,7 @@ func (h *hooked) session(t *testing.T, at int) wire.TokenID {
 	return s.TokenID
 }
 
-// again logs in once more with a session, which is upgraded.
+// again upgrades a session by logging in again.
 func (h *hooked) again(t *testing.T, at int, token wire.TokenID) {
 	t.Helper()
 	_, err := h.at(at).Login(t.Context(), client.Journey{Tree: hookTree, ForceAuth: true, Session: token}, h.answer)
@@ -178,7 +178,7 @@ func (h *hooked) answer(step *wire.Step) error {
 	return nil
 }
 
-// want demands exactly one call for what f ends, with that reason.
+// want checks that f causes exactly one webhook call, with the given reason.
 func (h *hooked) want(t *testing.T, reason string, f func()) {
 	t.Helper()
 	before := len(h.receiver.since(0))
@@ -190,6 +190,6 @@ func (h *hooked) want(t *testing.T, reason string, f func()) {
 		_, _ = fmt.Sscanf(calls[0], "/ended %s %s %s %s", &why, &who, &context, &rest)
 	}
 	if why != reason || who != h.demo.User || context == "" || rest != "${nothing}" {
-		t.Errorf("%s: the webhook was called with %q", reason, calls)
+		t.Errorf("want one webhook call with reason %s, got %q", reason, calls)
 	}
 }
