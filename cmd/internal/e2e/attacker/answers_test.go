@@ -15,7 +15,7 @@ import (
 // This file is the generic client. It knows callbacks, not journeys, and answers each step with what
 // its party holds. The owner answers correctly. The attacker also makes mistakes and tries every choice.
 
-// step is a response that asks for something.
+// step is a response with callbacks, which the client must answer.
 type step struct {
 	AuthID    string     `json:"authId"`
 	Callbacks []callback `json:"callbacks"`
@@ -368,8 +368,8 @@ func (s *sequence) presentDevice(l *login, d *device) request {
 	return request{description: "the " + d.method.list()[0]}
 }
 
-// answerProvider logs in at the identity provider: with a linked account if the party has one and has
-// yet to authenticate, and otherwise with a new one. That may claim the victim's email address.
+// answerProvider logs in at the identity provider. It uses a linked account if the party has one and has yet to
+// authenticate. Otherwise it uses a new account, which may claim the victim's email address.
 func (s *sequence) answerProvider(l *login) request {
 	subject, address, description := "", s.stored.email, "a linked account"
 	if i := slices.IndexFunc(l.by.subjects, s.isLinked); i >= 0 && (l.journey != "AddProvider" || l.shown == 0) {

@@ -60,10 +60,10 @@ func TestAttacker(t *testing.T) {
 	if t.Failed() || *onlySeed >= 0 {
 		return
 	}
-	t.Logf("what happened, and how often:\n%s", covered)
+	t.Logf("events and their counts:\n%s", covered)
 	for _, event := range listExpectedEvents(created) {
 		if covered.counts[event] == 0 {
-			t.Errorf("this never happened: %s", event)
+			t.Errorf("expected event never occurred: %s", event)
 		}
 	}
 	for _, message := range listExpectedLogs(s) {

@@ -38,7 +38,7 @@ func TestActiveDirectoryAttacker(t *testing.T) {
 	}
 	for _, a := range domainActions {
 		if *onlySeed < 0 && covered.counts[a.name] == 0 {
-			t.Errorf("this never happened: %s", a.name)
+			t.Errorf("expected event never occurred: %s", a.name)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func (s *sequence) resetPasswordInDomain(mustChange bool) bool {
 		s.server.domain.Set(domainUserDN(s.victim), "unicodePwd", sambatest.EncodePassword(s.password))
 		s.reloadAccount()
 	}
-	return s.endSessions() // otherwise the server would end them in the background, at a time that no seed repeats
+	return s.endSessions() // otherwise the server would end them in the background, at a time that the seed does not control
 }
 
 // attackAfterDomainChange has the attacker retry everything, and use a session that the server has

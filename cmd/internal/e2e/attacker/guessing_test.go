@@ -45,7 +45,7 @@ func (s *sequence) countGuess(l *login, r request, reason string) {
 		if m == knownPassword && reason == "password" || m != knownPassword && reason == "code" {
 			g.atLeast[m]++
 		}
-		// A locked account answers a password as if it were wrong, so only a correct one reveals the lock.
+		// A locked account responds as if the password were wrong, so only a correct password reveals the lock.
 		if m != knownPassword && g.atLeast[m] > g.codeLimit {
 			s.check(guessRule, "the server checked %d wrong guesses in a row for %v", g.atLeast[m], m)
 		}

@@ -30,7 +30,7 @@ type invitee struct {
 	app *device
 
 	hasCredential, isAdmin bool
-	// tokens lists all invitations. pending is the one that nothing has revoked, or empty.
+	// tokens lists all invitations. pending is the invitation that has not been revoked, or empty.
 	tokens    []string
 	pending   string
 	bySupport bool
@@ -42,7 +42,7 @@ type invitedLogin struct {
 	token              string
 	step               *step
 	byOwner, passedApp bool
-	// stored is true once it has stored a credential.
+	// stored is true once the login has stored a credential.
 	stored bool
 }
 
@@ -277,7 +277,7 @@ func (v *invitee) answerInvitedStep(l *invitedLogin) bool {
 		st.fill(hiddenCallback, key.Register(st.parsePasskeyData()))
 	case promptShowCodes:
 	default:
-		v.t.Fatalf("an invitation asks for %q: %+v", st.prompt, st.Callbacks)
+		v.t.Fatalf("an invitation login asks for %q, which the client cannot answer: %+v", st.prompt, st.Callbacks)
 	}
 	return true
 }

@@ -42,7 +42,7 @@ type login struct {
 	emailedAt int
 	push      *pushMessage
 	codes     *codeList
-	// newLink is the unlinked account at the identity provider that it has presented.
+	// newLink is the unlinked account at the identity provider that the login has presented.
 	newLink string
 
 	// asOwnAccount makes the attacker answer for its own account. mixed is true once that has happened:
@@ -70,8 +70,8 @@ type request struct {
 	query       url.Values
 	header      http.Header
 	body        any
-	// guessed is the method whose password or code the request contains. correct tells whether that is right,
-	// and blocked that the server must refuse it anyway.
+	// guessed is the method whose password or code the request contains. correct is true if that value is right,
+	// and blocked is true if the server must refuse it anyway.
 	guessed          methods
 	correct, blocked bool
 }

@@ -57,7 +57,7 @@ type credential struct {
 	token   string
 	proof   proof
 	revoked bool
-	// foreign is true if it belongs to another account than the victim's.
+	// foreign is true if the credential does not belong to the victim's account.
 	foreign bool
 	// journeys lists the journeys that a session has completed.
 	journeys []string
@@ -70,7 +70,7 @@ func (c *credential) isValid() bool { return c != nil && !c.foreign && !c.revoke
 type attempt struct {
 	// shown holds the valid methods. revoked holds those that a revocation has voided.
 	shown, revoked methods
-	// relied lists the sessions and cookies that the requests carried. session is that of the latest one.
+	// relied lists the sessions and cookies that the requests carried. session is the latest request's session.
 	relied  []*credential
 	session *credential
 	// signedIn is true once a request has carried a valid session.
@@ -120,7 +120,7 @@ type model struct {
 	unverifiedEmail string
 	// mfaPolicy is true while a policy of the realm, a group or a role applies to the account.
 	mfaPolicy bool
-	// revocations counts the revocations so far. An email is valid while it stays the same.
+	// revocations counts the revocations so far. An emailed link or code is valid until this count changes.
 	revocations int
 	attempts    []*attempt
 	// sessions survive an email change. tokens, which are cookies and grants, do not.

@@ -155,7 +155,7 @@ func TestMutants(t *testing.T) {
 	}
 	overlay := mutation.WriteOverlay(t, "../../../..", all)
 	if !*runMutants {
-		t.Skip("builds and runs a server of its own: use -mutants")
+		t.Skip("builds and runs mutated servers: use -mutants")
 	}
 	binary := overlay.Build(t)
 	for _, m := range mutants {

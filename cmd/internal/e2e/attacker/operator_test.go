@@ -7,7 +7,7 @@ import (
 	"sojourn/http/wire"
 )
 
-// defenderActions are those of the owner and the operator.
+// defenderActions lists the actions of the owner and the operator.
 var defenderActions = []action{
 	{"owner logs in", 6, func(s *sequence) bool { return s.signIn() != nil }},
 	{"owner enrolls a device", 12, (*sequence).enrollDevice},
@@ -120,7 +120,7 @@ func (s *sequence) disable() {
 	}
 }
 
-// unlock does what "users enable" does: it enables the account and ends all locks.
+// unlock does what "users enable" does: it enables the account and clears all lockouts.
 func (s *sequence) unlock() {
 	s.note("  operator enables the account")
 	s.updateUser(wire.User{Status: "Active"})

@@ -6,8 +6,8 @@ import (
 
 // This file has the owner's actions. Each of them must succeed: that is the liveness rule.
 
-// The server sends 18 emails an hour to an address, and 10 push notifications that nobody approves. The
-// owner stays below both.
+// The server sends at most 18 emails an hour to an address, and at most 10 unapproved push notifications. The
+// owner stays below both limits.
 const (
 	maxEmails           = 14
 	maxUnapprovedPushes = 7

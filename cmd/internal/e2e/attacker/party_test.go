@@ -92,14 +92,14 @@ func (s *sequence) areCodesValid(list *codeList) bool {
 	return false
 }
 
-// giveDevice gives a device to a party, and so to the owner.
+// giveDevice gives a device to a party. The owner always gets it too.
 func (s *sequence) giveDevice(p *party, d *device) {
 	if p.devices = append(p.devices, d); p != s.owner {
 		s.owner.devices = append(s.owner.devices, d)
 	}
 }
 
-// giveCodes gives recovery codes to a party, and so to the owner.
+// giveCodes gives recovery codes to a party. The owner always gets them too.
 func (s *sequence) giveCodes(p *party, list *codeList) {
 	if p.codeLists = append(p.codeLists, list); p != s.owner {
 		s.owner.codeLists = append(s.owner.codeLists, list)
@@ -113,7 +113,7 @@ func (s *sequence) createMailbox(p *party) string {
 	return address
 }
 
-// createSubject returns a new account at the identity provider that a party holds, and so the owner.
+// createSubject creates an account at the identity provider for a party. The owner always holds it too.
 func (s *sequence) createSubject(p *party) string {
 	subject := s.generateName("subject")
 	if p.subjects = append(p.subjects, subject); p != s.owner {

@@ -10,8 +10,8 @@ import (
 // the user and its body, or an empty method if the account has nothing to apply it to.
 type restCall struct {
 	name string
-	// change is what the call changes for a user who may make it. It is empty if nothing, or if the call
-	// is only for administrators.
+	// change is the effect of the call when an authorized user makes it. It is empty if the call changes nothing,
+	// or is only for administrators.
 	change  string
 	prepare func(*sequence, *operation) (method, path string, body any)
 }

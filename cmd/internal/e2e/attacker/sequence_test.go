@@ -241,7 +241,7 @@ type operation struct {
 	by          *party
 	newPassword string
 	enrolling   *device
-	// changes lists what it has changed in the victim's account.
+	// changes lists what the operation has changed in the victim's account.
 	changes []string
 }
 

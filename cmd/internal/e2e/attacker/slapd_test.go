@@ -60,7 +60,7 @@ func startDirectory(t *testing.T) *directory {
 		}
 		select {
 		case <-ended:
-			t.Fatalf("slapd ended: %s", &output)
+			t.Fatalf("slapd exited: %s", &output)
 		case <-time.After(10 * time.Millisecond):
 		}
 	}

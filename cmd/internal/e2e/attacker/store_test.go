@@ -73,7 +73,7 @@ func readAccount(t *testing.T, store userStore, name string) account {
 	return a
 }
 
-// encryptDevice returns a text that the server cannot parse, like a device that AM has encrypted.
+// encryptDevice returns a text that the server cannot parse, like a device that PingAM has encrypted.
 func encryptDevice(text string) string {
 	return base64.StdEncoding.EncodeToString([]byte(decryptDevice(text)))
 }
@@ -166,7 +166,7 @@ func (s recordStore) addUser(t *testing.T, name, password string, values attribu
 
 func (s recordStore) readUser(t *testing.T, name string) attributes {
 	values := s.embeddedStore.readUser(t, name)
-	values["memberOf"] = slices.DeleteFunc(values["memberOf"], func(group string) bool { return group == "Domain Users" || group == "Users" }) // of every user in a domain
+	values["memberOf"] = slices.DeleteFunc(values["memberOf"], func(group string) bool { return group == "Domain Users" || group == "Users" }) // every user in a domain has these groups
 	values["userPassword"] = s.entries.readUser(t, name)["userPassword"]
 	return values
 }
