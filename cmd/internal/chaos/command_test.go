@@ -8,8 +8,8 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// TestChaosExitCode: the exit code is that of the first promise that any run
-// broke, and a missed limit counts less than any of them.
+// TestChaosExitCode checks that the exit code identifies the lowest-numbered guarantee that any run violated. A
+// violated guarantee takes precedence over a missed limit.
 func TestChaosExitCode(t *testing.T) {
 	report := func(seed uint64, broken ...string) *Report {
 		r := &Report{Seed: seed}
@@ -52,7 +52,7 @@ func TestChaosExitCode(t *testing.T) {
 				return
 			}
 			if command.ExitCode(err) != tc.want || !strings.Contains(err.Error(), tc.text) {
-				t.Errorf("%+v, want %d and %q", err, tc.want, tc.text)
+				t.Errorf("got %+v, want exit code %d and %q", err, tc.want, tc.text)
 			}
 		})
 	}

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// TestStalls: a clock that jumps looks like a process that got no CPU.
+// TestStalls checks that the monitor detects a stall of the host. A clock jump simulates a process that got no CPU
+// time.
 func TestStalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun := time.Now()
@@ -23,10 +24,10 @@ func TestStalls(t *testing.T) {
 		var s hostStalls
 		s.monitor(ctx, jump)
 		if len(s) != 1 || s.longest(0, 2*time.Second) != 80*ms {
-			t.Errorf("%v, want one of 80 ms", s)
+			t.Errorf("got stalls %v, want one of 80 ms", s)
 		}
 		if s.longest(0, 500*ms) != 0 {
-			t.Error("a stall of another time counts")
+			t.Error("the stall is reported for a period before it happened")
 		}
 	})
 }

@@ -50,12 +50,12 @@ func TestPlan(t *testing.T) {
 		})
 	}
 	if all, err := five.Scenarios("all"); err != nil || len(all) != len(ScenarioDescriptions()) {
-		t.Errorf("%d of %d scenarios, %v", len(all), len(ScenarioDescriptions()), err)
+		t.Errorf("\"all\" selects %d of %d scenarios, error %v", len(all), len(ScenarioDescriptions()), err)
 	}
 }
 
-// TestPlannedRounds: faults come as often as was asked, unless they take longer,
-// and with the replicas that were asked for.
+// TestPlannedRounds checks that a plan injects faults at the requested interval, unless a fault lasts longer, and
+// that it uses the requested number of replicas.
 func TestPlannedRounds(t *testing.T) {
 	for name, tc := range map[string]struct {
 		plan             Plan
@@ -73,14 +73,13 @@ func TestPlannedRounds(t *testing.T) {
 			s, err := tc.plan.Scenarios(tc.scenario)
 			must(t, err)
 			if s[0].Rounds != tc.rounds || s[0].Replicas != tc.replicas || s[0].RoundInterval != tc.plan.FaultInterval {
-				t.Errorf("%+v", s[0])
+				t.Errorf("wrong rounds, replicas or interval: %+v", s[0])
 			}
 		})
 	}
 }
 
-// TestJudge: the report of a history has its rows, promises, limits and
-// suspects.
+// TestJudge checks the report for a history: its rows, violated guarantees, missed limits and failed logins.
 func TestJudge(t *testing.T) {
 	step := func(journey, number, member int, o history.Outcome, at, took time.Duration) history.Step {
 		s := history.Step{Journey: journey, Number: number, TotalSteps: 1, AnswerHash: uint64(number), Member: member, Outcome: o, Start: at, End: at + took} //nolint:gosec // small
@@ -107,14 +106,14 @@ func TestJudge(t *testing.T) {
 		broken[p.Name] = len(p.Violations)
 	}
 	if broken["P2"] != 1 || broken["P6"] != 1 || broken["P1"]+broken["P3"]+broken["P4"]+broken["P5"] != 0 {
-		t.Errorf("%+v", r.report.Guarantees)
+		t.Errorf("got %+v, want one violation each of P2 and P6, and no others", r.report.Guarantees)
 	}
 	want := []FaultSummary{
 		{Fault: "calm", Times: 1, Journeys: 1, Steps: 2, MaxStall: 30 * ms, P99: 30 * ms},
 		{Fault: "isolate", Times: 1, Journeys: 1, Steps: 1, Lost: 1, MaxStall: ms, P99: ms, Unavailable: 1},
 	}
 	if got := r.report.FaultSummaries(); !slices.Equal(got, want) {
-		t.Errorf("%+v", got)
+		t.Errorf("unexpected fault summaries: %+v", got)
 	}
 	var card strings.Builder
 	must(t, r.report.WriteSummary(&card))

@@ -13,7 +13,7 @@ import (
 
 const ms = time.Millisecond
 
-// reads makes validations of 10 ms each with one outcome.
+// reads returns a validation of 10 ms with outcome o for each start time.
 func reads(o history.Outcome, starts ...int) []history.Op {
 	var ops []history.Op
 	for _, at := range starts {
@@ -78,7 +78,7 @@ func TestReport(t *testing.T) {
 		}
 	}
 	if r.OK() || !(&Report{}).OK() {
-		t.Error("a report is in order when nothing was missed, and only then")
+		t.Error("OK must be true if and only if the report has no missed limit")
 	}
 }
 
@@ -93,7 +93,7 @@ func TestWhole(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		members []wire.ClusterMember
-		want    string // of the error; empty for none
+		want    string // part of the error; empty if none is expected
 	}{
 		"whole":           {three(func([]wire.ClusterMember) {}), ""},
 		"no leader":       {three(func(m []wire.ClusterMember) { m[1].Leader = false }), "there is no leader"},
@@ -108,7 +108,7 @@ func TestWhole(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			leader, err := checkMembership(tc.members, 3)
 			if tc.want == "" && (err != nil || leader != "m1") {
-				t.Errorf("%q, %v", leader, err)
+				t.Errorf("got leader %q, %v; want m1", leader, err)
 			}
 			if tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want)) {
 				t.Errorf("got %v, want %q", err, tc.want)
@@ -117,17 +117,17 @@ func TestWhole(t *testing.T) {
 	}
 }
 
-// TestWholeBeyondVoters: of many members five vote.
+// TestWholeBeyondVoters checks that a large cluster is healthy with five voters, if all members are alive.
 func TestWholeBeyondVoters(t *testing.T) {
 	var all []wire.ClusterMember
 	for i := range 7 {
 		all = append(all, wire.ClusterMember{Name: string(rune('a' + i)), State: "alive", Voter: i < 5, Leader: i == 3})
 	}
 	if leader, err := checkMembership(all, 7); err != nil || leader != "d" {
-		t.Errorf("%q, %v", leader, err)
+		t.Errorf("got leader %q, %v; want d", leader, err)
 	}
 	all[6].State = "suspect"
 	if _, err := checkMembership(all, 7); err == nil {
-		t.Error("a member that is not alive is passed over")
+		t.Error("checkMembership accepted a member that is not alive")
 	}
 }

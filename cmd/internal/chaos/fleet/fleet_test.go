@@ -36,7 +36,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// ask gets a member's answer; a member that does not answer gives "".
+// ask sends a request to member i and returns the response body, or "" if the member does not respond.
 func ask(t *testing.T, f *Fleet, i int, path string, to ...string) string {
 	t.Helper()
 	c := http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
@@ -54,7 +54,7 @@ func TestFleet(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	f := start(t, testConfig(t))
 	if f.Len() != 3 || f.Name(2) != "m2" {
-		t.Fatalf("%d members, the last is %s", f.Len(), f.Name(f.Len()-1))
+		t.Fatalf("got %d members, the last named %s; want 3 and m2", f.Len(), f.Name(f.Len()-1))
 	}
 	first := ask(t, f, 0, "/args")
 	if !strings.Contains(first, "--expect 3") || strings.Contains(first, "--join") {
@@ -68,31 +68,31 @@ func TestFleet(t *testing.T) {
 	must(t, f.Kill(1))
 	must(t, f.Kill(1))
 	if f.Running(1) || !f.Running(0) || ask(t, f, 1, "/args") != "" {
-		t.Error("kill ends not the one it should")
+		t.Error("Kill must stop member 1 and leave member 0 running")
 	}
 	must(t, f.Restart(t.Context(), 1))
 	must(t, f.WaitReady(t.Context(), 1))
 	if f.BaseURL(1) != base || f.Address(1) != address {
-		t.Errorf("back at %s and %s, was at %s and %s", f.BaseURL(1), f.Address(1), base, address)
+		t.Errorf("restarted at %s and %s, want the old addresses %s and %s", f.BaseURL(1), f.Address(1), base, address)
 	}
 	if got := ask(t, f, 1, "/args"); !strings.Contains(got, "--join "+f.Address(0)+","+f.Address(2)) {
-		t.Errorf("started again with %q", got)
+		t.Errorf("restarted with %q, want --join with the other two members", got)
 	}
 	if f.Restart(t.Context(), 1) == nil {
-		t.Error("started a member that runs")
+		t.Error("Restart succeeded for a running member, want an error")
 	}
 
 	must(t, f.Terminate(1))
 	if got := f.LogTail(1); !strings.Contains(got, "m1 ends in order") {
-		t.Errorf("the log says %q", got)
+		t.Errorf("the log does not show a graceful shutdown: %q", got)
 	}
 	if f.Terminate(1) == nil {
-		t.Error("terminated a member that does not run")
+		t.Error("Terminate succeeded for a stopped member, want an error")
 	}
 	must(t, f.RestartAtNewAddress(t.Context(), 1))
 	must(t, f.WaitReady(t.Context(), 1))
 	if f.BaseURL(1) != base || f.Address(1) == address {
-		t.Errorf("moved to %s and %s from %s and %s", f.BaseURL(1), f.Address(1), base, address)
+		t.Errorf("moved to %s and %s from %s and %s, want only the cluster address to change", f.BaseURL(1), f.Address(1), base, address)
 	}
 
 	must(t, f.Freeze(2))
@@ -108,14 +108,14 @@ func TestFleet(t *testing.T) {
 	must(t, f.Kill(2))
 	must(t, f.RestartWithoutData(t.Context(), 2))
 	if got := ask(t, f, 2, "/args"); !strings.Contains(got, "--expect 1 --join") {
-		t.Errorf("replaced with %q", got)
+		t.Errorf("restarted without data with %q, want --expect 1 and --join", got)
 	}
 	must(t, f.Add(t.Context()))
 	if f.Len() != 4 || !f.Running(3) {
 		t.Error("no member was added")
 	}
 	if f.DropPackets(t.Context(), 0, 1) == nil {
-		t.Error("members on loopback were cut apart")
+		t.Error("DropPackets succeeded for members on loopback, want an error")
 	}
 	must(t, f.Heal(t.Context()))
 	must(t, f.Close())
@@ -126,21 +126,21 @@ func TestFleet(t *testing.T) {
 	}
 }
 
-// A program by itself is there once it is ready, and ends in order.
+// Spawn returns once the process is ready, and Close shuts the process down gracefully.
 func TestSpawn(t *testing.T) {
 	c := testConfig(t)
 	args := []string{"serve", "--name", "m0", "--data", c.Dir, "--http", "127.0.0.1:0", "--cluster", "127.0.0.1:0"}
 	p, err := Spawn(t.Context(), t.Output(), c.Binary, args...)
 	must(t, err)
 	if _, port, err := net.SplitHostPort(p.ReadyEvent().HTTP); err != nil || port == "0" || p.PID() <= 0 {
-		t.Errorf("process %d said %+v", p.PID(), p.ReadyEvent())
+		t.Errorf("process %d reported %+v, want a valid PID and a bound HTTP port", p.PID(), p.ReadyEvent())
 	}
 	must(t, p.Close())
 	if !p.hasExited() || p.err != nil {
-		t.Errorf("ended with %v", p.err)
+		t.Errorf("the process did not exit cleanly: %v", p.err)
 	}
 	if _, err := Spawn(t.Context(), t.Output(), "/bin/true", "x"); err == nil || !strings.Contains(err.Error(), "start /bin/true x: the process exited") {
-		t.Errorf("a program that ends: %v", err)
+		t.Errorf("spawning a binary that exits immediately: got %v, want an error that reports the exit", err)
 	}
 }
 
@@ -166,14 +166,13 @@ func TestStartRefused(t *testing.T) {
 	}
 }
 
-// TestTerminateDemandsOrder: a member that ends with an error has not ended in
-// order.
+// TestTerminateDemandsOrder checks that Terminate fails if the member exits with an error.
 func TestTerminateDemandsOrder(t *testing.T) {
 	c := testConfig(t)
 	c.Members, c.Args = 1, []string{"--more", "unwilling"}
 	f := start(t, c)
 	if err := f.Terminate(0); err == nil || !strings.Contains(err.Error(), "exit status 1") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want exit status 1", err)
 	}
 }
 
@@ -184,24 +183,23 @@ func needsRoot(t *testing.T) {
 	}
 }
 
-// TestNamespaces: cuts work for datagrams in the one direction that was named,
-// for connections as soon as one direction is cut, and never for clients.
+// TestNamespaces checks DropPackets. It blocks datagrams only in the given direction, blocks connections in both
+// directions, and never affects clients.
 func TestNamespaces(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	needsRoot(t)
 	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("needs ip of iproute2")
+		t.Skip("needs the ip command from iproute2")
 	}
 	c := testConfig(t)
 	c.Namespaces = true
 	f := start(t, c)
-	// Datagrams are sent and counted one pair after the other, with a second one
-	// on a path that is open to wait for.
+	// Test one pair at a time: send a datagram, and wait up to 300 ms for the receiver's count to change.
 	reaches := func(from, to int) bool {
 		t.Helper()
 		before := ask(t, f, to, "/heard")
 		if got := ask(t, f, from, "/send", f.Address(to)); got != "<nil>" {
-			t.Fatalf("%d does not send to %d: %q", from, to, got)
+			t.Fatalf("member %d failed to send to member %d: %q", from, to, got)
 		}
 		limit := time.After(300 * time.Millisecond)
 		look := time.NewTicker(5 * time.Millisecond)
@@ -253,10 +251,10 @@ func TestNamespaces(t *testing.T) {
 	must(t, f.Close())
 	for _, args := range [][]string{{"netns"}, {"link"}} {
 		if out, err := exec.Command("ip", args...).CombinedOutput(); err != nil || strings.Contains(string(out), run) {
-			t.Errorf("left behind: %s (%v)", out, err)
+			t.Errorf("network namespaces or links remain after Close: %s (%v)", out, err)
 		}
 	}
 }
 
-// Address is the HOST:PORT that a member shows other members.
+// Address returns the HOST:PORT that member i advertises to other members.
 func (f *Fleet) Address(i int) string { return f.members[i].clusterAddr }

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-// memberEnv makes the test's own binary play a member.
+// memberEnv is the environment variable that makes the test binary act as a member.
 const memberEnv = "FLEET_TEST_MEMBER"
 
 func TestMain(m *testing.M) {
@@ -28,14 +28,14 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(0)
 	}
-	if err := os.Setenv(memberEnv, "1"); err != nil { // for all that it starts
+	if err := os.Setenv(memberEnv, "1"); err != nil { // child processes inherit it
 		panic(err)
 	}
 	goleak.VerifyTestMain(m)
 }
 
-// play is a member as far as a fleet can tell. Over HTTP it tells its arguments,
-// counts datagrams on its cluster port, and sends one to another.
+// play runs a fake member. Its HTTP endpoints return its arguments, count the datagrams on its cluster port, and
+// send a datagram or open a connection to another member.
 func play(args []string) error {
 	flags := map[string]string{}
 	for i := 1; i+1 < len(args); i += 2 {

@@ -11,7 +11,7 @@ import (
 
 const ms = time.Millisecond
 
-// at makes an operation of session 1 at member 0.
+// at returns an operation on session 1 at member 0.
 func at(k Kind, o Outcome, start, end int) Op {
 	op := Op{Kind: k, Outcome: o, Session: 1, Start: time.Duration(start) * ms, End: time.Duration(end) * ms}
 	if k == Login && o == OK {
@@ -20,7 +20,7 @@ func at(k Kind, o Outcome, start, end int) Op {
 	return op
 }
 
-// final makes the last read of session 1 at a member.
+// final returns the final read of session 1 at a member.
 func final(member int, o Outcome) Op {
 	op := at(Validate, o, 9000+member, 9001+member)
 	op.Final, op.Member = true, member
@@ -32,7 +32,7 @@ func TestCheck(t *testing.T) {
 	other.Token = 8
 	tests := map[string]struct {
 		ops []Op
-		// want is what Err says, in order; none for a history without fault.
+		// want lists a part of each line of Err, in order. It is empty for a correct history.
 		want []string
 	}{
 		"a session that stays": {
@@ -149,8 +149,8 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestSessionsApart: a fault of one session is none of another, and the verdict
-// names the right one.
+// TestSessionsApart checks that sessions are verified independently, and that the verdict names only the faulty
+// one.
 func TestSessionsApart(t *testing.T) {
 	var ops []Op
 	for n := range 5 {
@@ -164,7 +164,7 @@ func TestSessionsApart(t *testing.T) {
 	}
 	v := CheckSessions(ops, 2)
 	if v.Acknowledged != 5 || !slices.Equal(v.Lost, []int{4}) || !slices.Equal(v.NotLinearizable, []int{4}) {
-		t.Errorf("%+v", v)
+		t.Errorf("got %+v, want 5 acknowledged sessions, with only session 4 lost and not linearizable", v)
 	}
 }
 
@@ -213,20 +213,20 @@ func TestSummarize(t *testing.T) {
 	}
 	f := Summarize(ops, Validate, 0, 2*time.Second)
 	if f.Attempts != 108 || f.Failed != 4 || f.ConnectionErrors != 2 || f.Outcomes[Timeout] != 1 {
-		t.Errorf("%+v", f)
+		t.Errorf("got %+v, want 108 attempts, 4 failed, 2 connection errors and 1 timeout", f)
 	}
 	if f.P50 != 50*ms || f.P99 != 99*ms || f.Max != 100*ms {
-		t.Errorf("p50 %v, p99 %v, max %v", f.P50, f.P99, f.Max)
+		t.Errorf("got p50 %v, p99 %v, max %v; want 50ms, 99ms, 100ms", f.P50, f.P99, f.Max)
 	}
 	if f = Summarize(ops, Validate, 1500*ms, 1501*ms); f.Attempts != 8 {
-		t.Errorf("%d attempts in a stretch of eight", f.Attempts)
+		t.Errorf("got %d attempts in the period, want 8", f.Attempts)
 	}
 	if f = Summarize(ops, Logout, 0, 2*time.Second); f.Attempts != 0 || f.Max != 0 {
-		t.Errorf("no logouts give %+v", f)
+		t.Errorf("got %+v for a history without logouts, want no attempts", f)
 	}
 }
 
-// TestGapIsSlowGap compares with a twin that walks through time.
+// TestGapIsSlowGap compares the gap from Summarize with a naive implementation that steps through time.
 func TestGapIsSlowGap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var ops []Op
@@ -237,9 +237,8 @@ func TestGapIsSlowGap(t *testing.T) {
 		}
 		from := rapid.IntRange(0, 20).Draw(t, "from")
 		to := from + rapid.IntRange(1, 30).Draw(t, "length")
-		// In a slot of a millisecond nobody is served when no success ends at
-		// its end; it is part of a gap while an attempt is under way in it, or
-		// was since the last success.
+		// Step through slots of one millisecond. A gap starts in a slot in which a request is in flight, and ends
+		// with the slot at whose end a request succeeds.
 		longest, run := 0, 0
 		for slot := from; slot < to; slot++ {
 			wanted, served, last := false, false, 0
@@ -253,7 +252,7 @@ func TestGapIsSlowGap(t *testing.T) {
 				served = served || (op.Outcome == OK || op.Outcome == Gone) && end == slot+1
 			}
 			if last <= slot {
-				break // nobody asks any more
+				break // no requests remain
 			}
 			if run > 0 || wanted {
 				run++
@@ -264,7 +263,7 @@ func TestGapIsSlowGap(t *testing.T) {
 			}
 		}
 		if got := Summarize(ops, Validate, time.Duration(from)*ms, time.Duration(to)*ms).Gap; got != time.Duration(longest)*ms {
-			t.Fatalf("got %v, want %d ms, of %v", got, longest, ops)
+			t.Fatalf("got %v, want %d ms, for %v", got, longest, ops)
 		}
 	})
 }

@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// answer makes a request of journey 1, which asks three questions, with the
-// answers gave. An OK has the reply that is due.
+// answer returns a request of login 1, which has three steps. gave is the hash of the submitted answers. With the
+// outcome OK, the request has the correct reply.
 func answer(number int, gave uint64, o Outcome, start, end int) Step {
 	s := Step{Journey: 1, Number: number, TotalSteps: 3, AnswerHash: gave, Outcome: o, Member: number % 2, Start: time.Duration(start) * ms, End: time.Duration(end) * ms}
 	if o == OK {
@@ -22,7 +22,7 @@ func answer(number int, gave uint64, o Outcome, start, end int) Step {
 	return s
 }
 
-// shows gives a step another reply.
+// shows returns the step with a different reply.
 func (s Step) shows(page Page, shown uint64) Step {
 	s.Reply = Reply{page, shown}
 	return s
@@ -34,9 +34,9 @@ func TestCheckJourneys(t *testing.T) {
 	rest := []Step{two, three}
 	tests := map[string]struct {
 		steps []Step
-		// want is what Err says, in order; none for a history without fault.
+		// want lists a part of each line of Err, in order. It is empty for a correct history.
 		want []string
-		// model is set where the model alone finds a fault.
+		// model is true if only the linearizability model finds the anomaly.
 		model bool
 	}{
 		"a journey to its end":   {steps: with(rest...)},
@@ -88,18 +88,17 @@ func TestCheckJourneys(t *testing.T) {
 			if !slices.EqualFunc(got, tc.want, strings.Contains) {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
-			// The model knows none of the counts and must come to the same.
+			// The linearizability model is independent of the anomaly checks, and must reach the same verdict.
 			v := CheckJourneys(tc.steps)
 			begins := len(v.Anomalies) == 0 || v.Anomalies[0].Step > 0
 			if faulty := len(v.Anomalies) > 0 || tc.model; begins && faulty != (len(v.NotLinearizable) > 0) {
-				t.Errorf("faults %v, and the model finds %v", v.Anomalies, v.NotLinearizable)
+				t.Errorf("the anomaly checks found %v, but the linearizability model found %v", v.Anomalies, v.NotLinearizable)
 			}
 		})
 	}
 }
 
-// TestLongOutage: requests that nobody answered for long are no work for the
-// search.
+// TestLongOutage checks that many unanswered requests do not overwhelm the linearizability search.
 func TestLongOutage(t *testing.T) {
 	steps := []Step{answer(0, 0, OK, 0, 1), answer(1, 11, OK, 10, 11)}
 	for i := range 1000 {
@@ -111,8 +110,7 @@ func TestLongOutage(t *testing.T) {
 	}
 }
 
-// TestJourneyCounts: faults name journey, step, member and time, and the counts
-// are of journeys.
+// TestJourneyCounts checks the verdict's counts, and that an anomaly names its login, step, member and time.
 func TestJourneyCounts(t *testing.T) {
 	var steps []Step
 	for n := range 3 {
@@ -127,7 +125,7 @@ func TestJourneyCounts(t *testing.T) {
 	v := CheckJourneys(steps)
 	want := Anomaly{Lost, 2, 3, 4, 31 * ms}
 	if v.Started != 3 || v.Completed != 2 || v.Steps != 8 || v.MemberChanges != 8 || !slices.Equal(v.Anomalies, []Anomaly{want}) || v.Count(Lost) != 1 || v.Count(Duplicated) != 0 {
-		t.Errorf("%+v", v)
+		t.Errorf("unexpected counts or anomalies: %+v", v)
 	}
 	if text := v.Err().Error(); !strings.Contains(text, "1 of 3 journeys were lost, such as journey 2 lost at step 3 by member 4, 31ms after the start") {
 		t.Error(text)
@@ -146,11 +144,11 @@ func TestTell(t *testing.T) {
 		"12ms to 13ms, member 1, step 1 of 3, answers 000000ab: ok, more 000000ab (watcher)",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("%q", got)
+		t.Errorf("unexpected output of FormatJourney: %q", got)
 	}
 	v := JourneyVerdict{Stuck: []int{4}, NotLinearizable: []int{7, 2}, Anomalies: []Anomaly{{Journey: 2}, {Journey: 9}}}
 	if got := v.FailedJourneys(); !slices.Equal(got, []int{2, 4, 7, 9}) {
-		t.Errorf("%v", got)
+		t.Errorf("FailedJourneys returned %v, want [2 4 7 9]", got)
 	}
 }
 
@@ -180,23 +178,22 @@ func TestStalls(t *testing.T) {
 	}
 }
 
-// TestCorrectJourneys: whatever requests overlap, get no answer or are repeated,
-// a journey that takes each step once is never blamed; and one that breaks its
-// word at a request that was answered always is.
+// TestCorrectJourneys checks that a login that accepts each step once is never reported, however its requests
+// overlap, fail or repeat. It then corrupts one response, which must always be reported.
 func TestCorrectJourneys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const of = 3
 		var at journeyState
 		now, gave := 1, uint64(100)
 		steps := []Step{answer(0, 0, OK, 0, 1)}
-		// Requests that were answered while nothing else was under way, and whose refusal
-		// nothing explains: they gave the first answers to their question, or those that
-		// had been acknowledged. Others may have come too late.
+		// sure lists the requests whose rejection would have no valid explanation. They got a response while no
+		// other request was in flight, and carried either the first answers for their step or answers that had
+		// been acknowledged. Other requests may have arrived too late.
 		var sure []int
 		acknowledged := map[uint64]bool{}
 		for at.step < of && len(steps) < 30 {
-			// Some requests are under way at once; each is carried out in its turn
-			// between the start of the first and the end of the last.
+			// Several requests are in flight at once. They are executed in order, between the start of the first
+			// and the end of the last.
 			var wave []Step
 			for range rapid.IntRange(1, 3).Draw(t, "wave") {
 				gave++
@@ -229,9 +226,9 @@ func TestCorrectJourneys(t *testing.T) {
 			now = start + 40
 		}
 		v := CheckJourneys(steps)
-		v.Stuck = nil // the last answer may have been cut off
+		v.Stuck = nil // the last response may have been lost
 		if err := v.Err(); err != nil {
-			t.Fatalf("%v, of %+v", err, steps)
+			t.Fatalf("%v, for the correct history %+v", err, steps)
 		}
 		if len(sure) == 0 {
 			return
@@ -244,12 +241,12 @@ func TestCorrectJourneys(t *testing.T) {
 			s.Reply.Page = (s.Reply.Page + 1) % (SessionPage + 1)
 		}
 		if v := CheckJourneys(steps); len(v.NotLinearizable) == 0 {
-			t.Fatalf("nothing is found wrong with request %d of %+v", i, steps)
+			t.Fatalf("the checker missed the corrupted response to request %d of %+v", i, steps)
 		}
 	})
 }
 
-// carry takes a step as a right cluster does.
+// carry executes a step as a correct cluster would.
 func carry(at *journeyState, s Step, arrives bool) Step {
 	switch {
 	case !arrives:

@@ -22,6 +22,6 @@ func TestLossWindowExcusesOnlyItsOwnWrites(t *testing.T) {
 		t.Errorf("got %+v and %d steps, want %+v", loss, len(steps), want)
 	}
 	if v := CheckSessions(ops, 1); !slices.Equal(v.Lost, []int{1}) || !slices.Equal(v.ValidAfterLogout, []int{4}) {
-		t.Errorf("outside the window: lost %v, valid after logout %v", v.Lost, v.ValidAfterLogout)
+		t.Errorf("outside the window: lost %v, valid after logout %v; want [1] and [4]", v.Lost, v.ValidAfterLogout)
 	}
 }

@@ -18,35 +18,34 @@ import (
 	"sojourn/http/wire"
 )
 
-// fakeCluster answers what the load asks, from one table that all its members
-// share, and breaks promises on demand.
+// fakeCluster serves the load's requests from state that all its members share. It violates guarantees on demand.
 type fakeCluster struct {
 	members []*httptest.Server
-	network *simnet.Network // nil: that of this machine
+	network *simnet.Network // nil means the real loopback network
 
 	mu       sync.Mutex
 	sessions map[string]bool   // true: live
-	users    map[string]string // by token, of journeys of several steps
+	users    map[string]string // by session token, for multi-step logins
 	tokens   map[string]string
-	codes    map[string]bool // true: good
+	codes    map[string]bool // true: not yet redeemed
 	trips    map[int]*fakeTrip
 	made     int
 	faults   fakeFaults
 }
 
-// fakeFaults says what is wrong; each acts on every tenth request it concerns.
+// fakeFaults selects the faults of a fakeCluster. Most affect only every tenth request.
 type fakeFaults struct {
 	lose     bool // an acknowledged session is not stored
-	undying  bool // a logout is acknowledged and not done
+	undying  bool // a logout is acknowledged but not applied
 	stale    bool // the last member never hears of logouts
-	deny     bool // a good session is called invalid
-	deny401  bool // a good login is called unauthorised
-	double   bool // a step sent again makes another session
-	refuse   bool // 503 with a time to come back
-	rude     bool // 503 without one
-	cut      bool // the connection ends without an answer
-	spared   bool // a logout leaves what applications were given
-	twice    bool // a code is good twice
+	deny     bool // a valid session is reported as invalid
+	deny401  bool // a correct login gets 401
+	double   bool // a repeated step creates another session
+	refuse   bool // 503 with Retry-After
+	rude     bool // 503 without Retry-After
+	cut      bool // the connection closes without a response
+	spared   bool // a logout does not revoke access tokens
+	twice    bool // an authorization code can be redeemed twice
 	trips    tripFaults
 	outage   func() bool
 	requests int
@@ -62,8 +61,8 @@ func newFake(t *testing.T, members int, faults fakeFaults) *fakeCluster {
 	return newFakeOn(t, nil, members, faults)
 }
 
-// newFakeOn has its members on a simulated network, for tests in virtual time: what a
-// client waits for there is what its members do, on the busiest machine.
+// newFakeOn starts the fake members on a simulated network, for tests in virtual time. Latencies then depend only
+// on the members' behavior, however busy the machine is.
 func newFakeOn(t *testing.T, network *simnet.Network, members int, faults fakeFaults) *fakeCluster {
 	t.Helper()
 	c := &fakeCluster{
@@ -84,7 +83,7 @@ func newFakeOn(t *testing.T, network *simnet.Network, members int, faults fakeFa
 	return c
 }
 
-// dial is for load.Config.
+// dial returns the value for Config.Dial.
 func (c *fakeCluster) dial() func(ctx context.Context, network, addr string) (net.Conn, error) {
 	if c.network == nil {
 		return nil
@@ -93,7 +92,7 @@ func (c *fakeCluster) dial() func(ctx context.Context, network, addr string) (ne
 	return func(ctx context.Context, _, addr string) (net.Conn, error) { return client.Dial(ctx, addr) }
 }
 
-// inVirtualTime runs a test with a network of its own.
+// inVirtualTime runs a test in a synctest bubble, with its own simulated network.
 func inVirtualTime(t *testing.T, test func(t *testing.T, network *simnet.Network)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -101,7 +100,7 @@ func inVirtualTime(t *testing.T, test func(t *testing.T, network *simnet.Network
 	})
 }
 
-// mend ends the faults of connections and availability.
+// mend turns off the faults that affect connections and availability.
 func (c *fakeCluster) mend() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -204,7 +203,7 @@ func (c *fakeCluster) session(member int, w http.ResponseWriter, r *http.Request
 	_, _ = w.Write(wire.AppendValidation(nil, wire.Validation{Valid: live, SessionUID: "uid", UID: c.users[token], Realm: "/"}))
 }
 
-// application gives codes and access tokens that end as the session's token does.
+// application serves the OAuth endpoints. An access token is valid as long as its session is.
 func (c *fakeCluster) application(w http.ResponseWriter, r *http.Request, body string) {
 	form, _ := url.ParseQuery(body)
 	switch {
@@ -231,13 +230,13 @@ func (c *fakeCluster) application(w http.ResponseWriter, r *http.Request, body s
 	}
 }
 
-// outageBetween is true for a stretch of time after a start.
+// outageBetween returns a function that reports whether the time since this call is between from and to.
 func outageBetween(from, to time.Duration) func() bool {
 	begun := time.Now()
 	return func() bool { at := time.Since(begun); return from <= at && at < to }
 }
 
-// frozen is a member that accepts connections and does nothing with them.
+// frozen starts a member that accepts connections but never responds, and returns its URL.
 func (c *fakeCluster) frozen(t *testing.T) string {
 	t.Helper()
 	host := c.network.Host("frozen")

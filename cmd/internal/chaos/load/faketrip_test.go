@@ -8,29 +8,28 @@ import (
 	"sojourn/http/wire"
 )
 
-// fakeTrip is a journey of several steps of a fakeCluster.
+// fakeTrip is a multi-step login at a fakeCluster.
 type fakeTrip struct {
 	tree    string
 	of      int
-	taken   int    // questions whose answers were taken
-	counted int    // how often that was counted
+	taken   int    // number of the last accepted step
+	counted int    // number of steps counted; the count fault inflates it
 	text    string // the latest answers
-	reply   string // to them
+	reply   string // the response to those answers
 }
 
-// tripFaults says what is wrong with journeys of several steps; each acts on
-// every tenth request it concerns.
+// tripFaults selects the faults of multi-step logins. Most affect only every tenth request.
 type tripFaults struct {
-	lose   bool // a journey is forgotten
-	refuse bool // the same answers again are refused
-	redo   bool // other answers to a question are taken as well
+	lose   bool // a login is lost
+	refuse bool // a retry with the same answers is rejected
+	redo   bool // different answers to a completed step are also accepted
 	count  bool // a step is counted twice
 	stale  bool // a page shows older answers
-	token  bool // the same answers again give another token
-	late   bool // the answers are taken and the connection ends without a word
+	token  bool // a retry with the same answers returns another token
+	late   bool // the answers are accepted, but the connection closes without a response
 }
 
-// trip answers a request to a journey of several steps.
+// trip handles a request of a multi-step login.
 func (c *fakeCluster) trip(w http.ResponseWriter, tree string, step *wire.Step) {
 	faults := c.faults.trips
 	if step == nil {
@@ -94,7 +93,7 @@ func (c *fakeCluster) take(id int, t *fakeTrip, number int, text string) {
 	t.reply = string(wire.AppendSuccess(nil, wire.Success{TokenID: wire.TokenID(token), SuccessURL: "/", Realm: "/"}))
 }
 
-// page asks the next question.
+// page returns the response with the next step.
 func (t *fakeTrip) page(id int, shown string) string {
 	stage := "more"
 	if t.counted >= t.of-1 {
@@ -106,7 +105,7 @@ func (t *fakeTrip) page(id int, shown string) string {
 		id, t.taken+1, stage, shown)
 }
 
-// isTrip reports whether a request is one to a journey of several steps.
+// isTrip reports whether a request belongs to a multi-step login.
 func isTrip(tree, asked string) bool {
 	return strings.HasPrefix(tree, "chaos-") || strings.HasPrefix(asked, "trip ")
 }

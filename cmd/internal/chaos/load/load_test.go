@@ -24,8 +24,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// loadFor puts a load on a fake cluster for a while, until some hundred requests are
-// made, and reads everything after.
+// loadFor runs a load on a fake cluster for at least d and 800 requests, and then reads all sessions.
 func loadFor(t *testing.T, c *fakeCluster, d time.Duration) *Load {
 	t.Helper()
 	l, err := New(Config{
@@ -39,12 +38,12 @@ func loadFor(t *testing.T, c *fakeCluster, d time.Duration) *Load {
 	return l
 }
 
-// TestLoadAndVerdict: a load on a cluster that keeps its promises finds nothing,
-// and each broken promise is found by what it is.
+// TestLoadAndVerdict checks that the load finds no violation in a correct cluster, and that it reports each
+// injected violation with the right message.
 func TestLoadAndVerdict(t *testing.T) {
 	for name, tc := range map[string]struct {
 		faults fakeFaults
-		want   []string // parts of the error; none when all is well
+		want   []string // parts of the error; empty if none is expected
 	}{
 		"well":                       {},
 		"sessions lost":              {fakeFaults{lose: true}, []string{"are lost", "not linearizable"}},
@@ -61,7 +60,7 @@ func TestLoadAndVerdict(t *testing.T) {
 		"everything that may happen": {faults: fakeFaults{cut: true, refuse: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// On a busy machine it takes longer until enough was done and the fault has met somebody.
+			// A busy machine needs longer to make enough requests and to trigger the fault.
 			var wrong []string
 			for d := 100 * time.Millisecond; d < 10*time.Second; d *= 2 {
 				if wrong = judged(t, loadFor(t, newFake(t, 3, tc.faults), d), tc.want, tc.faults.rude); wrong == nil {
@@ -73,8 +72,8 @@ func TestLoadAndVerdict(t *testing.T) {
 	}
 }
 
-// judged tells what is not there yet: a load that did enough, and a verdict with all wanted
-// parts. A broken promise where none is wanted fails the test at once.
+// judged returns what the run still lacks: enough requests, or a wanted part of the verdict. If want is empty, any
+// violation fails the test immediately.
 func judged(t *testing.T, l *Load, want []string, rude bool) (wrong []string) {
 	t.Helper()
 	complain := func(format string, args ...any) { wrong = append(wrong, fmt.Sprintf(format, args...)) }
@@ -111,8 +110,8 @@ func judged(t *testing.T, l *Load, want []string, rude bool) (wrong []string) {
 	return wrong
 }
 
-// TestLoadMeasuresOutage: a cluster that refuses everything for a while has a gap
-// of that length, in every kind.
+// TestLoadMeasuresOutage checks that an outage of the whole cluster is measured as a gap of about the same length,
+// for every kind of request.
 func TestLoadMeasuresOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		const from, outage = 300 * time.Millisecond, 400 * time.Millisecond
@@ -127,8 +126,8 @@ func TestLoadMeasuresOutage(t *testing.T) {
 	})
 }
 
-// TestLoadGoesAround: a member that accepts and never answers holds up its share
-// of the workers and no more.
+// TestLoadGoesAround checks that a member that accepts connections but never responds blocks only its share of the
+// workers.
 func TestLoadGoesAround(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 3, fakeFaults{})
@@ -139,7 +138,7 @@ func TestLoadGoesAround(t *testing.T) {
 		must(t, l.Run(ctx))
 		for _, kind := range history.Kinds() {
 			if f := history.Summarize(l.History(), kind, 0, 500*time.Millisecond); f.Gap > 200*time.Millisecond {
-				t.Errorf("%v: a gap of %v with three of four members well", kind, f.Gap)
+				t.Errorf("%v: a gap of %v although three of four members are healthy, want at most 200ms", kind, f.Gap)
 			}
 		}
 		stuck := 0
@@ -147,12 +146,12 @@ func TestLoadGoesAround(t *testing.T) {
 			if op.Member == 3 && !op.Watch {
 				stuck++
 				if op.Outcome != history.Timeout {
-					t.Errorf("a member that does not answer: %v", op.Outcome)
+					t.Errorf("request to the frozen member: got %v, want a timeout", op.Outcome)
 				}
 			}
 		}
 		if stuck == 0 || stuck > 8 {
-			t.Errorf("%d workers of 16 waited for one member of four", stuck)
+			t.Errorf("%d of 16 workers waited for the frozen member, want 1 to 8", stuck)
 		}
 	})
 }
@@ -162,17 +161,17 @@ func TestLoadEndsWhenFull(t *testing.T) {
 	l, err := New(Config{BaseURLs: c.bases(), Pause: time.Millisecond, MaxOps: 50})
 	must(t, err)
 	if err := l.Run(t.Context()); !errors.Is(err, ErrHistoryFull) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrHistoryFull", err)
 	}
 	if n := len(l.History()); n != 50 {
-		t.Errorf("%d operations", n)
+		t.Errorf("the history has %d operations, want 50", n)
 	}
 	if _, err := New(Config{}); err == nil {
-		t.Error("a load without members")
+		t.Error("New accepted a configuration without members")
 	}
 }
 
-// TestUnanswered: a member that is gone in the end is not passed over.
+// TestUnanswered checks that the verdict reports a member that is down during the final reads.
 func TestUnanswered(t *testing.T) {
 	c := newFake(t, 2, fakeFaults{})
 	l, err := New(Config{BaseURLs: c.bases(), Pause: time.Millisecond, Timeout: time.Second, Users: 1})
@@ -184,6 +183,6 @@ func TestUnanswered(t *testing.T) {
 	c.members[1].Close()
 	must(t, l.ReadAllSessions(t.Context()))
 	if v := history.CheckSessions(l.History(), 2); v.MissingFinalReads == 0 {
-		t.Errorf("nothing is missing: %+v", v)
+		t.Errorf("the verdict reports no missing final reads: %+v", v)
 	}
 }

@@ -11,8 +11,7 @@ import (
 	"sojourn/cmd/internal/chaos/history"
 )
 
-// travelFor puts journeys on a fake cluster for a while, until some hundred
-// requests are made, and takes them to their ends.
+// travelFor runs multi-step logins on a fake cluster for at least d and 300 requests, and then finishes them.
 func travelFor(t *testing.T, c *fakeCluster, d time.Duration) *Load {
 	t.Helper()
 	l, err := New(Config{
@@ -29,7 +28,7 @@ func travelFor(t *testing.T, c *fakeCluster, d time.Duration) *Load {
 	return l
 }
 
-// runUntil keeps a load up until it has seen enough, however slow the machine is.
+// runUntil runs the load until enough returns true, for at most 20 seconds.
 func runUntil(t *testing.T, l *Load, enough func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -49,12 +48,12 @@ func runUntil(t *testing.T, l *Load, enough func() bool) {
 	looking.Wait()
 }
 
-// TestTripsAndVerdict: journeys through a cluster that keeps its promises are
-// without fault, and each broken promise is found by what it is.
+// TestTripsAndVerdict checks that multi-step logins show no anomaly in a correct cluster, and that each injected
+// violation is reported with the right message.
 func TestTripsAndVerdict(t *testing.T) {
 	for name, tc := range map[string]struct {
 		faults fakeFaults
-		want   []string // parts of the error; none when all is well
+		want   []string // parts of the error; empty if none is expected
 	}{
 		"well":                       {},
 		"journeys lost":              {fakeFaults{trips: tripFaults{lose: true}}, []string{"were lost"}},
@@ -72,7 +71,7 @@ func TestTripsAndVerdict(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var l *Load
 			var v history.JourneyVerdict
-			// On a busy machine it takes longer until enough was done and the fault has met somebody.
+			// A busy machine needs longer to make enough requests and to trigger the fault.
 			for d := 100 * time.Millisecond; d < 10*time.Second; d *= 2 {
 				l = travelFor(t, newFake(t, 3, tc.faults), d)
 				if v = history.CheckJourneys(l.JourneyHistory()); v.Started >= 10 && v.Steps >= 60 && (len(tc.want) == 0 || v.Err() != nil) {
@@ -80,29 +79,29 @@ func TestTripsAndVerdict(t *testing.T) {
 				}
 			}
 			if v.Started < 10 || v.Steps < 60 || v.MemberChanges < v.Steps/2 {
-				t.Errorf("only %d journeys, %d steps, %d of them at another member", v.Started, v.Steps, v.MemberChanges)
+				t.Errorf("too little load: %d logins, %d steps, %d of them at another member", v.Started, v.Steps, v.MemberChanges)
 			}
 			err := v.Err()
 			if len(tc.want) == 0 && (err != nil || v.Completed != v.Started) {
-				t.Fatalf("%d of %d journeys ended: %v\n%q", v.Completed, v.Started, err, l.ErrorSamples())
+				t.Fatalf("%d of %d logins completed, want all without anomalies: %v\n%q", v.Completed, v.Started, err, l.ErrorSamples())
 			}
 			if odd := len(tc.want) > 0 && !tc.faults.rude; odd != (len(v.NotLinearizable) > 0) {
-				t.Errorf("the model finds %d journeys", len(v.NotLinearizable))
+				t.Errorf("the model finds %d logins that are not linearizable, which does not match the injected faults", len(v.NotLinearizable))
 			}
 			for _, want := range tc.want {
 				if err == nil || !strings.Contains(err.Error(), want) {
-					t.Errorf("not found: %s; found: %v", want, err)
+					t.Errorf("the verdict lacks %s; got: %v", want, err)
 				}
 			}
 			if f := history.SummarizeStalls(history.StepWaits(l.JourneyHistory()), 0, l.Now()); f.Journeys < v.Completed || f.P99 <= 0 {
-				t.Errorf("stalls of %d journeys: %+v", v.Completed, f)
+				t.Errorf("the stall statistics do not cover the %d completed logins: %+v", v.Completed, f)
 			}
 		})
 	}
 }
 
-// TestTripsMeasureOutage: what all members refuse for a while is a stall of that
-// length, and no journey is lost by it.
+// TestTripsMeasureOutage checks that an outage of the whole cluster is measured as a stall of about the same
+// length, and loses no login.
 func TestTripsMeasureOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		const from, outage = 200 * time.Millisecond, 400 * time.Millisecond
@@ -114,8 +113,8 @@ func TestTripsMeasureOutage(t *testing.T) {
 	})
 }
 
-// TestTripsGoAround: a member that accepts and never answers costs a step the
-// time that a client waits for it, and no journey.
+// TestTripsGoAround checks that a member that accepts connections but never responds delays a step by the client's
+// timeout, and loses no login.
 func TestTripsGoAround(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 2, fakeFaults{})
@@ -130,15 +129,15 @@ func TestTripsGoAround(t *testing.T) {
 		must(t, l.FinishJourneys(t.Context()))
 		v := history.CheckJourneys(l.JourneyHistory())
 		if err := v.Err(); err != nil || v.Completed < 10 {
-			t.Errorf("%d journeys ended: %v", v.Completed, err)
+			t.Errorf("%d logins completed, error %v; want at least 10 and no error", v.Completed, err)
 		}
 		if f := history.SummarizeStalls(history.StepWaits(l.JourneyHistory()), 0, l.Now()); f.Max < 100*time.Millisecond || f.Max > 600*time.Millisecond {
-			t.Errorf("the longest stall is %v", f.Max)
+			t.Errorf("the longest stall is %v, want 100ms to 600ms", f.Max)
 		}
 	})
 }
 
-// TestUnfinished: a journey that nobody answers in the end is not passed over.
+// TestUnfinished checks that the verdict reports logins as stuck if no member responds at the end of the run.
 func TestUnfinished(t *testing.T) {
 	c := newFake(t, 1, fakeFaults{})
 	l, err := New(Config{BaseURLs: c.bases(), Writers: 1, Readers: 1, Watchers: 1, IdleJourneys: 4, IdlePause: time.Minute, Pause: 5 * time.Millisecond})
@@ -151,6 +150,6 @@ func TestUnfinished(t *testing.T) {
 	defer stop()
 	must(t, l.FinishJourneys(final))
 	if v := history.CheckJourneys(l.JourneyHistory()); len(v.Stuck) != 4 {
-		t.Errorf("%+v", v)
+		t.Errorf("got %+v, want 4 stuck logins", v)
 	}
 }

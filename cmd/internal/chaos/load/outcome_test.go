@@ -13,12 +13,11 @@ import (
 	"sojourn/http/client"
 )
 
-// TestOutcome: what a client's error means, from a listener that answers with
-// bytes of its own.
+// TestOutcome checks how the client's results map to outcomes, using a listener that sends raw responses.
 func TestOutcome(t *testing.T) {
 	const valid = "HTTP/1.1 200 OK\r\nContent-Length: 14\r\n\r\n{\"valid\":true}"
 	for name, tc := range map[string]struct {
-		answer string // nothing: the connection is closed; "-": it is kept open
+		answer string // empty closes the connection; "-" keeps it open without a response
 		want   history.Outcome
 	}{
 		"an answer":           {valid, history.OK},
@@ -50,7 +49,7 @@ func TestOutcome(t *testing.T) {
 					return
 				}
 				defer conn.Close()
-				// The whole request is read: bytes that are left make a reset of the end.
+				// Read the whole request, because closing with unread bytes would reset the connection.
 				if r, err := http.ReadRequest(bufio.NewReader(conn)); err == nil {
 					_, _ = io.Copy(io.Discard, r.Body)
 				}
@@ -69,7 +68,7 @@ func TestOutcome(t *testing.T) {
 	must(t, err)
 	must(t, listener.Close())
 	if got := ask(t.Context(), t, listener.Addr().String()); got != history.ConnRefused {
-		t.Errorf("nobody listens: got %v", got)
+		t.Errorf("closed port: got %v, want ConnRefused", got)
 	}
 }
 

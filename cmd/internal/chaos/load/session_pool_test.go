@@ -9,10 +9,10 @@ func TestBoard(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var b sessionPool
 	if _, ok := b.pickForReader(random); ok {
-		t.Error("an empty board gave a session")
+		t.Error("pickForReader returned a session from an empty pool")
 	}
 	if _, ok := b.takeForLogout(random); ok {
-		t.Error("an empty board gave a session to end")
+		t.Error("takeForLogout returned a session from an empty pool")
 	}
 	const made = 3 * maxLoggedOut
 	for n := range made {
@@ -25,24 +25,24 @@ func TestBoard(t *testing.T) {
 	for range made {
 		s, ok := b.takeForLogout(random)
 		if !ok || !alive[s.number] {
-			t.Fatalf("take gave %v, %v", s, ok)
+			t.Fatalf("takeForLogout returned %v, %v; want an active session", s, ok)
 		}
 		delete(alive, s.number)
 		b.markLoggedOut(s)
-		// Of those that a watcher sees the one that ended last is among the most.
+		// The ring of logged-out sessions, from which watchers pick, must contain the latest logout.
 		if last := b.loggedOut[(b.next-1+len(b.loggedOut))%len(b.loggedOut)]; last != s {
-			t.Fatalf("the one that ended last is %v, want %v", last, s)
+			t.Fatalf("the latest logged-out session is %v, want %v", last, s)
 		}
 		for range 20 {
 			if s, ok := b.pickForWatcher(random); !ok || s.number >= made {
-				t.Fatalf("watch gave %v, %v", s, ok)
+				t.Fatalf("pickForWatcher returned %v, %v; want a session from the pool", s, ok)
 			}
 		}
 	}
 	if _, ok := b.takeForLogout(random); ok {
-		t.Error("more was taken than was posted")
+		t.Error("takeForLogout returned more sessions than were added")
 	}
 	if len(b.loggedOut) != maxLoggedOut || len(b.all) != made || len(b.active) != 0 {
-		t.Errorf("%d ended, %d alive, %d of all", len(b.loggedOut), len(b.active), len(b.all))
+		t.Errorf("the pool has %d logged-out, %d active and %d total sessions; want maxLoggedOut, 0 and all that were added", len(b.loggedOut), len(b.active), len(b.all))
 	}
 }
