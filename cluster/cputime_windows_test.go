@@ -7,6 +7,6 @@ import (
 
 func cpu(tb testing.TB) time.Duration {
 	tb.Helper()
-	tb.Skip("asks the system as Unix does")
+	tb.Skip("measuring CPU time needs getrusage, which Windows lacks")
 	return 0
 }

@@ -12,15 +12,16 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// deaths is how many of each kind are timed.
+// deaths is the number of crashes that are timed for each case.
 const deaths = 6
 
-// TestDeathIsNoticed in bounded time, and is logged as one. docs/performance.md has figures.
+// TestDeathIsNoticed checks that a crash is detected in bounded time, and is logged as a death.
+// docs/performance.md has the measured times.
 func TestDeathIsNoticed(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		members int
-		calm    time.Duration // before the death: for 30 s memberlist counts the names of the dead
+		calm    time.Duration // wait before the crash; memberlist counts dead members for 30 s
 		within  time.Duration
 	}{
 		{"2 members", 2, 40 * time.Second, 5 * time.Second},
@@ -47,15 +48,15 @@ func TestDeathIsNoticed(t *testing.T) {
 					time.Sleep(time.Second)
 					for _, r := range rest {
 						if r.log.count("member dead", string(dead.id)) != 1 || r.log.count("member left") != 0 {
-							t.Errorf("%s does not log the death as one", r.id)
+							t.Errorf("%s must log \"member dead\" once, and never \"member left\"", r.id)
 						}
 					}
 				})
 			}
 			slices.Sort(took)
-			t.Logf("dead to all after %v to %v, median %v", took[0], took[len(took)-1], took[len(took)/2])
+			t.Logf("all members detected the crash after %v to %v, median %v", took[0], took[len(took)-1], took[len(took)/2])
 			if took[0] < time.Second {
-				t.Errorf("dead after %v: too soon for a suspicion", took[0])
+				t.Errorf("declared dead after %v, too soon for the suspicion timeout to have passed", took[0])
 			}
 		})
 	}
@@ -78,7 +79,7 @@ func TestLeaveIsToldFromDeath(t *testing.T) {
 			return agree(rest...)()
 		})
 		if draining != [2]bool{true, true} {
-			t.Errorf("seen as draining before it went: %v", draining)
+			t.Errorf("the other members saw the member as draining before it left: %v, want both true", draining)
 		}
 		if err := <-done; err != nil {
 			t.Error(err)
@@ -88,22 +89,22 @@ func TestLeaveIsToldFromDeath(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		for _, r := range rest {
 			if r.log.count("member left", string(leaver.id)) != 1 || r.log.count("member dead") != 0 {
-				t.Errorf("%s does not log the leave as one", r.id)
+				t.Errorf("%s must log \"member left\" once, and never \"member dead\"", r.id)
 			}
 		}
 		if err := leaver.Leave(w.t.Context()); err == nil {
-			t.Error("left twice")
+			t.Error("a second Leave succeeded, want an error")
 		}
 	})
 }
 
-// TestSplitHeals, also when it lasts longer than memberlist remembers the dead.
+// TestSplitHeals checks that a partition heals, even if it lasts longer than memberlist remembers dead members.
 func TestSplitHeals(t *testing.T) {
 	for _, lasts := range []time.Duration{10 * time.Second, 2 * time.Minute} {
 		t.Run(lasts.String(), func(t *testing.T) {
 			inBubble(t, func(w *world) {
-				// The seed is a name that nobody can look up any more when the
-				// split heals: what is left are the addresses that each knew.
+				// The seed's name no longer resolves when the partition heals, so the members must reconnect with
+				// the addresses that they remember.
 				var mu sync.Mutex
 				found := []string{"10.0.0.1"}
 				var runs []*run
@@ -139,26 +140,27 @@ func TestSplitHeals(t *testing.T) {
 	}
 }
 
-// TestAddressChange: a member comes back elsewhere, with its data folder.
+// TestAddressChange checks that a member that restarts at a new address with the same data directory replaces its
+// old process in the view.
 func TestAddressChange(t *testing.T) {
 	inBubble(t, func(w *world) {
 		runs := w.form(3)
 		w.kill(runs[2])
 		again := w.start(9, func(c *cluster.Config) { c.Self.Store = "store-3" })
-		// At once, not when the earlier process is dead to gossip.
+		// The view must change immediately, before gossip declares the old process dead.
 		w.until(time.Second, "the new one in place of the old", agree(runs[0], runs[1], again))
 		time.Sleep(20 * time.Second)
 		if !agree(runs[0], runs[1], again)() {
 			t.Error("the view changed again")
 		}
 		if n := runs[0].log.count("member superseded", string(runs[2].id)); n != 1 {
-			t.Errorf("superseded %d times", n)
+			t.Errorf("\"member superseded\" was logged %d times, want once", n)
 		}
 	})
 }
 
-// TestReturnAtSameAddress: a new process has the address of one that gossip
-// does not yet know to be dead.
+// TestReturnAtSameAddress checks that a new process replaces the old one at the same address, before gossip has
+// declared the old one dead.
 func TestReturnAtSameAddress(t *testing.T) {
 	inBubble(t, func(w *world) {
 		runs := w.form(3)
@@ -174,7 +176,7 @@ func TestReturnAtSameAddress(t *testing.T) {
 	})
 }
 
-// The new process looks older than the one that it replaces, until it is heard from.
+// With its clock set back, the new process looks older than the one that it replaces, until a peer hears from it.
 func TestRestartWithClockSetBack(t *testing.T) {
 	for name, limit := range map[string]time.Duration{"probe": 1500 * time.Millisecond, "request": 0} {
 		inBubble(t, func(w *world) {
@@ -194,8 +196,8 @@ func TestRestartWithClockSetBack(t *testing.T) {
 	}
 }
 
-// TestFind: who met a stranger at a member's address knows at once who that is, also when
-// nobody else can tell.
+// TestFind checks that Find immediately discovers a new process at a member's address, even if no other member
+// knows it.
 func TestFind(t *testing.T) {
 	inBubble(t, func(w *world) {
 		runs := w.form(2)
@@ -203,13 +205,13 @@ func TestFind(t *testing.T) {
 		runs[1] = w.start(2, func(c *cluster.Config) { c.Seeds = nil })
 		runs[0].Find(runs[1].host.Addr(port))
 		if took := w.until(time.Second, "the new one in place of the old", agree(runs...)); took > 50*time.Millisecond {
-			t.Errorf("found after %v", took)
+			t.Errorf("the new process was found after %v, want at most 50ms", took)
 		}
 	})
 }
 
-// TestFormerMembersAreSought: two processes without seeds, or whose seed is gone for good,
-// find each other by what one of them knows of the cluster from before.
+// TestFormerMembersAreSought checks that two processes without a reachable seed find each other through the former
+// peers that one of them remembers.
 func TestFormerMembersAreSought(t *testing.T) {
 	inBubble(t, func(w *world) {
 		alone := func(c *cluster.Config) { c.Seeds = nil }
@@ -219,24 +221,24 @@ func TestFormerMembersAreSought(t *testing.T) {
 	})
 }
 
-// TestCloseDoesNotWaitForAPeer that is silent in the middle of an exchange.
+// TestCloseDoesNotWaitForAPeer checks that Close returns promptly while a peer is silent during a state exchange.
 func TestCloseDoesNotWaitForAPeer(t *testing.T) {
 	inBubble(t, func(w *world) {
 		silent, err := w.net.Host(host(2)).Listen(port)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer silent.Close() //nolint:errcheck // of a listener in memory
+		defer silent.Close() //nolint:errcheck // the listener is in memory
 		r := w.start(1)
 		conn, err := silent.Accept()
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer conn.Close() //nolint:errcheck // of a stream in memory
+		defer conn.Close() //nolint:errcheck // the stream is in memory
 		began := time.Now()
 		closeRun(t, r)
 		if took := time.Since(began); took > 100*time.Millisecond {
-			t.Errorf("closed after %v", took)
+			t.Errorf("Close took %v, want at most 100ms", took)
 		}
 	})
 }

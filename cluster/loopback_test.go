@@ -16,8 +16,7 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// onLoopback starts members on real sockets, over real links. Each is to be
-// closed before its link.
+// onLoopback starts members on real sockets, over real links. The caller must close each member before its link.
 func onLoopback(tb testing.TB, n int) ([]*cluster.Membership, []*link.Link) {
 	tb.Helper()
 	log := slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelInfo}))
@@ -53,7 +52,7 @@ func onLoopback(tb testing.TB, n int) ([]*cluster.Membership, []*link.Link) {
 	return members, links
 }
 
-// samePort opens a TCP and a UDP port of the same number.
+// samePort opens a TCP listener and a UDP socket with the same port number.
 func samePort(tb testing.TB) (net.Listener, net.PacketConn) {
 	tb.Helper()
 	for range 20 {
@@ -101,13 +100,13 @@ func TestOnLoopback(t *testing.T) {
 			t.Error(err)
 		}
 		if err := m.Close(); err != nil {
-			t.Errorf("closed again: %v", err)
+			t.Errorf("second Close: %v", err)
 		}
 		if err := links[i].Close(); err != nil {
 			t.Error(err)
 		}
 	}
-	// memberlist's probes in the air take up to half a second.
+	// memberlist's pending probes take up to half a second to finish.
 	err := goleak.Find(others)
 	for deadline := time.Now().Add(5 * time.Second); err != nil && time.Now().Before(deadline); {
 		err = goleak.Find(others)
@@ -117,8 +116,8 @@ func TestOnLoopback(t *testing.T) {
 	}
 }
 
-// BenchmarkIdle is what membership costs a process that does nothing else:
-// milliseconds of CPU a second and member, TLS included.
+// BenchmarkIdle measures the cost of membership in an idle process, in milliseconds of CPU time per second and
+// member, including TLS.
 func BenchmarkIdle(b *testing.B) {
 	for _, n := range []int{3, 5} {
 		b.Run(fmt.Sprintf("%d members", n), func(b *testing.B) {

@@ -13,7 +13,7 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// tableOf is a table without gossip, and how a node gets into it.
+// tableOf returns a member table without gossip, and a function that adds node n to it.
 func tableOf(t *testing.T) (*memberTable, func(n int) error) {
 	t.Helper()
 	self := sample()
@@ -42,21 +42,22 @@ func TestMembersAreBounded(t *testing.T) {
 		}
 	}
 	if err := join(MaxMembers); err == nil || !strings.Contains(err.Error(), "the limit of 64 members is reached") {
-		t.Errorf("one too many: %v", err)
+		t.Errorf("joining a full table: got %v, want the member limit error", err)
 	}
 	if err := join(0); err != nil {
-		t.Errorf("one that is known: %v", err)
+		t.Errorf("a known member was rejected by the full table: %v", err)
 	}
 	if n := tab.latest().view.Len(); n != MaxMembers {
-		t.Errorf("%d members", n)
+		t.Errorf("the view has %d members, want MaxMembers", n)
 	}
 	tab.NotifyLeave(&memberlist.Node{Name: "0"})
 	if err := join(MaxMembers); err != nil {
-		t.Errorf("after one is gone: %v", err)
+		t.Errorf("joining after a member has left: %v", err)
 	}
 }
 
-// TestTheDeadAreForgotten after some days, and when there are too many.
+// TestTheDeadAreForgotten checks that the addresses of dead members are dropped after three days, and when there
+// are too many.
 func TestTheDeadAreForgotten(t *testing.T) {
 	tab, join := tableOf(t)
 	for n := range 3 * MaxMembers {
@@ -70,11 +71,11 @@ func TestTheDeadAreForgotten(t *testing.T) {
 		t.Errorf("%d addresses, want the last %d", n, MaxMembers)
 	}
 	if n := len(tab.lostAddresses(now.Add(rejoinPeriod + time.Hour))); n != 0 {
-		t.Errorf("%d addresses after three days", n)
+		t.Errorf("%d addresses remain after three days, want 0", n)
 	}
 }
 
-// TestCallbacksDoNotWait: nobody reads the log lines.
+// TestCallbacksDoNotWait checks that memberlist's callbacks do not block when nothing drains the log queue.
 func TestCallbacksDoNotWait(t *testing.T) {
 	tab, join := tableOf(t)
 	for n := range 2 * maxQueuedLines {
@@ -84,6 +85,6 @@ func TestCallbacksDoNotWait(t *testing.T) {
 		tab.NotifyLeave(&memberlist.Node{Name: fmt.Sprint(n)})
 	}
 	if n := tab.latest().view.Len(); n != 1 {
-		t.Errorf("%d members", n)
+		t.Errorf("the view has %d members, want 1", n)
 	}
 }

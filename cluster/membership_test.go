@@ -48,10 +48,10 @@ func TestAnnounce(t *testing.T) {
 		})
 		before := runs[0].View()
 		if err := runs[0].Announce(func(m *placement.Member) { m.Name = strings.Repeat("n", 64) }); err == nil {
-			t.Error("a name of 64 bytes was announced")
+			t.Error("Announce accepted a name of 64 bytes")
 		}
 		if runs[0].View().Version != before.Version {
-			t.Error("a refused change made a view")
+			t.Error("a rejected announcement created a new view")
 		}
 	})
 }
@@ -74,7 +74,7 @@ func TestSyncReachesEveryMember(t *testing.T) {
 	})
 }
 
-// TestAnnounceDuringLeave waits its turn.
+// TestAnnounceDuringLeave checks that Announce and a concurrent Leave both succeed.
 func TestAnnounceDuringLeave(t *testing.T) {
 	inBubble(t, func(w *world) {
 		runs := w.form(3)
@@ -114,10 +114,10 @@ func TestWatchGivesTheLatest(t *testing.T) {
 		cancel()
 		<-ended
 		if last != 5 || len(versions) < 2 || versions[0] != 1 || !slices.IsSorted(versions) || len(slices.Compact(versions)) != len(versions) {
-			t.Errorf("watched versions %v, the last with %d members", versions, last)
+			t.Errorf("watched versions %v, the last with %d members; want increasing versions from 1, and 5 members at the end", versions, last)
 		}
 		if len(versions) >= 5 {
-			t.Errorf("a slow watcher was shown %d views", len(versions))
+			t.Errorf("a slow watcher received %d views, want it to skip some", len(versions))
 		}
 	})
 }
@@ -135,12 +135,13 @@ func TestWatchEndsWithClose(t *testing.T) {
 		closeRun(t, r)
 		<-ended
 		if err := r.Announce(func(*placement.Member) {}); err == nil {
-			t.Error("announced after Close")
+			t.Error("Announce succeeded after Close")
 		}
 	})
 }
 
-// TestSeedNamesAreLookedUpAnew: the name of a seed leads nowhere at first.
+// TestSeedNamesAreLookedUpAnew checks that a seed's name is resolved again after it first resolved to an unused
+// address.
 func TestSeedNamesAreLookedUpAnew(t *testing.T) {
 	inBubble(t, func(w *world) {
 		var mu sync.Mutex
@@ -158,12 +159,12 @@ func TestSeedNamesAreLookedUpAnew(t *testing.T) {
 		})
 		time.Sleep(5 * time.Second)
 		if !b.sees(b) {
-			t.Fatal("b met somebody at an address where nobody is")
+			t.Fatal("b sees another member, although its seed resolves to an unused address")
 		}
 		mu.Lock()
 		found = []string{"10.0.0.2", "10.0.0.1"}
 		if lookups < 4 {
-			t.Errorf("%d lookups in 5 s", lookups)
+			t.Errorf("%d lookups in 5 s, want at least 4", lookups)
 		}
 		mu.Unlock()
 		w.until(5*time.Second, "met", agree(a, b))

@@ -59,10 +59,10 @@ func TestEpochIsGossipedWithAndWithoutZone(t *testing.T) {
 	}
 }
 
-// TestRecordIsNeverTooLong: memberlist panics at 513 bytes.
+// TestRecordIsNeverTooLong checks that encoded metadata never exceeds 512 bytes, above which memberlist panics.
 func TestRecordIsNeverTooLong(t *testing.T) {
 	if maxMetadataSize > memberlist.MetaMaxSize {
-		t.Fatalf("a record may have %d bytes, memberlist takes %d", maxMetadataSize, memberlist.MetaMaxSize)
+		t.Fatalf("metadata may have %d bytes, but memberlist accepts only %d", maxMetadataSize, memberlist.MetaMaxSize)
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		text := func(name string, upTo int) string {
@@ -76,12 +76,12 @@ func TestRecordIsNeverTooLong(t *testing.T) {
 		b, err := r.encode()
 		if err != nil {
 			if !errors.Is(err, errMetadata) || b != nil {
-				t.Fatalf("%d bytes and %v", len(b), err)
+				t.Fatalf("encode returned %d bytes and %v, want no bytes and errMetadata", len(b), err)
 			}
 			return
 		}
 		if len(b) > maxMetadataSize {
-			t.Fatalf("%d bytes", len(b))
+			t.Fatalf("encoded %d bytes, more than maxMetadataSize", len(b))
 		}
 	})
 }
@@ -139,7 +139,7 @@ func TestRecordRefused(t *testing.T) {
 			r := sample()
 			c.spoil(&r)
 			if _, err := r.encode(); err == nil || !errors.Is(err, errMetadata) || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("got %v, want one with %q", err, c.want)
+				t.Errorf("got %v, want errMetadata with %q", err, c.want)
 			}
 		})
 	}
@@ -152,12 +152,12 @@ func TestRecordCutShort(t *testing.T) {
 	}
 	for n := range b {
 		if _, err := decodeMetadata("id", b[:n]); !errors.Is(err, errMetadata) {
-			t.Errorf("%d of %d bytes: %v", n, len(b), err)
+			t.Errorf("decoding %d of %d bytes: got %v, want errMetadata", n, len(b), err)
 		}
 	}
 	b[0]++
 	if _, err := decodeMetadata("id", b); !errors.Is(err, errMetadata) {
-		t.Errorf("version %d: %v", b[0], err)
+		t.Errorf("decoding version %d: got %v, want errMetadata", b[0], err)
 	}
 }
 
@@ -179,15 +179,15 @@ func FuzzRecord(f *testing.F) {
 			t.Fatalf("decoded %+v, which cannot be encoded: %v", r, err)
 		}
 		if len(again) > maxMetadataSize || len(again) > len(b) {
-			t.Fatalf("%d bytes became %d", len(b), len(again))
+			t.Fatalf("%d bytes grew to %d when encoded again", len(b), len(again))
 		}
 		if twice, err := decodeMetadata(id, again); err != nil || twice != r {
-			t.Fatalf("%+v became %+v, %v", r, twice, err)
+			t.Fatalf("%+v changed in a round trip to %+v, %v", r, twice, err)
 		}
 	})
 }
 
-// TestRecordFormat is the example of DESIGN.md.
+// TestRecordFormat checks the encoding of the example in DESIGN.md.
 func TestRecordFormat(t *testing.T) {
 	r := metadata{oldestProtocol: 1, started: time.Unix(1, 0), member: placement.Member{ID: "x", Store: "s1", Name: "a", Address: "h:1", Expect: 3, Protocol: 1}}
 	b, err := r.encode()

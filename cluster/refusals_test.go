@@ -25,7 +25,7 @@ func TestWrongKeyIsRefused(t *testing.T) {
 		for _, r := range []*run{runs[0], stranger} {
 			n := r.log.count("o installed keys could decrypt")
 			if n == 0 || n > 6 {
-				t.Errorf("%s logs it %d times in 30 s", r.id, n)
+				t.Errorf("%s logged the decryption error %d times in 30 s, want 1 to 6", r.id, n)
 			}
 		}
 	})
@@ -35,8 +35,8 @@ func ofCluster(id byte) func(*cluster.Config) {
 	return func(c *cluster.Config) { c.Self.Cluster = [16]byte{id} }
 }
 
-// TestClustersNeverMerge: two clusters with one secret, pointed at each other,
-// and a newcomer that has met both.
+// TestClustersNeverMerge checks that two clusters with the same secret stay separate, although one uses the other
+// as a seed and a new member contacts both.
 func TestClustersNeverMerge(t *testing.T) {
 	inBubble(t, func(w *world) {
 		var one, two []*run
@@ -58,8 +58,8 @@ func TestClustersNeverMerge(t *testing.T) {
 				}
 			}
 		}
-		// The newcomer is told by those it sees which cluster it is in now. To
-		// the others it is a stranger from then on.
+		// The new member adopts the cluster ID of the members that it sees. From then on, the other cluster
+		// rejects it.
 		var learnt [16]byte
 		for _, m := range newcomer.View().Members() {
 			if m.Cluster != [16]byte{} {
@@ -92,12 +92,12 @@ func TestIncompatibleProtocolIsRefused(t *testing.T) {
 		newer := w.start(3, func(c *cluster.Config) { c.Self.Protocol, c.OldestProtocol = 3, 2 })
 		older := w.start(4, func(c *cluster.Config) { c.Self.Protocol, c.OldestProtocol = 2, 1 })
 		time.Sleep(5 * time.Second)
-		// older speaks with both sides, which do not speak with each other.
+		// older supports both protocols. The other members have no protocol in common across the two sides.
 		if !runs[0].sees(runs[0], runs[1], older) || !runs[1].sees(runs[0], runs[1], older) {
-			t.Error("a member of protocol 1 does not see just those of protocol 1 and 1 to 2")
+			t.Error("a protocol 1 member must see exactly the members that support protocol 1")
 		}
 		if !newer.sees(older, newer) || !older.sees(runs[0], runs[1], older, newer) {
-			t.Error("a member of protocol 2 does not see just those that it can speak with")
+			t.Error("a protocol 2 member must see exactly the members with which it has a protocol in common")
 		}
 		for _, r := range []*run{runs[0], newer} {
 			if r.log.count("member refused", "supports protocol") == 0 {
@@ -107,8 +107,8 @@ func TestIncompatibleProtocolIsRefused(t *testing.T) {
 	})
 }
 
-// TestManyMembers: with metadata as long as it may be. Gossip alone may miss
-// somebody; the exchange of states every ten seconds does not.
+// TestManyMembers checks that 20 members with very long metadata form a cluster. Gossip alone may miss a member,
+// but the full state exchange every ten seconds does not.
 func TestManyMembers(t *testing.T) {
 	inBubble(t, func(w *world) {
 		var runs []*run

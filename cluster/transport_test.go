@@ -16,7 +16,7 @@ import (
 	"sojourn/cluster/simnet"
 )
 
-// heavy is a delegate with as much state of its own as it is told to have.
+// heavy is a memberlist delegate that sends a given local state, and records the remote state that it receives.
 type heavy struct {
 	*memberTable
 	state []byte
@@ -33,8 +33,8 @@ func (h *heavy) MergeRemoteState(b []byte, _ bool) {
 	h.got = bytes.Clone(b)
 }
 
-// TestLargeStates: whole states of 64 KiB each way go through a stream, which
-// is more than 64 members make.
+// TestLargeStates checks that a stream carries a full state of 64 KiB in each direction, which is more than 64
+// members produce.
 func TestLargeStates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := simnet.New(1, simnet.Options{Latency: time.Millisecond})
@@ -75,7 +75,7 @@ func TestLargeStates(t *testing.T) {
 		for i, end := range ends {
 			end.mu.Lock()
 			if !bytes.Equal(end.got, ends[1-i].state) {
-				t.Errorf("end %d got %d bytes, not what the other sent", i, len(end.got))
+				t.Errorf("member %d received %d bytes that differ from the state that its peer sent", i, len(end.got))
 			}
 			end.mu.Unlock()
 			if err := lists[i].Shutdown(); err != nil {
@@ -86,8 +86,8 @@ func TestLargeStates(t *testing.T) {
 	})
 }
 
-// TestSlowLogDoesNotHoldGossip: a log that never takes a line blocks nobody
-// who has one to write.
+// TestSlowLogDoesNotHoldGossip checks that adding lines to the log queue does not block while the log's writer is
+// stuck.
 func TestSlowLogDoesNotHoldGossip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
@@ -124,7 +124,7 @@ func TestMemberlistsLinesBecomeOurs(t *testing.T) {
 				}
 				return a
 			}})))
-			for range 3 { // once a minute
+			for range 3 { // a repeated line is logged only once a minute
 				if k, err := n.Write([]byte(c.line)); k != len(c.line) || err != nil {
 					t.Fatal(k, err)
 				}

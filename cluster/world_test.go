@@ -20,14 +20,14 @@ import (
 
 const port = 8700
 
-// world is a simulated network with members on it. It lives in a bubble.
+// world is a simulated network with members, inside a synctest bubble.
 type world struct {
 	t    *testing.T
 	net  *simnet.Network
 	runs int
 }
 
-// run is one run of a member's process.
+// run is one process of a member, from start to exit.
 type run struct {
 	*cluster.Membership
 	id   placement.MemberID
@@ -38,8 +38,8 @@ type run struct {
 func inBubble(t *testing.T, f func(w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		// After the members are closed memberlist's probes in the air run out:
-		// the bubble fails for a goroutine that stays.
+		// Wait for memberlist's pending probes after the members are closed, because synctest fails the test if a
+		// goroutine remains.
 		t.Cleanup(func() { time.Sleep(5 * time.Second) })
 		w := &world{t: t, net: simnet.New(1, simnet.Options{Latency: time.Millisecond, Jitter: time.Millisecond})}
 		for n := 1; n <= 2*cluster.MaxMembers; n++ {
@@ -53,7 +53,7 @@ func host(n int) string { return fmt.Sprintf("m%d", n) }
 
 func key(b byte) []byte { return slices.Repeat([]byte{b}, cluster.KeySize) }
 
-// start begins a run on the host 10.0.0.<n>; the seeds are the hosts 1 to 3.
+// start starts a member on host 10.0.0.<n>, with hosts 1 to 3 as its seeds.
 func (w *world) start(n int, options ...func(*cluster.Config)) *run {
 	w.t.Helper()
 	w.runs++
@@ -95,7 +95,7 @@ func closeRun(t *testing.T, r *run) {
 	}
 }
 
-// kill ends a run as kill -9 does.
+// kill stops a member as kill -9 would.
 func (w *world) kill(r *run) {
 	r.host.Crash()
 	_ = r.Close()
@@ -109,20 +109,20 @@ func seeds(hosts ...int) []string {
 	return out
 }
 
-// until waits for a condition in virtual time and says how long it took.
+// until waits for a condition in virtual time, and returns how long that took.
 func (w *world) until(limit time.Duration, what string, holds func() bool) time.Duration {
 	w.t.Helper()
 	began := time.Now()
 	for !holds() {
 		if time.Since(began) > limit {
-			w.t.Fatalf("after %v: not %s", limit, what)
+			w.t.Fatalf("timed out after %v waiting for: %s", limit, what)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
 	return time.Since(began)
 }
 
-// sees says whether exactly these runs are in r's view.
+// sees reports whether r's view contains exactly these runs.
 func (r *run) sees(runs ...*run) bool {
 	if r.View().Len() != len(runs) {
 		return false
@@ -159,7 +159,7 @@ func (w *world) form(n int) []*run {
 	return runs
 }
 
-// journal keeps a log for the test to read.
+// journal records log lines for the test to inspect.
 type journal struct {
 	out io.Writer
 
@@ -178,7 +178,7 @@ func (j *journal) Write(b []byte) (int, error) {
 	return j.out.Write(b)
 }
 
-// count is the number of lines with all the given texts.
+// count returns the number of log lines that contain all the given texts.
 func (j *journal) count(texts ...string) int {
 	j.mu.Lock()
 	defer j.mu.Unlock()

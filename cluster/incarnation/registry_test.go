@@ -23,7 +23,7 @@ func TestFolder(t *testing.T) {
 		t.Helper()
 		next, changed := f.Register(id, noon)
 		if changed != want {
-			t.Errorf("begin %s: changed %t", id, changed)
+			t.Errorf("Register(%s): changed is %t, want the opposite", id, changed)
 		}
 		f = next
 	}
@@ -31,7 +31,7 @@ func TestFolder(t *testing.T) {
 		t.Helper()
 		next, changed := f.Retire(id, noon)
 		if changed != want {
-			t.Errorf("retire %s: changed %t", id, changed)
+			t.Errorf("Retire(%s): changed is %t, want the opposite", id, changed)
 		}
 		f = next
 	}
@@ -42,7 +42,7 @@ func TestFolder(t *testing.T) {
 			over = append(over, string(r.ID))
 		}
 		if got := string(f.Current) + "|" + strings.Join(over, ","); got != want {
-			t.Errorf("%s, want %s", got, want)
+			t.Errorf("current|retired is %s, want %s", got, want)
 		}
 	}
 	state("|")
@@ -51,45 +51,46 @@ func TestFolder(t *testing.T) {
 	state("a|")
 	begin("b", true) // a was killed
 	state("b|a")
-	begin("a", false) // and does not come back
+	begin("a", false) // a retired process cannot register again
 	state("b|a")
 	retire("a", false)
 	retire("", false)
-	retire("b", true) // in order
+	retire("b", true) // graceful shutdown
 	state("|a,b")
 	begin("b", false)
 	begin("c", true)
 	state("c|a,b")
-	retire("x", true) // of a folder that was restored from a backup
+	retire("x", true) // unknown process, as after a restore from a backup
 	state("c|a,b,x")
 }
 
-// TestRetiredRunsAreForgotten: after a day, and the oldest of too many.
+// TestRetiredRunsAreForgotten checks that retired processes are dropped after a day, and that the oldest are
+// dropped when there are too many.
 func TestRetiredRunsAreForgotten(t *testing.T) {
 	var f incarnation.Entry
 	for i := range incarnation.MaxRetired + 10 {
 		f, _ = f.Register(placement.MemberID(fmt.Sprint("run", i)), noon.Add(time.Duration(i)*time.Minute))
 	}
 	if len(f.Retired) != incarnation.MaxRetired || f.IsRetired("run8") || !f.IsRetired("run9") || !f.IsRetired("run72") || f.IsRetired("run73") {
-		t.Errorf("%d runs are remembered, the first %v", len(f.Retired), f.Retired[0])
+		t.Errorf("%d retired processes are stored, starting with %v; want run9 to run72", len(f.Retired), f.Retired[0])
 	}
 	if len(f.Encode()) > 16<<10 {
-		t.Errorf("the document has %d bytes", len(f.Encode()))
+		t.Errorf("the document has %d bytes, want at most 16 KiB", len(f.Encode()))
 	}
 	f, _ = f.Retire("run73", noon.Add(2*time.Hour))
 	if f.IsStale(noon.Add(25 * time.Hour)) {
-		t.Error("stale though the last run ended less than a day ago")
+		t.Error("the entry is stale although its last process exited less than a day ago")
 	}
 	if !f.IsStale(noon.Add(27 * time.Hour)) {
-		t.Error("not stale after a day")
+		t.Error("the entry is not stale a day after its last process exited")
 	}
 	if f, _ = f.Register("late", noon.Add(27*time.Hour)); len(f.Retired) != 0 || f.IsStale(noon.Add(100*time.Hour)) {
-		t.Errorf("a day later: %+v", f)
+		t.Errorf("after registering a day later: got %+v, want no retired processes and an entry that is not stale", f)
 	}
 }
 
-// TestHistory: whatever happens, in whatever order, a run that is over is never
-// current again, at most one is current, and values are not shared.
+// TestHistory checks random sequences of Register and Retire. A retired process never becomes current again, at
+// most one process is current, and neither method modifies its receiver.
 func TestHistory(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var f incarnation.Entry
@@ -110,21 +111,21 @@ func TestHistory(t *testing.T) {
 					over[was] = true
 				}
 				if began == (over[id] || was == id) {
-					t.Fatalf("begin %s in %s: %t", id, before, began)
+					t.Fatalf("Register(%s) on %s: changed is %t, want the opposite", id, before, began)
 				}
 			}
 			if string(f.Encode()) != before {
-				t.Fatal("a value was changed")
+				t.Fatal("Register or Retire modified its receiver")
 			}
 			f = next
 			for id := range over {
 				if id != "" && (!f.IsRetired(id) || f.Current == id) {
-					t.Fatalf("%s is not over in %s", id, f.Encode())
+					t.Fatalf("%s is not retired in %s", id, f.Encode())
 				}
 			}
 			again, err := incarnation.Decode(f.Encode())
 			if err != nil || string(again.Encode()) != string(f.Encode()) {
-				t.Fatalf("%s became %s, %v", f.Encode(), again.Encode(), err)
+				t.Fatalf("%s changed in a round trip to %s, %v", f.Encode(), again.Encode(), err)
 			}
 		}
 	})
@@ -136,21 +137,20 @@ func TestCollect(t *testing.T) {
 	b, _ := incarnation.Entry{}.Register("b1", noon)
 	c, _ := incarnation.Entry{}.Register("c1", noon)
 	c, _ = c.Retire("c1", noon)
-	// An old backup may say that a run is current which another folder's
-	// document knows to be over.
+	// An entry from an old backup may list a process as current that another data directory's entry has retired.
 	d, _ := incarnation.Entry{}.Register("c1", noon)
 	r := incarnation.NewRegistry([]incarnation.Entry{b, a, c, d})
 	if got := r.Current(); !slices.Equal(got, []placement.MemberID{"a2", "b1"}) {
-		t.Errorf("current are %v", got)
+		t.Errorf("the current processes are %v, want a2 and b1", got)
 	}
 	for id, want := range map[placement.MemberID]bool{"a1": true, "a2": false, "b1": false, "c1": true, "x": false} {
 		if r.IsRetired(id) != want {
-			t.Errorf("%s is dead: %t", id, r.IsRetired(id))
+			t.Errorf("IsRetired(%s) = %t, want the opposite", id, r.IsRetired(id))
 		}
 	}
 	var none incarnation.Registry
 	if none.IsRetired("a1") || len(none.Current()) != 0 {
-		t.Error("an empty registry knows something")
+		t.Error("an empty registry reports a retired or current process")
 	}
 }
 
@@ -165,10 +165,10 @@ func TestFounding(t *testing.T) {
 		t.Errorf("decoded as %+v, %v", got, err)
 	}
 	if f.IsStale(noon.Add(15*time.Minute)) || !f.IsStale(noon.Add(16*time.Minute)) {
-		t.Error("kept for another time than the grace")
+		t.Error("a replica choice must become stale just over 10 minutes after it expires")
 	}
 	if id := incarnation.ReplicaChoiceID([16]byte{1, 15: 0xff}); id != "010000000000000000000000000000ff" {
-		t.Errorf("id %s", id)
+		t.Errorf("ReplicaChoiceID returned %s, want the login's ID in hex", id)
 	}
 }
 
@@ -190,7 +190,7 @@ func TestFormat(t *testing.T) {
 		"a time that is no time": `{"current":"a","since":"noon"}`,
 	} {
 		if _, err := incarnation.Decode([]byte(body)); !errors.Is(err, incarnation.ErrFormat) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want ErrFormat", name, err)
 		}
 	}
 	for name, body := range map[string]string{
@@ -202,7 +202,7 @@ func TestFormat(t *testing.T) {
 		"too many":  `{"set":["` + strings.Repeat(`a","`, 16) + `a"],"expires":"2026-03-01T12:05:00Z"}`,
 	} {
 		if _, err := incarnation.DecodeReplicaChoice([]byte(body)); !errors.Is(err, incarnation.ErrFormat) {
-			t.Errorf("founding, %s: %v", name, err)
+			t.Errorf("replica choice, %s: got %v, want ErrFormat", name, err)
 		}
 	}
 }
@@ -214,13 +214,13 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		if folder, err := incarnation.Decode(body); err == nil {
 			if !json.Valid(folder.Encode()) {
-				t.Errorf("%q is stored as %q", body, folder.Encode())
+				t.Errorf("%q is encoded as invalid JSON: %q", body, folder.Encode())
 			}
 			_, _ = folder.Register("self", noon)
 		}
 		if founding, err := incarnation.DecodeReplicaChoice(body); err == nil {
 			if again, err := incarnation.DecodeReplicaChoice(founding.Encode()); err != nil || len(again.Set) != len(founding.Set) {
-				t.Errorf("%q became %+v, %v", body, again, err)
+				t.Errorf("%q changed in a round trip to %+v, %v", body, again, err)
 			}
 		}
 	})

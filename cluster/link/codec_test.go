@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The examples of doc.go.
+// TestDocumentedBytes checks the encoding of the examples in doc.go.
 func TestDocumentedBytes(t *testing.T) {
 	tests := []struct {
 		name string
@@ -61,10 +61,10 @@ func TestBlocksSurviveTheWire(t *testing.T) {
 			rt.Fatal(err)
 		}
 		if got, err := decodePreambleResponse(append(b, later...)); err != nil || got != a {
-			rt.Fatalf("answer %+v came back as %+v, %v", a, got, err)
+			rt.Fatalf("response %+v came back as %+v, %v", a, got, err)
 		}
 		if rest, _ := io.ReadAll(r); string(rest) != "rest" {
-			rt.Fatalf("%q is left of what follows the answer", rest)
+			rt.Fatalf("the bytes after the response are %q, want them unread", rest)
 		}
 	})
 }
@@ -94,7 +94,7 @@ func TestFramesSurviveTheWire(t *testing.T) {
 			}
 		}
 		if _, err := readFrame(r, &head); !errors.Is(err, io.EOF) {
-			rt.Fatalf("after the last frame: %v", err)
+			rt.Fatalf("after the last frame: got %v, want EOF", err)
 		}
 	})
 }

@@ -26,7 +26,7 @@ func TestDerivedAuthorityIsOfTheSeedAlone(t *testing.T) {
 	}
 	second, err := deriveCA(ed25519.NewKeyFromSeed(seed(1)))
 	if err != nil || !bytes.Equal(first.Raw, second.Raw) {
-		t.Errorf("one seed, two authorities (%v)", err)
+		t.Errorf("the same seed produced two different CA certificates (%v)", err)
 	}
 	leaf := func(secret byte, member string) *x509.Certificate {
 		cert, err := x509.ParseCertificate(derived(t, secret, member).configs.server.Certificates[0].Certificate[0])
@@ -37,7 +37,7 @@ func TestDerivedAuthorityIsOfTheSeedAlone(t *testing.T) {
 	}
 	a, b := leaf(1, "a"), leaf(1, "a")
 	if bytes.Equal(a.RawSubjectPublicKeyInfo, b.RawSubjectPublicKeyInfo) {
-		t.Error("two runs share a key")
+		t.Error("two processes share a key")
 	}
 	if memberFromCert(a) != "a" {
 		t.Errorf("certificate names %q", memberFromCert(a))
@@ -46,9 +46,9 @@ func TestDerivedAuthorityIsOfTheSeedAlone(t *testing.T) {
 		t.Error(err)
 	}
 	if err := leaf(2, "a").CheckSignatureFrom(first); err == nil {
-		t.Error("another secret's certificate passes")
+		t.Error("the CA verifies a certificate that was derived from another secret")
 	}
-	// Members of all times and of clocks that were never set understand each other.
+	// Certificates must be valid at any time, even for a member whose clock was never set.
 	for _, now := range []time.Time{time.Unix(1, 0), time.Date(2999, 1, 1, 0, 0, 0, 0, time.UTC)} {
 		pool := x509.NewCertPool()
 		pool.AddCert(first)
@@ -72,13 +72,13 @@ func TestDerivedChecksItsInput(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			if _, err := DeriveCredentials(tt.seed, tt.member, tt.random); err == nil {
-				t.Error("accepted")
+				t.Error("DeriveCredentials accepted the invalid input")
 			}
 		})
 	}
 }
 
-// authority is an operator's PKI in a test.
+// authority is an operator's custom CA.
 type authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -106,7 +106,7 @@ func newAuthority(t *testing.T, name string) *authority {
 	return &authority{cert, key}
 }
 
-// issue writes a member's certificate, key and authorities into dir.
+// issue writes a member's certificate, its key and the CA certificate into dir.
 func (a *authority) issue(t *testing.T, dir string, change func(*x509.Certificate)) (cert, key, ca string) {
 	t.Helper()
 	priv, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -148,7 +148,7 @@ func TestFilesAreChecked(t *testing.T) {
 		name   string
 		change func(*x509.Certificate)
 		spoil  func(t *testing.T, dir string)
-		want   string // "" accepts
+		want   string // part of the error; empty if the files are valid
 	}{
 		{"good", nil, nil, ""},
 		{"bound to a member", func(c *x509.Certificate) { c.URIs = append(c.URIs, memberURI("m")) }, nil, ""},
@@ -225,20 +225,20 @@ func TestFilesAreReadAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := meet(a, b); err != nil {
-		t.Errorf("with a file half written: %v", err)
+		t.Errorf("connecting while the certificate file is half written: %v", err)
 	}
 	log.await(t, "level=WARN", "the previous certificates stay in use", "tls.crt")
 	next.issue(t, dir, nil)
 	if err := meet(b, a); err != nil {
-		t.Errorf("with the next authority: %v", err)
+		t.Errorf("connecting after the CA was replaced: %v", err)
 	}
 	stale := start(t, "stale", 1)
 	if err := meet(stale.Link, a); err == nil {
-		t.Error("a member of another authority is let in")
+		t.Error("a member with a certificate from another CA was accepted")
 	}
-	// The private key of a member's own certificate decides nothing without the name.
+	// Dialing a member with a certificate from another CA must fail too.
 	var down *DownError
 	if err := meet(a, stale.Link); !errors.As(err, &down) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want a DownError", err)
 	}
 }

@@ -18,11 +18,11 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// records is a log whose lines a test can look at.
+// records is a log whose lines a test can inspect.
 type records struct {
 	mu    sync.Mutex
 	lines []string
-	found chan struct{} // closed and renewed with each line
+	found chan struct{} // closed and replaced after each line
 }
 
 func newRecords() *records { return &records{found: make(chan struct{})} }
@@ -42,7 +42,7 @@ func (r *records) text() string {
 	return strings.Join(r.lines, "")
 }
 
-// await waits for a line that holds all the words.
+// await waits for a line that contains all the words.
 func (r *records) await(t testing.TB, words ...string) {
 	t.Helper()
 	late := time.After(10 * time.Second)
@@ -106,7 +106,7 @@ func start(t testing.TB, name string, secret byte) *member {
 		Listener: listen(t),
 		TLS:      derived(t, secret, name),
 		Member:   name,
-		Slow:     10, // a busy machine under the race detector; sim_test.go has the times
+		Slow:     10, // allows for a busy machine and the race detector; sim_test.go tests the timeouts
 		Log:      slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
 	if err != nil {
@@ -138,7 +138,7 @@ func TestCallAnswers(t *testing.T) {
 			t.Fatal(err)
 		}
 		if string(got) != "a:"+body {
-			t.Errorf("answer of %d bytes to %d", len(got), len(body))
+			t.Errorf("wrong response of %d bytes to a request of %d bytes", len(got), len(body))
 		}
 	}
 }
@@ -179,7 +179,7 @@ func TestStreams(t *testing.T) {
 		}
 		var timeout net.Error
 		if _, err := in.Read(got); !errors.As(err, &timeout) || !timeout.Timeout() {
-			t.Errorf("read past the deadline: %v", err)
+			t.Errorf("read past the deadline: got %v, want a timeout", err)
 		}
 		for _, c := range []net.Conn{in, out} {
 			if err := c.Close(); err != nil {

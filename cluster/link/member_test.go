@@ -10,9 +10,8 @@ import (
 	"sojourn/cluster/simnet"
 )
 
-// Who was started anew at an address is not taken for the process that was there
-// before, and is reached at once by who means it: also by a connection that the death
-// of the one before has left half open.
+// A new process at an address never receives calls for its predecessor. Calls for the new process reach it
+// immediately, even if the predecessor's crash has left a half-open connection.
 func TestOnlyWhoIsMeant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
@@ -22,7 +21,7 @@ func TestOnlyWhoIsMeant(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * freshConnAge)
-		n.Cut("a", "b") // so that a does not hear of the death
+		n.Cut("a", "b") // so that a does not notice the crash
 		n.Host("b").Crash()
 		after := simulateAs(t, n, "b", "b2", 1)
 		asked := 0
@@ -33,21 +32,21 @@ func TestOnlyWhoIsMeant(t *testing.T) {
 		successor := Member{"b2", address}
 		began := time.Now()
 		if _, err := a.Call(t.Context(), successor, 1, nil); err != nil || asked != 1 {
-			t.Errorf("a call to the successor: %v, its handler ran %d times", err, asked)
+			t.Errorf("call to the successor: error %v, its handler ran %d times; want no error and 1", err, asked)
 		}
 		if took := time.Since(began); took > 20*latency {
-			t.Errorf("the successor was reached after %v", took)
+			t.Errorf("the successor was reached after %v, want at most 10 round trips", took)
 		}
-		for _, wait := range []time.Duration{0, 2 * freshConnAge} { // by the connection at hand, and by a new one
+		for _, wait := range []time.Duration{0, 2 * freshConnAge} { // over the existing connection, and then over a new one
 			time.Sleep(wait)
 			_, err := a.Call(t.Context(), at("b"), 1, nil)
 			if wantDown(t, err); !errors.Is(err, ErrWrongMember) || asked != 1 {
-				t.Errorf("a call to the one before: %v, the successor's handler ran %d times", err, asked)
+				t.Errorf("call to the old process: error %v, the successor's handler ran %d times; want ErrWrongMember and 1", err, asked)
 			}
 		}
 		_, err := a.Dial(t.Context(), at("b"))
 		if wantDown(t, err); !errors.Is(err, ErrWrongMember) {
-			t.Errorf("a stream to the one before: %v", err)
+			t.Errorf("stream to the old process: got %v, want ErrWrongMember", err)
 		}
 		if _, err := a.Dial(t.Context(), successor); err != nil {
 			t.Errorf("a stream to the successor: %v", err)
@@ -56,6 +55,6 @@ func TestOnlyWhoIsMeant(t *testing.T) {
 			t.Error(err)
 		}
 		_, err = a.Call(t.Context(), Member{Addr: address}, 1, nil)
-		wantDown(t, err) // whoever names nobody means nobody
+		wantDown(t, err) // a call without a member ID matches no process
 	})
 }

@@ -27,7 +27,7 @@ func dialTCP(t *testing.T, addr string) net.Conn {
 	return conn
 }
 
-// wantShut checks that nothing but TLS comes from a connection before its end.
+// wantShut checks that the peer closes the connection without sending a preamble response.
 func wantShut(t *testing.T, conn net.Conn) {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
@@ -35,11 +35,11 @@ func wantShut(t *testing.T, conn net.Conn) {
 	}
 	got, err := io.ReadAll(conn)
 	if strings.Contains(string(got), magic) || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("answered %q, %v", got, err)
+		t.Errorf("read %q, %v; want the connection closed without a response", got, err)
 	}
 }
 
-// issued is a certificate of the authority of secret 1, changed before it is signed.
+// issued returns a certificate from the CA of secret 1. change edits the certificate before it is signed.
 func issued(t *testing.T, change func(*x509.Certificate)) tls.Certificate {
 	t.Helper()
 	key := ed25519.NewKeyFromSeed(seed(1))
@@ -76,7 +76,8 @@ func TestStrangersAreRefused(t *testing.T) {
 		{"certificate of another authority", func() *tls.Config {
 			c := good.Clone()
 			c.Certificates = derived(t, 2, "x").configs.client.Certificates
-			// An impostor sends it unasked; a proper client holds it back.
+			// Send the certificate as an impostor would. A normal client withholds it if the server asks for
+			// another CA.
 			cert := c.Certificates[0]
 			c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &cert, nil }
 			return c
@@ -112,7 +113,7 @@ func TestStrangersAreRefused(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			m := start(t, "m", 1)
 			m.Handle(1, func(context.Context, string, []byte) ([]byte, error) {
-				t.Error("a stranger's request was carried out")
+				t.Error("a request from an unauthenticated peer was executed")
 				return nil, nil
 			})
 			conn := dialTCP(t, m.addr())
@@ -125,7 +126,7 @@ func TestStrangersAreRefused(t *testing.T) {
 				wantShut(t, conn)
 			} else {
 				c := tls.Client(conn, tt.config())
-				_, _ = c.Write(p) // may fail, or not yet
+				_, _ = c.Write(p) // may fail now or only at the next read
 				wantShut(t, c)
 			}
 			m.log.await(t, append(tt.want, "level=WARN", "connection refused", "127.0.0.1")...)
@@ -133,7 +134,7 @@ func TestStrangersAreRefused(t *testing.T) {
 	}
 }
 
-// Members of two clusters that are pointed at each other: both say so.
+// When members with different cluster secrets connect, both sides log the failure.
 func TestOtherSecretIsLoggedOnBothSides(t *testing.T) {
 	a, b := start(t, "a", 1), start(t, "b", 2)
 	_, err := a.Call(t.Context(), b.who(), 1, nil)
@@ -144,8 +145,8 @@ func TestOtherSecretIsLoggedOnBothSides(t *testing.T) {
 	b.log.await(t, "level=WARN", "connection refused", "bad certificate", "same cluster secret")
 }
 
-// The client of TLS 1.3 is done before the server looks at its certificate: it
-// must still learn what was wrong with it, whatever it sends meanwhile.
+// In TLS 1.3, the client finishes its handshake before the server verifies the client certificate. The client must
+// still learn why its certificate was rejected, whatever it sends in the meantime.
 func TestDialerLearnsThatItsCertificateIsRefused(t *testing.T) {
 	m := start(t, "m", 1)
 	stranger := start(t, "s", 1)
@@ -156,14 +157,14 @@ func TestDialerLearnsThatItsCertificateIsRefused(t *testing.T) {
 		_, err := stranger.Call(t.Context(), m.who(), 1, nil)
 		wantDown(t, err)
 		if err == nil || !strings.Contains(err.Error(), "certificate required") {
-			t.Fatalf("got %v", err)
+			t.Fatalf("got %v, want a \"certificate required\" error", err)
 		}
 	}
 	stranger.log.await(t, "level=WARN", "mutual TLS authentication failed", "certificate required")
 	m.log.await(t, "level=WARN", "didn't provide a certificate")
 }
 
-// acceptor is the accepting side in the hands of a test.
+// acceptor starts a fake member that reads each preamble and then calls serve. It returns the member's address.
 func acceptor(t *testing.T, secret byte, name string, serve func(conn *tls.Conn)) string {
 	t.Helper()
 	ln := listen(t)
@@ -212,10 +213,10 @@ func TestAcceptorsAnswerIsChecked(t *testing.T) {
 			wantDown(t, err)
 			var refused *RefusedError
 			if errors.As(err, &refused) != (tt.want != 0) || refused != nil && refused.Reason != tt.want {
-				t.Errorf("got %v", err)
+				t.Errorf("wrong refusal reason: got %v", err)
 			}
 			if err != nil && strings.Contains(err.Error(), "\n") {
-				t.Errorf("control characters of a peer in %q", err)
+				t.Errorf("the error contains control characters from the peer: %q", err)
 			}
 			a.log.await(t, "level=WARN", addr)
 		})
@@ -253,11 +254,11 @@ func TestPreamblesAreJudged(t *testing.T) {
 			}
 			a, err := decodePreambleResponse(b)
 			if err != nil || a.refusal != tt.want || a.version != 1 || a.member != "m" || a.cluster != mine {
-				t.Errorf("got %+v, %v; want verdict %v", a, err, tt.want)
+				t.Errorf("got %+v, %v; want refusal %v", a, err, tt.want)
 			}
 			if tt.want != 0 {
 				level := "level=WARN"
-				if tt.want == RefusedKind { // a member that starts has no takers yet
+				if tt.want == RefusedKind { // normal while a member starts and has no listeners yet
 					level = "level=DEBUG"
 				}
 				m.log.await(t, level, "connection refused", "member="+tt.p.member, tt.want.String())
@@ -272,7 +273,7 @@ func TestPreamblesAreJudged(t *testing.T) {
 		wantDown(t, err)
 		var refused *RefusedError
 		if !errors.As(err, &refused) || refused.Reason != RefusedCluster {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want RefusedCluster", err)
 		}
 		a.log.await(t, "level=WARN", "connection refused by member", "member=b", "different cluster")
 		b.log.await(t, "level=WARN", "connection refused", "member=a", "different cluster")
@@ -300,15 +301,15 @@ func TestClusterLearntLater(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// What the old connection carries is finished; new calls say the new id.
+		// Calls on the old connection finish. New calls use a connection that presents the new cluster ID.
 		time.AfterFunc(100*time.Millisecond, func() { a.SetCluster([16]byte{1}) })
 		if got, err := a.Call(t.Context(), at("b"), 3, nil); err != nil || string(got) != "slow" {
-			t.Errorf("call from before the id: %q, %v", got, err)
+			t.Errorf("call that started before SetCluster: got %q, %v; want success", got, err)
 		}
 		time.Sleep(time.Second)
 		a.mu.Lock()
 		if len(a.conns) != 1 || len(a.peers) != 0 {
-			t.Errorf("%d connections and %d peers, want the stream alone", len(a.conns), len(a.peers))
+			t.Errorf("%d connections and %d peers, want only the Raft stream", len(a.conns), len(a.peers))
 		}
 		a.mu.Unlock()
 		again, err := a.Dial(t.Context(), at("b"))
@@ -318,11 +319,11 @@ func TestClusterLearntLater(t *testing.T) {
 		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
 			t.Fatal(err)
 		}
-		// b turns out to be of another cluster: it cuts off who has named one.
+		// b learns that it belongs to another cluster, and disconnects peers that have presented a different ID.
 		b.SetCluster([16]byte{2})
 		_, err = a.Call(t.Context(), at("b"), 1, nil)
 		if err == nil {
-			t.Error("member of another cluster answers")
+			t.Error("a call to a member of another cluster succeeded")
 		}
 		if _, err := again.Read(make([]byte, 1)); err == nil {
 			t.Error("stream to another cluster stays open")
@@ -357,7 +358,7 @@ func TestProbesAreNotWarnedOf(t *testing.T) {
 	}
 	m.log.await(t, "level=DEBUG", "closed during the handshake")
 	if strings.Contains(m.log.text(), "level=WARN") {
-		t.Error("a health check's connection is warned of")
+		t.Error("a health check's connection was logged as a warning")
 	}
 }
 
@@ -365,7 +366,7 @@ func TestStreamsThatNobodyTakes(t *testing.T) {
 	a, b := start(t, "a", 1), start(t, "b", 1)
 	ln := b.Listen(Gossip)
 	ended := make(chan error, acceptBacklog+1)
-	for range acceptBacklog + 1 { // which of them is one too many is the acceptor's choice
+	for range acceptBacklog + 1 { // the accepting side decides which stream exceeds the backlog
 		stream, err := a.DialGossip(t.Context(), b.addr())
 		if err != nil {
 			t.Fatal(err)
@@ -376,18 +377,18 @@ func TestStreamsThatNobodyTakes(t *testing.T) {
 		}()
 	}
 	if err := <-ended; !errors.Is(err, io.EOF) {
-		t.Errorf("stream over the bound: %v", err)
+		t.Errorf("stream beyond the backlog: got %v, want EOF", err)
 	}
 	b.log.await(t, "level=WARN", "not accepting this kind of connection")
 	if err := ln.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := ln.Accept(); !errors.Is(err, net.ErrClosed) {
-		t.Errorf("accepted after close: %v", err)
+		t.Errorf("Accept after Close: got %v, want ErrClosed", err)
 	}
 	_, err := a.DialGossip(t.Context(), b.addr())
 	var refused *RefusedError
 	if !errors.As(err, &refused) || refused.Reason != RefusedKind {
-		t.Errorf("after the taker closed: %v", err)
+		t.Errorf("dial after the listener was closed: got %v, want RefusedKind", err)
 	}
 }

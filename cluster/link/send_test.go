@@ -10,7 +10,7 @@ import (
 	"sojourn/cluster/simnet"
 )
 
-// sent is what came of a Send, and when.
+// sent is the result of a Send, and the time until it arrived.
 type sent struct {
 	body []byte
 	err  error
@@ -25,15 +25,15 @@ func (m *member) sends(limit time.Duration, service byte, body []byte) <-chan se
 	return told
 }
 
-// Who sends is told of the same as who calls, and waits for nothing.
+// Send reports the same results as Call, but to a callback and without blocking.
 func TestSend(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
 		const limit = time.Second
-		if got := <-a.sends(limit, 1, []byte("first")); got.err != nil || string(got.body) != "a:first" { // makes the connection
-			t.Errorf("%+v", got)
+		if got := <-a.sends(limit, 1, []byte("first")); got.err != nil || string(got.body) != "a:first" { // opens the connection
+			t.Errorf("first send: got %+v, want the echo", got)
 		}
 		if got := <-a.sends(limit, 1, []byte("next")); got.err != nil || string(got.body) != "a:next" || got.took != 2*latency {
-			t.Errorf("%+v", got)
+			t.Errorf("second send: got %+v, want the echo after one round trip", got)
 		}
 		got := <-a.sends(limit, 9, nil)
 		if wantDown(t, got.err); !errors.Is(got.err, ErrNoHandler) {
@@ -43,16 +43,16 @@ func TestSend(t *testing.T) {
 		if wantDown(t, got.err); !errors.Is(got.err, ErrTooLarge) {
 			t.Error(got.err)
 		}
-		got = <-a.sends(limit, 2, nil) // is never answered
+		got = <-a.sends(limit, 2, nil) // service 2 never responds
 		var remote *RemoteError
 		if !errors.As(got.err, &remote) && !errors.Is(got.err, context.DeadlineExceeded) || got.took < limit || got.took > limit+checkInterval {
-			t.Errorf("a call whose time is over: %+v", got)
+			t.Errorf("send that times out: got %+v, want an error at its deadline", got)
 		}
 
 		n.Cut("a", "b")
 		got = <-a.sends(limit, 1, nil)
 		if wantLost(t, got.err); !errors.Is(got.err, context.DeadlineExceeded) || got.took > limit+checkInterval {
-			t.Errorf("a call to who is out of reach: %+v", got)
+			t.Errorf("send to an unreachable member: got %+v, want DeadlineExceeded at its deadline", got)
 		}
 		n.Heal()
 		last := a.sends(time.Minute, 2, nil)
@@ -67,22 +67,23 @@ func TestSend(t *testing.T) {
 		}
 		got = <-a.sends(limit, 1, nil)
 		if wantDown(t, got.err); !errors.Is(got.err, ErrClosed) || got.took != 0 {
-			t.Errorf("after Close: %+v", got)
+			t.Errorf("send after Close: got %+v, want ErrClosed immediately", got)
 		}
 		if len(last) > 0 {
-			t.Error("told twice")
+			t.Error("the callback ran twice for one send")
 		}
 	})
 }
 
-// What can be answered at once is, in order; what cannot keeps nothing waiting.
+// An inline handler responds immediately and in order. A request that it declines goes to the normal handler, and
+// does not block later requests.
 func TestHandleAtOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T, _ *simnet.Network, a, b *member) {
 		release := make(chan struct{})
 		atOnce := func(from string, body []byte) ([]byte, bool) {
 			switch {
 			case from != "a":
-				t.Errorf("asked by %q", from)
+				t.Errorf("request from %q, want a", from)
 			case string(body) == "panic":
 				panic("the password is hunter2")
 			}
@@ -90,7 +91,7 @@ func TestHandleAtOnce(t *testing.T) {
 		}
 		b.HandleInline(3, atOnce)
 		b.Handle(3, func(_ context.Context, from string, body []byte) ([]byte, error) {
-			if answer, ok := atOnce(from, body); ok { // a ping stood behind the request
+			if answer, ok := atOnce(from, body); ok { // the inline handler is skipped if a ping was queued behind the request
 				return answer, nil
 			}
 			<-release
@@ -104,11 +105,11 @@ func TestHandleAtOnce(t *testing.T) {
 		}
 		var remote *RemoteError
 		if got := <-a.sends(time.Minute, 3, []byte("panic")); !errors.As(got.err, &remote) || remote.Text != "handler panicked" {
-			t.Errorf("%+v", got)
+			t.Errorf("got %+v, want the remote error \"handler panicked\"", got)
 		}
 		close(release)
 		if got := <-slow; got.err != nil || string(got.body) != "slower" {
-			t.Errorf("%+v", got)
+			t.Errorf("slow request: got %+v, want the normal handler's response", got)
 		}
 	})
 }

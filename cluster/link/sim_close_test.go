@@ -12,20 +12,21 @@ import (
 	"sojourn/cluster/simnet"
 )
 
-// A connection can be lost while requests wait to be written; those go once more.
+// If a connection is lost while requests are queued, the unwritten requests fail with errNotWritten, so that they
+// can be retried.
 func TestUnwrittenRequestsGoOnceMore(t *testing.T) {
 	c := newRPCClient("x", &stream{raw: discarded(t)}, 1, func() {})
 	errs := make(chan error)
 	for range 2 {
 		go func() {
-			_, err := c.call(t.Context(), 1, make([]byte, maxInlineBytes)) // too much to be written by the caller
+			_, err := c.call(t.Context(), 1, make([]byte, maxInlineBytes)) // too large for the caller to write inline
 			errs <- err
 		}()
 	}
 	for c.out.queueLen() < 2 {
 		<-c.out.wake
 	}
-	_, _ = c.out.encodeBatch(make([]byte, batchSize-1)) // the first of them only
+	_, _ = c.out.encodeBatch(make([]byte, batchSize-1)) // has room for only the first request
 	c.fail(os.ErrClosed)
 	lost, unwritten := 0, 0
 	for range 2 {
@@ -67,12 +68,12 @@ func TestCloseLetsAnswersGo(t *testing.T) {
 			late <- err
 		})
 		if got, err := a.Call(t.Context(), at("b"), 3, nil); err != nil || string(got) != "done" {
-			t.Errorf("request that ran when the peer stopped: %q, %v", got, err)
+			t.Errorf("request that was running when the peer shut down: got %q, %v; want success", got, err)
 		}
 		err := <-late
 		wantDown(t, err)
 		if !errors.Is(err, ErrClosing) {
-			t.Errorf("request to a stopping peer: %v", err)
+			t.Errorf("request to a peer that is shutting down: got %v, want ErrClosing", err)
 		}
 		if err := <-closed; err != nil {
 			t.Error(err)
@@ -92,12 +93,12 @@ func TestCloseDoesNotWaitForAnswersForEver(t *testing.T) {
 		go func() { _ = b.Close() }()
 		wantLost(t, <-errs)
 		if took := time.Since(began); took != drainTimeout+latency {
-			t.Errorf("the caller heard of it after %v", took)
+			t.Errorf("the call failed after %v, want drainTimeout plus the latency", took)
 		}
 	})
 }
 
-// thin is a connection that carries a mebibyte in a second.
+// thin is a connection that is limited to 1 MiB per second.
 type thin struct{ net.Conn }
 
 func (c thin) Write(b []byte) (n int, err error) {
@@ -111,7 +112,7 @@ func (c thin) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// A ping waits behind a long request; that must not look like silence.
+// A ping that is queued behind a large request must not make the peer look unresponsive.
 func TestLongRequestsOnAThinLine(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
 		a.config.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
@@ -135,7 +136,7 @@ func TestLongRequestsOnAThinLine(t *testing.T) {
 			}
 		}
 		if took := time.Since(began); took < 12*time.Second {
-			t.Errorf("the line was not thin: %v", took)
+			t.Errorf("the calls took only %v, so the bandwidth limit did not apply", took)
 		}
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"sojourn/cluster/simnet"
 )
 
-// simulate runs a member on a host of its name in a simulated network.
+// simulate runs a member on the simulated host with the same name.
 func simulate(t *testing.T, n *simnet.Network, name string, secret byte) *member {
 	t.Helper()
 	return simulateAs(t, n, name, name, secret)
@@ -37,13 +37,13 @@ func simulateAs(t *testing.T, n *simnet.Network, host, name string, secret byte)
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = l.Close() // after a crash its port is closed already
+		_ = l.Close() // after a crash, the port is already closed
 		fmt.Fprintf(t.Output(), "--- log of %s\n%s", name, log.text())
 	})
 	return &member{l, log}
 }
 
-// block is a handler that never answers by itself.
+// block is a handler that blocks until its context ends.
 func block(ctx context.Context, _ string, _ []byte) ([]byte, error) {
 	<-ctx.Done()
 	return nil, context.Cause(ctx)
@@ -54,10 +54,10 @@ const (
 	address = "b:7000"
 )
 
-// at is a member of simulate, by its name.
+// at returns the ID and address of a member that simulate started.
 func at(name string) Member { return Member{name, name + ":7000"} }
 
-// inBubble runs two members, b with an echo as service 1 and block as 2.
+// inBubble runs f with two simulated members. Member b serves echo as service 1 and block as service 2.
 func inBubble(t *testing.T, f func(t *testing.T, n *simnet.Network, a, b *member)) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
@@ -111,13 +111,13 @@ func TestDeadPeerEndsItsCallsAtOnce(t *testing.T) {
 			wantLost(t, <-errs)
 		}
 		if took := time.Since(began); took != 100*time.Millisecond+latency {
-			t.Errorf("calls ended after %v", took)
+			t.Errorf("the calls failed after %v, want one latency after the crash", took)
 		}
 		began = time.Now()
 		_, err := a.Call(t.Context(), at("b"), 1, nil)
 		wantDown(t, err)
 		if took := time.Since(began); took != 2*latency {
-			t.Errorf("refused after %v", took)
+			t.Errorf("the call was refused after %v, want one round trip", took)
 		}
 	})
 }
@@ -143,18 +143,18 @@ func TestBlackHoleIsNoticed(t *testing.T) {
 					_, err := a.Call(t.Context(), at("b"), 2, nil)
 					wantLost(t, err)
 					if !errors.Is(err, ErrUnresponsive) {
-						t.Errorf("cause is %v", err)
+						t.Errorf("got %v, want ErrUnresponsive", err)
 					}
 					took := time.Since(began) - after
 					if took < 1200*time.Millisecond || took > 1800*time.Millisecond {
-						t.Errorf("noticed %v after the cut", took)
+						t.Errorf("the partition was detected after %v, want 1.2s to 1.8s", took)
 					}
-					// The way to the peer is still closed: the next call cannot connect.
+					// The partition still exists, so the next call cannot connect.
 					began = time.Now()
 					_, err = a.Call(t.Context(), at("b"), 1, nil)
 					wantDown(t, err)
 					if took := time.Since(began); took != time.Second {
-						t.Errorf("gave up connecting after %v", took)
+						t.Errorf("gave up connecting after %v, want 1s", took)
 					}
 					n.Heal()
 					if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
@@ -166,15 +166,15 @@ func TestBlackHoleIsNoticed(t *testing.T) {
 	}
 }
 
-// TestSilentPeer: a peer that owes a sign of life is known before it is given
-// up, and while it cannot be connected to.
+// TestSilentPeer checks that IsUnresponsive reports a silent peer before its connection is closed, and while a new
+// connection attempt hangs.
 func TestSilentPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
 		silent := func(when string, want bool) {
 			t.Helper()
 			synctest.Wait()
 			if got := a.IsUnresponsive(at("b")); got != want {
-				t.Errorf("%s: silent is %v", when, got)
+				t.Errorf("%s: IsUnresponsive is %v, want the opposite", when, got)
 			}
 		}
 		silent("before it was called", false)
@@ -203,7 +203,7 @@ func TestSilentPeer(t *testing.T) {
 	})
 }
 
-// A connection that is merely quiet stays, and so does one whose only call is slow.
+// An idle connection stays open, and so does a connection whose only call is slow.
 func TestQuietConnectionStays(t *testing.T) {
 	inBubble(t, func(t *testing.T, _ *simnet.Network, a, b *member) {
 		b.Handle(3, func(context.Context, string, []byte) ([]byte, error) {
@@ -223,7 +223,7 @@ func TestQuietConnectionStays(t *testing.T) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if a.peers[address] != first {
-			t.Error("connection was made anew")
+			t.Error("the connection was replaced, want it reused")
 		}
 	})
 }
@@ -239,14 +239,14 @@ func TestSilenceOfAnIdlePeerIsNoticed(t *testing.T) {
 		for _, m := range []*member{a, b} {
 			m.mu.Lock()
 			if len(m.conns) != 0 {
-				t.Errorf("%s keeps %d connections", m.config.Member, len(m.conns))
+				t.Errorf("%s still has %d connections, want 0", m.config.Member, len(m.conns))
 			}
 			m.mu.Unlock()
 		}
 	})
 }
 
-// The kernel of a stopped process completes connections; only an answer counts.
+// The kernel accepts TCP connections for a paused process, so only a response proves that the peer is alive.
 func TestBacklogIsNotAPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
@@ -258,12 +258,12 @@ func TestBacklogIsNotAPeer(t *testing.T) {
 		_, err := a.Call(t.Context(), at("b"), 1, nil)
 		wantDown(t, err)
 		if took := time.Since(began); took != setupTimeout+2*latency {
-			t.Errorf("gave up after %v", took)
+			t.Errorf("gave up after %v, want setupTimeout plus one round trip", took)
 		}
 		_, err = a.Dial(t.Context(), at("b"))
 		wantDown(t, err)
 		if !errors.Is(err, errHandshakeTimeout) {
-			t.Errorf("cause is %v", err)
+			t.Errorf("got %v, want errHandshakeTimeout", err)
 		}
 	})
 }
@@ -294,12 +294,12 @@ func TestCallerGivesUp(t *testing.T) {
 		_, err := a.Call(ctx, at("b"), 2, nil)
 		wantLost(t, err)
 		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("cause is %v", err)
+			t.Errorf("got %v, want DeadlineExceeded", err)
 		}
 		_, err = a.Call(ctx, at("b"), 1, nil)
 		wantDown(t, err)
 		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("cause is %v", err)
+			t.Errorf("got %v, want DeadlineExceeded", err)
 		}
 		n.Cut("a", "b")
 		n.Break("a", "b")
@@ -307,7 +307,7 @@ func TestCallerGivesUp(t *testing.T) {
 		n.Host("c")
 		short, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		defer cancel()
-		_, err = a.Call(short, at("c"), 1, nil) // while it connects
+		_, err = a.Call(short, at("c"), 1, nil) // times out while connecting
 		wantDown(t, err)
 	})
 }
@@ -327,17 +327,17 @@ func TestHandlerHasTheCallersTime(t *testing.T) {
 		})
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		if _, err := a.Call(ctx, at("b"), 1, nil); err != nil { // the connection is made
+		if _, err := a.Call(ctx, at("b"), 1, nil); err != nil { // opens the connection
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
 		_, err := a.Call(ctx, at("b"), 3, nil)
 		wantLost(t, err)
 		if d := <-left; d < 3900*time.Millisecond || d > 4*time.Second {
-			t.Errorf("handler had %v left of 4 s", d)
+			t.Errorf("the handler's deadline was %v away, want just under 4s", d)
 		}
 		if _, err := a.Call(t.Context(), at("b"), 3, nil); err != nil || <-left != 0 {
-			t.Errorf("call without a limit: %v", err)
+			t.Errorf("call without a deadline: error %v; want success, and no deadline for the handler", err)
 		}
 		ended := make(chan error, 1)
 		b.Handle(4, func(ctx context.Context, _ string, _ []byte) ([]byte, error) {
@@ -349,7 +349,7 @@ func TestHandlerHasTheCallersTime(t *testing.T) {
 		_, err = a.Call(t.Context(), at("b"), 4, nil)
 		wantLost(t, err)
 		if err := <-ended; err == nil {
-			t.Error("handler goes on for a caller that is dead")
+			t.Error("the handler's context has no cancellation cause after the caller crashed")
 		}
 	})
 }
@@ -374,7 +374,7 @@ func TestInFlightIsBounded(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if k := len(running); k != maxCalls {
-			t.Errorf("%d calls run, the bound is %d", k, maxCalls)
+			t.Errorf("%d calls are running, want the limit of %d", k, maxCalls)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -389,9 +389,8 @@ func TestInFlightIsBounded(t *testing.T) {
 	})
 }
 
-// A peer that reads nothing fills the buffers between. Nobody waits for that
-// longer than its context lasts, though small requests are written by those who
-// make them.
+// A peer that reads nothing fills the socket buffers. Calls must still return when their context ends, although
+// callers write small requests inline.
 func TestCallsEndInTimeThoughBuffersAreFull(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
 		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
@@ -399,22 +398,22 @@ func TestCallsEndInTimeThoughBuffersAreFull(t *testing.T) {
 		}
 		n.Cut("a", "b")
 		const limit = 5 * time.Millisecond
-		for range 100 { // in all, less than the silence that is noticed
+		for range 100 { // in total, shorter than the timeout for a silent connection
 			for _, size := range []int{20 << 10, 100} {
 				ctx, cancel := context.WithTimeout(t.Context(), limit)
 				began := time.Now()
 				if _, err := a.Call(ctx, at("b"), 1, make([]byte, size)); err == nil {
-					t.Fatal("answered")
+					t.Fatal("a call succeeded across the partition")
 				}
 				if took := time.Since(began); took > limit {
-					t.Fatalf("ended after %v", took)
+					t.Fatalf("the call returned after %v, later than its deadline", took)
 				}
 				cancel()
 			}
 		}
 		n.Heal()
 		if answer, err := a.Call(t.Context(), at("b"), 1, []byte("x")); err != nil || len(answer) == 0 {
-			t.Errorf("%q, %v", answer, err)
+			t.Errorf("call after healing: got %q, %v; want a response", answer, err)
 		}
 	})
 }

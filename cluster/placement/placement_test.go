@@ -20,7 +20,7 @@ func key(n uint64) (k [16]byte) {
 func members(n int) []placement.Member {
 	out := make([]placement.Member, n)
 	for i := range out {
-		// Names that differ in one digit, as ports do: a weak mix shows here.
+		// The names differ in only one digit, as ports do, which exposes a weak hash function.
 		out[i] = placement.Member{ID: placement.MemberID(fmt.Sprintf("127.0.0.1:808%d", i))}
 	}
 	return out
@@ -38,7 +38,7 @@ func TestOwnerIsFirstOfRank(t *testing.T) {
 		ranked := v.Rank(k)
 		owner, ok := v.Owner(k)
 		if !ok || owner.ID != ranked[0].ID {
-			t.Fatalf("owner %v, first of rank %v", owner.ID, ranked[0].ID)
+			t.Fatalf("the owner is %v, but %v ranks first", owner.ID, ranked[0].ID)
 		}
 		seen := map[placement.MemberID]bool{}
 		for i, m := range ranked {
@@ -47,14 +47,14 @@ func TestOwnerIsFirstOfRank(t *testing.T) {
 			}
 			seen[m.ID] = true
 			if p := ranked[max(i-1, 0)]; (p.Draining || p.Starting) && !m.Draining && !m.Starting {
-				t.Fatalf("%v, which leaves or is not ready, ranks before %v", p.ID, m.ID)
+				t.Fatalf("%v, which is draining or starting, ranks before %v", p.ID, m.ID)
 			}
 		}
 	})
 }
 
-// TestOrderOfMembersDoesNotMatter: views with the same members rank alike,
-// however their members arrived.
+// TestOrderOfMembersDoesNotMatter checks that the ranking does not depend on the order in which members joined the
+// view.
 func TestOrderOfMembersDoesNotMatter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all := members(5)
@@ -63,14 +63,14 @@ func TestOrderOfMembersDoesNotMatter(t *testing.T) {
 		a, b := placement.NewView(1, all...).Rank(k), placement.NewView(2, shuffled...).Rank(k)
 		for i := range a {
 			if a[i].ID != b[i].ID {
-				t.Fatalf("rank %d is %v or %v", i, a[i].ID, b[i].ID)
+				t.Fatalf("rank %d is %v in one view and %v in the other", i, a[i].ID, b[i].ID)
 			}
 		}
 	})
 }
 
-// TestOnlyTheLostMembersKeysMove is what rendezvous hashing is for: the rank
-// without a member is the rank with it, less that member.
+// TestOnlyTheLostMembersKeysMove checks the purpose of rendezvous hashing: removing a member does not change the
+// order of the other members.
 func TestOnlyTheLostMembersKeysMove(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all := members(rapid.IntRange(2, 8).Draw(t, "members"))
@@ -112,8 +112,8 @@ func TestKeysAreSpreadEvenly(t *testing.T) {
 	}
 }
 
-// TestReplicas: a set has the first members by rank of those that do not drain,
-// compared with sorting and filtering.
+// TestReplicas checks that a replica set consists of the highest-ranked members that are not draining. It compares
+// Replicas with a filtered Rank.
 func TestReplicas(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all := members(rapid.IntRange(0, 7).Draw(t, "members"))
@@ -135,7 +135,7 @@ func TestReplicas(t *testing.T) {
 			take(true)
 		}
 		if got := v.Replicas(nil, k, n); !slices.Equal(got, want) {
-			t.Fatalf("the set of %d among %+v is %v, want %v", n, all, got, want)
+			t.Fatalf("the set of %d replicas among %+v is %v, want %v", n, all, got, want)
 		}
 	})
 }
@@ -151,7 +151,7 @@ func TestEmptyView(t *testing.T) {
 func TestOwnerAllocatesNothing(t *testing.T) {
 	v := placement.NewView(1, members(5)...)
 	if n := testing.AllocsPerRun(100, func() { v.Owner(key(7)) }); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("Owner makes %v allocations, want 0", n)
 	}
 	var set [3]placement.MemberID
 	if n := testing.AllocsPerRun(100, func() {
@@ -159,7 +159,7 @@ func TestOwnerAllocatesNothing(t *testing.T) {
 			t.Fatalf("%d replicas", len(got))
 		}
 	}); n != 0 {
-		t.Errorf("%v allocations for a set", n)
+		t.Errorf("Replicas makes %v allocations, want 0", n)
 	}
 }
 

@@ -67,7 +67,7 @@ func TestReplicaSetSurvivesLossOfAnyZone(t *testing.T) {
 		}
 		for zone := range usable {
 			if left := len(set) - held[zone]; 2*left <= len(set) {
-				t.Fatalf("without zone %s, %d of %v remain", zone, left, set)
+				t.Fatalf("without zone %s, only %d of the replicas %v remain, want a majority", zone, left, set)
 			}
 		}
 	})
@@ -123,7 +123,7 @@ func TestSurvivesZoneLoss(t *testing.T) {
 			}
 		}
 		if got := view.SurvivesZoneLoss(set); got != c.want {
-			t.Errorf("members %v: got %t", c.indexes, got)
+			t.Errorf("members %v: SurvivesZoneLoss is %t, want the opposite", c.indexes, got)
 		}
 	}
 }
@@ -230,7 +230,7 @@ func TestZonedReplicasAllocateNothing(t *testing.T) {
 	view := placement.NewView(1, inZones("aaabbbccc")...)
 	var set [5]placement.MemberID
 	if n := testing.AllocsPerRun(100, func() { view.SurvivesZoneLoss(view.Replicas(set[:0], key(7), len(set))) }); n != 0 {
-		t.Errorf("%v allocations", n)
+		t.Errorf("%v allocations, want 0", n)
 	}
 }
 

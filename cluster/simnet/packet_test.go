@@ -22,8 +22,8 @@ func sockets(n *Network) (a, b net.PacketConn, err error) {
 	return a, b, err
 }
 
-// arrivals sends count packets from b to a, one each millisecond, and tells which
-// arrived, in order, and after how long.
+// arrivals sends count packets from b to a, one each millisecond. It returns the packets that arrived, in order,
+// with their arrival times.
 func arrivals(n *Network, count int) ([]string, error) {
 	a, b, err := sockets(n)
 	if err != nil {
@@ -63,7 +63,7 @@ func TestPacketLatencyIsExact(t *testing.T) {
 	})
 }
 
-// run is one bubble's worth of lossy, jittery traffic.
+// run sends packets with loss and jitter in a synctest bubble, and returns the arrivals.
 func run(t *testing.T, seed uint64, loss float64, count int) (got []string) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New(seed, Options{Latency: ms, Jitter: 30 * ms})
@@ -80,14 +80,14 @@ func TestLossIsOfTheSeed(t *testing.T) {
 	const count = 2000
 	first, second, other := run(t, 7, 0.3, count), run(t, 7, 0.3, count), run(t, 8, 0.3, count)
 	if !slices.Equal(first, second) {
-		t.Error("one seed, two histories")
+		t.Error("the same seed produced different arrivals")
 	}
 	if slices.Equal(first, other) {
-		t.Error("two seeds, one history")
+		t.Error("different seeds produced the same arrivals")
 	}
 	// 1400 expected; five standard deviations are 103.
 	if k := len(first); k < 1297 || k > 1503 {
-		t.Errorf("%d of %d packets passed a loss of 0.3", k, count)
+		t.Errorf("%d of %d packets arrived with a loss rate of 0.3, want about 1400", k, count)
 	}
 	if overtaken := !slices.IsSortedFunc(first, byNumber); !overtaken {
 		t.Error("no packet overtook another in spite of the jitter")
@@ -101,7 +101,7 @@ func byNumber(x, y string) int {
 	return i - j
 }
 
-// What one pair of hosts does must not change what another pair meets.
+// Traffic between one pair of hosts must not change the random numbers of another pair.
 func TestDrawsAreIndependent(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		seed := rapid.Uint64().Draw(rt, "seed")
@@ -114,18 +114,18 @@ func TestDrawsAreIndependent(t *testing.T) {
 			for i := range 20 {
 				x := n.path("a", "b").random(forLoss, 0, uint64(i))
 				if x < 0 || x >= 1 {
-					rt.Fatalf("drew %v", x)
+					rt.Fatalf("drew %v, want a number in [0, 1)", x)
 				}
 				out = append(out, x)
 			}
 			return out
 		}
 		if !slices.Equal(draws(0), draws(noise)) {
-			rt.Fatal("another pair's traffic changed the draws")
+			rt.Fatal("another pair's traffic changed the random numbers")
 		}
 		n := New(seed, Options{})
 		if n.path("a", "b").random(forLoss, 0, 1) == n.path("b", "a").random(forLoss, 0, 1) {
-			rt.Fatal("both directions draw the same")
+			rt.Fatal("both directions drew the same random number")
 		}
 	})
 }
@@ -145,13 +145,13 @@ func TestPacketsAreLost(t *testing.T) {
 				n := New(1, Options{})
 				tt.fault(n)
 				if got, err := arrivals(n, 10); err != nil || len(got) != 0 {
-					t.Errorf("arrived: %q, %v", got, err)
+					t.Errorf("arrived during the fault: %q, %v; want no packets", got, err)
 				}
 				n.Heal()
 				n.Host("a").Crash()
 				n.Host("b").Crash()
 				if got, err := arrivals(n, 10); err != nil || len(got) != 10 {
-					t.Errorf("arrived after healing: %q, %v", got, err)
+					t.Errorf("arrived after healing: %q, %v; want 10 packets", got, err)
 				}
 			})
 		})
@@ -161,7 +161,7 @@ func TestPacketsAreLost(t *testing.T) {
 			n := New(1, Options{})
 			n.CutOneWay("a", "b")
 			if got, err := arrivals(n, 10); err != nil || len(got) != 10 {
-				t.Errorf("arrived: %q, %v", got, err)
+				t.Errorf("arrived: %q, %v; want 10 packets", got, err)
 			}
 		})
 	})
@@ -175,11 +175,11 @@ func TestPacketSocketEnds(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := b.WriteTo(make([]byte, maxPacketBytes+1), a.LocalAddr()); !errors.Is(err, errMessageSize) {
-			t.Errorf("wrote more than a packet holds: %v", err)
+			t.Errorf("oversized packet: got %v, want errMessageSize", err)
 		}
 		time.AfterFunc(time.Second, n.Host("a").Crash)
 		if _, _, err := a.ReadFrom(nil); !errors.Is(err, net.ErrClosed) {
-			t.Errorf("read from a crashed host: %v", err)
+			t.Errorf("read on a crashed host: got %v, want ErrClosed", err)
 		}
 		if _, err := b.WriteTo([]byte("x"), a.LocalAddr()); err != nil {
 			t.Errorf("packet to a crashed host: %v", err)
@@ -190,13 +190,13 @@ func TestPacketSocketEnds(t *testing.T) {
 			}
 		}
 		if k := len(b.(*packetConn).queue); k != maxQueuedPackets {
-			t.Errorf("%d packets wait", k)
+			t.Errorf("%d packets are queued, want maxQueuedPackets", k)
 		}
 		if err := b.Close(); err != nil {
 			t.Error(err)
 		}
 		if _, err := b.WriteTo([]byte("x"), a.LocalAddr()); !errors.Is(err, net.ErrClosed) {
-			t.Errorf("wrote to a closed socket: %v", err)
+			t.Errorf("write to a closed socket: got %v, want ErrClosed", err)
 		}
 	})
 }

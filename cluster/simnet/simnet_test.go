@@ -74,7 +74,7 @@ func TestStreamLatencyIsExact(t *testing.T) {
 		began := time.Now()
 		a, b := pair(t, n)
 		if took := time.Since(began); took != 20*ms {
-			t.Errorf("connected after %v, want one way and back", took)
+			t.Errorf("connected after %v, want one round trip", took)
 		}
 		write(t, b, "one")
 		wantRead(t, a, "one", 10*ms)
@@ -161,12 +161,12 @@ func TestCutOneWay(t *testing.T) {
 		n.CutOneWay("a", "b")
 		write(t, b, "12345678")
 		wantRead(t, a, "12345678", 10*ms)
-		// The reader's acknowledgements do not get back: the buffer stays full.
+		// The reader's acknowledgments are blocked, so the buffer stays full.
 		if err := b.SetWriteDeadline(time.Now().Add(time.Second)); err != nil {
 			t.Fatal(err)
 		}
 		if k, err := b.Write([]byte("9")); k != 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Fatalf("wrote %d, %v into a buffer without acknowledgements", k, err)
+			t.Fatalf("wrote %d bytes, %v; want a timeout, because nothing was acknowledged", k, err)
 		}
 		if err := b.SetWriteDeadline(time.Time{}); err != nil {
 			t.Fatal(err)
@@ -183,7 +183,7 @@ func TestDialWaitsOutACut(t *testing.T) {
 	tests := []struct {
 		name     string
 		from, to string
-		want     time.Duration // after the healing at one second
+		want     time.Duration // after the partition heals at one second
 	}{
 		{"the way there", "b", "a", 20 * ms},
 		{"the way back", "a", "b", 10 * ms},
@@ -200,7 +200,7 @@ func TestDialWaitsOutACut(t *testing.T) {
 				defer cancel()
 				began := time.Now()
 				if _, err := n.Host("b").Dial(ctx, "a:7000"); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) != 500*ms {
-					t.Fatalf("dialled across a cut: %v after %v", err, time.Since(began))
+					t.Fatalf("dial across a partition: got %v after %v, want DeadlineExceeded after 500ms", err, time.Since(began))
 				}
 				began = time.Now()
 				time.AfterFunc(time.Second, n.Heal)
@@ -208,7 +208,7 @@ func TestDialWaitsOutACut(t *testing.T) {
 					t.Fatal(err)
 				}
 				if took := time.Since(began); took != time.Second+tt.want {
-					t.Errorf("connected after %v", took)
+					t.Errorf("connected after %v, want 1s plus the rest of the handshake", took)
 				}
 			})
 		})
@@ -221,16 +221,16 @@ func TestDialFails(t *testing.T) {
 		n.Host("a")
 		began := time.Now()
 		if _, err := n.Host("b").Dial(t.Context(), "a:7000"); !errors.Is(err, syscall.ECONNREFUSED) || time.Since(began) != 20*ms {
-			t.Errorf("nobody listens: %v after %v", err, time.Since(began))
+			t.Errorf("dial to a closed port: got %v after %v, want ECONNREFUSED after 20ms", err, time.Since(began))
 		}
 		var unknown *net.DNSError
 		if _, err := n.Host("b").Dial(t.Context(), "z:7000"); !errors.As(err, &unknown) {
-			t.Errorf("no such host: %v", err)
+			t.Errorf("dial to an unknown host: got %v, want a DNSError", err)
 		}
 		n.Cut("a", "b")
 		began = time.Now()
 		if _, err := n.Host("b").Dial(t.Context(), n.Host("a").Addr(7000)); !errors.Is(err, syscall.ETIMEDOUT) || time.Since(began) != 127*time.Second {
-			t.Errorf("cut for ever: %v after %v", err, time.Since(began))
+			t.Errorf("dial across a permanent partition: got %v after %v, want ETIMEDOUT after 127s", err, time.Since(began))
 		}
 	})
 }
@@ -246,23 +246,23 @@ func TestCrash(t *testing.T) {
 		wantRead(t, b, "last words", 10*ms)
 		wantError(t, b, syscall.ECONNRESET, 0)
 		if _, err := b.Write([]byte("x")); !errors.Is(err, syscall.EPIPE) {
-			t.Errorf("wrote to a reset stream: %v", err)
+			t.Errorf("write to a reset stream: got %v, want EPIPE", err)
 		}
 		if _, err := n.Host("b").Dial(t.Context(), "a:7000"); !errors.Is(err, syscall.ECONNREFUSED) {
-			t.Errorf("dialled a crashed host: %v", err)
+			t.Errorf("dial to a crashed host: got %v, want ECONNREFUSED", err)
 		}
 		if _, err := old.Listen(7000); !errors.Is(err, ErrCrashed) {
-			t.Errorf("a dead process listens: %v", err)
+			t.Errorf("Listen on a crashed host: got %v, want ErrCrashed", err)
 		}
 		if _, err := old.ListenUDP(7000); !errors.Is(err, ErrCrashed) {
-			t.Errorf("a dead process takes packets: %v", err)
+			t.Errorf("ListenUDP on a crashed host: got %v, want ErrCrashed", err)
 		}
 		if _, err := old.Dial(t.Context(), "b:1"); !errors.Is(err, ErrCrashed) {
-			t.Errorf("a dead process dials: %v", err)
+			t.Errorf("Dial from a crashed host: got %v, want ErrCrashed", err)
 		}
 		again := n.Host("a")
 		if again == old || !again.IP().Equal(old.IP()) {
-			t.Errorf("next incarnation at %v, the old at %v", again.IP(), old.IP())
+			t.Errorf("the restarted host has IP address %v, want a new Host with the old address %v", again.IP(), old.IP())
 		}
 		pair(t, n)
 	})
@@ -302,10 +302,10 @@ func TestClose(t *testing.T) {
 			write(t, a, "to nobody")
 			time.Sleep(20 * ms)
 			if _, err := a.Write([]byte("x")); !errors.Is(err, syscall.EPIPE) {
-				t.Errorf("wrote to a closed peer for ever: %v", err)
+				t.Errorf("second write to a closed peer: got %v, want EPIPE", err)
 			}
 			if err := b.Close(); !errors.Is(err, net.ErrClosed) {
-				t.Errorf("second close: %v", err)
+				t.Errorf("second Close: got %v, want ErrClosed", err)
 			}
 		})
 	})
@@ -330,7 +330,7 @@ func TestClose(t *testing.T) {
 			write(t, a, "still here")
 			wantRead(t, b, "still here", 10*ms)
 			if _, err := b.Write([]byte("x")); !errors.Is(err, syscall.EPIPE) {
-				t.Errorf("wrote after CloseWrite: %v", err)
+				t.Errorf("write after CloseWrite: got %v, want EPIPE", err)
 			}
 		})
 	})
@@ -348,19 +348,19 @@ func TestClose(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			b, err := n.Host("b").Dial(t.Context(), "a:7000") // complete without Accept
+			b, err := n.Host("b").Dial(t.Context(), "a:7000") // completes without Accept
 			if err != nil {
 				t.Fatal(err)
 			}
 			if _, err := n.Host("a").Listen(7000); !errors.Is(err, syscall.EADDRINUSE) {
-				t.Errorf("port taken twice: %v", err)
+				t.Errorf("second Listen on the port: got %v, want EADDRINUSE", err)
 			}
 			time.AfterFunc(time.Second, func() { _ = ln.Close() })
 			if _, err := ln.Accept(); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := ln.Accept(); !errors.Is(err, net.ErrClosed) {
-				t.Errorf("accepted after close: %v", err)
+				t.Errorf("Accept after Close: got %v, want ErrClosed", err)
 			}
 			write(t, b, "an accepted stream stays")
 		})
@@ -374,7 +374,7 @@ func TestBackPressure(t *testing.T) {
 			t.Fatal(err)
 		}
 		if k, err := b.Write(make([]byte, 1500)); k != 1000 || !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Fatalf("wrote %d, %v into a buffer of 1000", k, err)
+			t.Fatalf("wrote %d bytes, %v; want the buffer size of 1000 and a timeout", k, err)
 		}
 		if err := b.SetWriteDeadline(time.Time{}); err != nil {
 			t.Fatal(err)
@@ -383,7 +383,7 @@ func TestBackPressure(t *testing.T) {
 		time.AfterFunc(time.Second, func() { _, _ = io.ReadFull(a, make([]byte, 700)) })
 		write(t, b, string(make([]byte, 700)))
 		if took := time.Since(began); took != time.Second {
-			t.Errorf("waited %v for the reader", took)
+			t.Errorf("waited %v for the reader, want 1s", took)
 		}
 	})
 }

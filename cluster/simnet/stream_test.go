@@ -24,7 +24,7 @@ func TestLostSegmentsArriveAfterARetransmission(t *testing.T) {
 			counts[time.Since(start)-latency]++
 		}
 		if counts[0] < 850 || counts[timeout] < 60 || counts[3*timeout] == 0 {
-			t.Errorf("segments by delay: %v", counts)
+			t.Errorf("segments by extra delay: %v; want about a tenth retransmitted, and some twice", counts)
 		}
 	})
 }
