@@ -16,10 +16,10 @@ import (
 	"sojourn/cmd/internal/chaos/fleet"
 )
 
-// What the scenarios of these tests do beside the acts of package chaos: to disks, and to members
-// that come back elsewhere.
+// This file has the scenario actions that package chaos does not provide: disk faults, a partial partition, and
+// restarts at a new address or without data.
 
-// doing is what a step does to members.
+// doing is the action that a scenario step applies to its target members.
 type doing = func(context.Context, *fleet.Fleet, []int) error
 
 func eachOf(do func(context.Context, *fleet.Fleet, int) error) doing {
@@ -33,7 +33,7 @@ func eachOf(do func(context.Context, *fleet.Fleet, int) error) doing {
 	}
 }
 
-// started starts members that have ended, and waits until they are ready.
+// started returns an action that starts stopped members and waits until they are ready.
 func started(start func(*fleet.Fleet, context.Context, int) error) doing {
 	return func(ctx context.Context, f *fleet.Fleet, who []int) error {
 		err := eachOf(func(ctx context.Context, f *fleet.Fleet, i int) error { return start(f, ctx, i) })(ctx, f, who)
@@ -44,9 +44,9 @@ func started(start func(*fleet.Fleet, context.Context, int) error) doing {
 	}
 }
 
-// restartOrReplace starts a member with the folder it has, or with an empty one if it refuses that:
-// both are right for a damaged folder.
-func restartOrReplace(f *fleet.Fleet, ctx context.Context, i int) error { //nolint:revive // as methods of a Fleet
+// restartOrReplace restarts a member with its data directory, or with an empty one if the member refuses to start.
+// Both outcomes are correct for a damaged data directory.
+func restartOrReplace(f *fleet.Fleet, ctx context.Context, i int) error { //nolint:revive // matches the signature of Fleet's method expressions
 	err := f.Restart(ctx, i)
 	if err == nil {
 		err = f.WaitReady(ctx, i)
@@ -60,7 +60,7 @@ func restartOrReplace(f *fleet.Fleet, ctx context.Context, i int) error { //noli
 	return f.RestartWithoutData(ctx, i)
 }
 
-// parted cuts a member off from one other, the first.
+// parted drops all packets between a member and the first of the other members.
 func parted(ctx context.Context, f *fleet.Fleet, i int) error {
 	other := 0
 	if i == 0 {
@@ -69,7 +69,7 @@ func parted(ctx context.Context, f *fleet.Fleet, i int) error {
 	return errors.Join(f.DropPackets(ctx, i, other), f.DropPackets(ctx, other, i))
 }
 
-// damaged flips one bit in the middle of a file of a member that does not run.
+// damaged flips one bit in the middle of a random file of a stopped member.
 func damaged(_ context.Context, f *fleet.Fleet, i int) error {
 	var files []string
 	var used []int
@@ -78,7 +78,7 @@ func damaged(_ context.Context, f *fleet.Fleet, i int) error {
 			return err
 		}
 		content, err := os.ReadFile(path)
-		// Files are allocated ahead: what counts is up to the last byte set.
+		// Files are preallocated, so only the part up to the last nonzero byte is in use.
 		if n := len(bytes.TrimRight(content, "\x00")); n > 0 {
 			files, used = append(files, path), append(used, n)
 		}
@@ -103,8 +103,8 @@ func damaged(_ context.Context, f *fleet.Fleet, i int) error {
 
 func filler(f *fleet.Fleet, i int) string { return filepath.Join(f.Dir(i), "filler") }
 
-// filled takes all space that is left on a member's disk. One that gives up ballast then has a
-// little again.
+// filled uses up the free space on a member's disk. A member that then deletes its ballast file has a little space
+// again.
 func filled(ctx context.Context, f *fleet.Fleet, i int) error {
 	for _, piece := range []string{"64k", "1"} {
 		err := run(ctx, "dd", "if=/dev/zero", "of="+filler(f, i), "oflag=append", "conv=notrunc", "bs="+piece, "status=none")
@@ -117,15 +117,16 @@ func filled(ctx context.Context, f *fleet.Fleet, i int) error {
 
 func drained(_ context.Context, f *fleet.Fleet, i int) error { return os.Remove(filler(f, i)) }
 
-// inMemory puts a small file system in memory under a folder.
+// inMemory mounts a small tmpfs at folder.
 func inMemory(ctx context.Context, folder string) error {
 	return run(ctx, "mount", "-t", "tmpfs", "-o", "size=320m", "tmpfs", folder)
 }
 
-// A power cut loses what a file system has not yet given to its disk. Here the disk is an image:
-// while all members stand still it is copied, and the copies are what they find when they start
-// again. Writing back goes on beside the copying, so what is lost and in which order is the
-// kernel's choice. To a member the machine has then started anew, so it sees another boot id.
+// onImage mounts a disk image at folder, so that cutPower can simulate a power failure.
+//
+// A power failure loses whatever the file system has not yet written to its disk. cutPower freezes the members and
+// copies their images, and the members restart from the copies. Writeback continues during the copy, so the kernel
+// decides which writes are lost and in which order. The members also see a new boot ID, as after a reboot.
 
 func onImage(ctx context.Context, folder string) error {
 	image := folder + ".image"
@@ -166,8 +167,8 @@ func cutPower(ctx context.Context, f *fleet.Fleet, who []int) error {
 
 func bootID(dir string) string { return filepath.Join(dir, "boot_id") }
 
-// booted is a program that runs binary, after a power cut on a machine that has started anew. The
-// shell becomes the program, so the process is still the member's.
+// booted writes a wrapper script that runs binary, and returns its path. After a simulated power failure, the
+// script gives the member a new boot ID. The script uses exec, so the member keeps the process ID.
 func booted(t *testing.T, dir, binary string) string {
 	t.Helper()
 	script := fmt.Sprintf(`#!/bin/sh
@@ -175,11 +176,11 @@ func booted(t *testing.T, dir, binary string) string {
 exec unshare -m sh -c 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"' '%[1]s' '%[2]s' "$@"
 `, bootID(dir), binary)
 	program := filepath.Join(dir, "member")
-	must(t, os.WriteFile(program, []byte(script), 0o700)) //nolint:gosec // a program
+	must(t, os.WriteFile(program, []byte(script), 0o700)) //nolint:gosec // the script must be executable
 	return program
 }
 
-// unmount removes what a scenario has mounted under the folders of its members.
+// unmount unmounts the file systems that a scenario has mounted at its members' data directories.
 func unmount(t *testing.T, dir string) {
 	t.Helper()
 	folders, err := filepath.Glob(filepath.Join(dir, "m[0-9]*"))

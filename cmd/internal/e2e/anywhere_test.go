@@ -14,14 +14,13 @@ import (
 	"sojourn/http/wire"
 )
 
-// anywhere sends each request to another member of a cluster, as a load balancer
-// without stickiness does, and sends it to the next one when a member cannot be
-// reached or says that it is unavailable. The members may be restarted meanwhile,
-// at the addresses that they had.
+// anywhere sends each request to the next member of a cluster, like a load balancer without sticky sessions. It
+// retries at the next member after a network error or a 503. Members may restart in the meantime, at the same
+// addresses.
 type anywhere struct {
 	clients []*client.Client
 	turn    atomic.Uint32
-	// answered counts answers, refused those that said to come again.
+	// answered counts final responses. refused counts attempts that ended in a network error or a 503.
 	answered, refused atomic.Int64
 }
 
@@ -34,10 +33,10 @@ func balance(t *testing.T, members []*member) *anywhere {
 	return a
 }
 
-// patience is how long a request is sent again.
+// patience is how long a request is retried.
 const patience = 20 * time.Second
 
-// ask has f ask one member after the other until one answers.
+// ask calls f with each member's client in turn, until a member returns a response other than 503.
 func (a *anywhere) ask(ctx context.Context, f func(ctx context.Context, c *client.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -67,8 +66,7 @@ func (a *anywhere) start(ctx context.Context, tree string) (reply wire.Reply, er
 	return reply, err
 }
 
-// next answers a step with one value for all inputs of its first callback that
-// has any.
+// next submits a step, with value as the first input of the first callback that has inputs.
 func (a *anywhere) next(ctx context.Context, step wire.Step, value string) (reply wire.Reply, err error) {
 	for i := range step.Callbacks {
 		if len(step.Callbacks[i].Input) > 0 {
@@ -83,9 +81,8 @@ func (a *anywhere) next(ctx context.Context, step wire.Step, value string) (repl
 	return reply, err
 }
 
-// whole waits until a member sees n members alive, none of which has still to give
-// journeys the replicas that they ought to have: then the next may be restarted.
-// Members of the previous version do not tell.
+// whole waits until m sees n live members, none of which has logins left to re-replicate. After that, it is safe
+// to restart the next member. Members with a protocol version below 2 do not report pending repairs.
 func (m *member) whole(t *testing.T, n int) {
 	t.Helper()
 	c := m.client(t)
@@ -101,7 +98,7 @@ func (m *member) whole(t *testing.T, n int) {
 	})
 }
 
-// again starts a member that has ended, where it was, with the program given.
+// again restarts a stopped member with the given binary, on the same addresses and data directory.
 func (m *member) again(t *testing.T, binary string, others ...*member) *member {
 	t.Helper()
 	join := make([]string, len(others))

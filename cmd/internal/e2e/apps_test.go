@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// TestAppInABrowser has somebody open the web page of docs/guides/am-sdks.md, which leads to the login and
-// back. BROWSER names a folder with the packages of .ci/pages.
+// TestAppInABrowser opens the web page of docs/guides/am-sdks.md in a browser, and follows its redirects to the
+// login page and back. BROWSER names a directory with the packages of .ci/pages.
 func TestAppInABrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestArchitecture: what docs/architecture.md links to is there, and a function that a table
-// names is declared in the file or folder beside it.
+// TestArchitecture checks that every link target in docs/architecture.md exists, and that each function is
+// declared in the Go file that is linked on the same line.
 func TestArchitecture(t *testing.T) {
 	const docs = "../../../docs"
 	page, err := os.ReadFile(filepath.Join(docs, "architecture.md"))
@@ -42,7 +42,7 @@ func TestArchitecture(t *testing.T) {
 		}
 	}
 	if functions < 12 {
-		t.Errorf("%d functions were looked for", functions)
+		t.Errorf("checked only %d function names, want at least 12", functions)
 	}
 }
 

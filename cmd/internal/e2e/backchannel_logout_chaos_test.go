@@ -107,7 +107,7 @@ func (s *signers) killAndRestart(operators []*client.Client, leader bool) {
 // A thousand sessions with three applications each are logged out while members are killed. Every
 // application gets its logout token. The test logs the delay at the two healthy applications.
 func TestBackchannelLogoutOutlivesMembers(t *testing.T) {
-	testenv.SkipUnlessLong(t, "in short sim.TestLogoutNotificationOutlivesTheLeader crashes the leader")
+	testenv.SkipUnlessLong(t, "kills members during 1,000 logouts; sim.TestLogoutNotificationOutlivesTheLeader is the short form")
 	const logouts, interval = 1000, 15 * time.Millisecond
 	receiver := &logoutReceiver{}
 	server := httptest.NewServer(receiver)

@@ -18,10 +18,10 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestBackupRestore takes a backup with the command line while clients log in
-// and out, and restores it: into an empty folder with the same secret, and over
-// a member that is in use. What was acknowledged before the backup began is in
-// it. A file that is no whole backup of this cluster changes nothing.
+// TestBackupRestore creates a backup with the command line while clients log in and out. It restores the backup on
+// a new member with the same cluster secret, and on a member that is serving requests. The backup must contain
+// everything that was acknowledged before it began. Restoring a damaged file, or another cluster's backup, must
+// change nothing.
 func TestBackupRestore(t *testing.T) {
 	testenv.SkipUnlessLong(t, "restores a thousand sessions, several times")
 	const users = 8
@@ -40,20 +40,20 @@ func TestBackupRestore(t *testing.T) {
 	stop := logins(t, c, users)
 	file := filepath.Join(p.dir, "backup")
 	p.run(t, 0, "", "backup", "--server", m.base(), "--secret", p.secretFile, file)
-	t.Logf("%d logins and logouts beside the backup", stop())
+	t.Logf("%d logins and logouts during the backup", stop())
 	data, err := os.ReadFile(file)
 	must(t, err)
 	if len(data) < 10*mib {
-		t.Fatalf("the backup has %d bytes: too few for what follows", len(data))
+		t.Fatalf("the backup has only %d bytes, want at least 10 MiB for the checks below", len(data))
 	}
 	for _, clear := range []string{"user0", "demo@example.com", string(alive[0]), "UsernameCollectorNode"} {
 		if bytes.Contains(data, []byte(clear)) {
-			t.Errorf("the backup shows %q", clear)
+			t.Errorf("the backup contains %q in plaintext", clear)
 		}
 	}
 	m.terminate(t)
 
-	// The folder is gone; what is left is the backup and the secret.
+	// Simulate the loss of the data directory: only the backup and the secret remain.
 	second := &place{dir: p.dir, data: filepath.Join(p.dir, "second"), secretFile: p.secretFile, operator: p.operator, seed: p.seed}
 	m = second.start(t)
 	c = m.client(t)
@@ -65,14 +65,14 @@ func TestBackupRestore(t *testing.T) {
 			t.Fatalf("%s: %d of %d sessions are lost", when, bad, len(alive))
 		}
 		if back := len(ended) - invalid(t, c, ended); back > 0 {
-			t.Fatalf("%s: %d ended sessions are back", when, back)
+			t.Fatalf("%s: %d logged-out sessions are valid again", when, back)
 		}
 		login(t, c, "user1", cheapPassword)
 		login(t, c, p.seed.User, p.seed.Password)
 	}
 	restored("after the restore")
 
-	// Broken, foreign and unreadable files change nothing.
+	// Truncated, corrupted and unrelated files change nothing.
 	later := login(t, c, "user2", cheapPassword)
 	flipped := bytes.Clone(data)
 	flipped[len(data)/2] ^= 1
@@ -82,15 +82,15 @@ func TestBackupRestore(t *testing.T) {
 		path := filepath.Join(p.dir, name)
 		must(t, os.WriteFile(path, content, 0o600))
 		if _, said := second.run(t, 1, "", "restore", "--yes", "--server", m.base(), "--secret", p.secretFile, path); !strings.Contains(said, "backup") {
-			t.Errorf("%s: refused without saying what is wrong: %s", name, said)
+			t.Errorf("%s: the restore failed with an error that does not mention the backup: %s", name, said)
 		}
 		if !valid(t, c, later) {
-			t.Fatalf("%s: a restore that was refused has changed something", name)
+			t.Fatalf("%s: a rejected restore invalidated a newer session", name)
 		}
 	}
 
-	// Over a member that is in use: valid, or not known for a moment, never "not
-	// logged in".
+	// Restore on a member that is serving requests. Validation may briefly return 503, but must never report a
+	// session from the backup as invalid.
 	var asked, unknown atomic.Int64
 	var group sync.WaitGroup
 	asking, stopAsking := context.WithCancel(t.Context())
@@ -112,7 +112,7 @@ func TestBackupRestore(t *testing.T) {
 	second.run(t, 0, "", "restore", "--yes", "--server", m.base(), "--secret", p.secretFile, file)
 	stopAsking()
 	group.Wait()
-	t.Logf("%d validations during a restore, %d of them answered 503", asked.Load(), unknown.Load())
+	t.Logf("%d validations during a restore, of which %d returned 503", asked.Load(), unknown.Load())
 	restored("after a restore over a member in use")
 	if valid(t, c, later) {
 		t.Error("a session that is not in the backup is valid after its restore")
@@ -122,11 +122,11 @@ func TestBackupRestore(t *testing.T) {
 	c = m.client(t)
 	restored("after a kill")
 
-	// Another cluster's secret does not open it.
+	// A cluster with a different secret cannot decrypt the backup.
 	third := newPlace(t)
 	m = third.start(t)
 	if _, said := third.run(t, 1, "", "restore", "--yes", "--server", m.base(), "--secret", third.secretFile, file); !strings.Contains(said, "created with a different cluster secret") {
-		t.Errorf("under another secret: refused without saying what is wrong: %s", said)
+		t.Errorf("the restore failed with an error that does not mention the different cluster secret: %s", said)
 	}
 	login(t, m.client(t), third.seed.User, third.seed.Password)
 }
@@ -149,8 +149,8 @@ func importBig(t *testing.T, c *client.Client, n int) {
 	}
 }
 
-// logins logs users in and out until the function that it returns is called; this
-// waits and tells how many operations there were.
+// logins logs users in and out until stop is called. stop waits for the workers, and returns the number of logins
+// and logouts.
 func logins(t *testing.T, c *client.Client, users int) (stop func() int) {
 	t.Helper()
 	done := make(chan struct{})
@@ -166,11 +166,11 @@ func logins(t *testing.T, c *client.Client, users int) (stop func() int) {
 				}
 				reply, err := c.Start(t.Context(), client.Journey{Tree: "Login", Username: fmt.Sprint("user", i), Password: cheapPassword})
 				if err != nil {
-					t.Errorf("login beside a backup: %v", err)
+					t.Errorf("background login failed: %v", err)
 					return
 				}
 				if ended, err := c.Logout(t.Context(), reply.Success.TokenID); err != nil || !ended {
-					t.Errorf("logout beside a backup: %v, %v", ended, err)
+					t.Errorf("background logout: ended=%v, error %v", ended, err)
 					return
 				}
 				operations.Add(2)

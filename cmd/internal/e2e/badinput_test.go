@@ -15,12 +15,12 @@ import (
 	"sojourn/http/wire"
 )
 
-// request is one as it travels, so that tests can say what no library would.
+// request is a raw HTTP request, so that tests can send input that no HTTP library would.
 type request struct {
 	method, target string // POST and .../authenticate when empty
-	header         string // further lines, each with its \r\n
+	header         string // additional header lines, each ending in \r\n
 	body           string
-	length         int // Content-Length if it is not that of body
+	length         int // overrides Content-Length unless it is 0
 }
 
 func (r request) bytes() []byte {
@@ -42,8 +42,8 @@ func (r request) bytes() []byte {
 	return []byte(r.method + " " + r.target + " HTTP/1.1\r\nHost: localhost\r\n" + r.header + "\r\n" + r.body)
 }
 
-// TestBadInput sends what no good client sends. Each is answered with its status
-// and AM's error object, none with more than that, and the member goes on.
+// TestBadInput sends malformed and invalid requests. Each must get the expected status with only PingAM's error
+// object as its body, and the member must keep serving.
 func TestBadInput(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t)
@@ -60,7 +60,7 @@ func TestBadInput(t *testing.T) {
 		name    string
 		request request
 		status  int
-		message string // its beginning
+		message string // the expected prefix
 	}{
 		// Bodies.
 		{"no JSON", request{body: "authId"}, 400, notJSON},
@@ -125,7 +125,7 @@ func TestBadInput(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			conn := m.pipe(t)
-			// A refusal may come before all was sent, and the rest is not taken.
+			// The server may reject the request before it has read all of it, so ignore write errors.
 			_ = conn.send(tt.request.bytes())
 			a, err := conn.receive()
 			if err != nil {
@@ -133,18 +133,18 @@ func TestBadInput(t *testing.T) {
 			}
 			amShaped(t, a, tt.status, tt.message)
 			if _, err := c.Start(t.Context(), client.Journey{Tree: "Login"}); err != nil {
-				t.Fatalf("afterwards a start fails: %v", err)
+				t.Fatalf("starting a login after the bad request failed: %v", err)
 			}
 		})
 	}
 	if strings.Contains(m.log.String(), "level=ERROR") {
-		t.Errorf("bad input is no error of the member:\n%s", m.log)
+		t.Errorf("the member logged bad input at level ERROR:\n%s", m.log)
 	}
 	login(t, c, p.seed.User, p.seed.Password)
 }
 
-// amShaped checks that an answer is AM's error object of a status and nothing
-// else.
+// amShaped checks that a response has the given status and message prefix, and that its body is exactly PingAM's
+// error object.
 func amShaped(t *testing.T, a answer, status int, message string) {
 	t.Helper()
 	var body struct {
@@ -164,22 +164,22 @@ func amShaped(t *testing.T, a answer, status int, message string) {
 		t.Errorf("message %q, want %q", body.Message, message)
 	}
 	if over := body.Message == "Session has timed out"; over != (body.Detail["errorCode"] == "110") {
-		t.Errorf("error 110 and its message belong together: %s", a.body)
+		t.Errorf("want errorCode 110 if and only if the message is \"Session has timed out\", got %s", a.body)
 	}
 	if kind := a.Header.Get("Content-Type"); !strings.HasPrefix(kind, "application/json") {
 		t.Errorf("Content-Type %q", kind)
 	}
 	if a.Header.Get("Set-Cookie") != "" && status != 200 {
-		t.Errorf("a refusal sets a cookie: %q", a.Header.Get("Set-Cookie"))
+		t.Errorf("the error response sets a cookie: %q", a.Header.Get("Set-Cookie"))
 	}
 }
 
-// badIDs are authIds that must not be taken, and one that is.
+// badIDs holds one valid authId, and several that the server must reject.
 type badIDs struct {
 	valid, foreign, changed, none, noneSigned, otherAlg, alpha, expired, replayed wire.SignedAuthID
 }
 
-// authIDs makes authIds of which each has one thing wrong.
+// authIDs creates a valid authId, and invalid ones that each have one defect.
 func authIDs(t *testing.T, p *place, c *client.Client) badIDs {
 	t.Helper()
 	text, err := os.ReadFile(p.secretFile)

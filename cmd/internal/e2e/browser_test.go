@@ -11,11 +11,11 @@ import (
 	"testing"
 )
 
-// browser is somebody with a browser, who signs in wherever a page asks for it.
+// browser simulates a user with a web browser, who signs in whenever a login form appears.
 type browser struct {
 	http           *http.Client
 	user, password string
-	// logins is how often that was.
+	// logins counts the login forms that the user has submitted.
 	logins int
 }
 
@@ -31,11 +31,11 @@ func newBrowser(t *testing.T, user, password string) *browser {
 	return b
 }
 
-// hops is how many pages may lead to one another.
+// hops is the maximum number of redirects and login forms in one visit.
 const hops = 20
 
-// visit opens an address, or posts a form to it, and goes where it leads: to a page, or to an
-// address that begins with until, which is not opened.
+// visit opens a URL, or posts a form to it, and follows redirects until it reaches a final page. If until is not
+// empty, visit stops at the first URL with that prefix, without opening it.
 func (b *browser) visit(address string, form url.Values, until string) (where string, page visited, err error) {
 	for range hops {
 		if until != "" && strings.HasPrefix(address, until) {
@@ -93,12 +93,12 @@ func (b *browser) open(address string, form url.Values) (visited, error) {
 	return visited{status: out.StatusCode, header: out.Header, body: string(text)}, err
 }
 
-// visited is what a visitor gets.
+// visited is the response that a browser received.
 type visited struct {
 	status int
 	header http.Header
 	body   string
-	// seen are the headers that reached the application, nil when it was not asked.
+	// seen holds the request headers that reached the application, or nil if the request did not reach it.
 	seen http.Header
 }
 

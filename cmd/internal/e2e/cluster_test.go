@@ -20,12 +20,10 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// The tests in this file run clusters of real processes under load, and judge
-// what clients saw. -full runs all scenarios; the gate runs those in which
-// members are killed.
+// The tests in this file run clusters of real processes under load, and check what the clients observed. -full
+// runs all scenarios; CI runs those that kill members.
 
-// runChaos runs a scenario, prints its report, and fails the test for whatever
-// was missed.
+// runChaos runs a scenario, logs its report, and fails the test if a guarantee or limit was violated.
 func runChaos(t *testing.T, s chaos.Scenario) *chaos.Report {
 	t.Helper()
 	report := chaosReport(t, s, load.Config{})
@@ -33,11 +31,11 @@ func runChaos(t *testing.T, s chaos.Scenario) *chaos.Report {
 	return report
 }
 
-// judge fails the test for whatever a report says was missed.
+// judge fails the test if the report lists a violated guarantee or limit.
 func judge(t *testing.T, report *chaos.Report) {
 	t.Helper()
 	if !report.OK() {
-		t.Errorf("%d promises or limits were missed", len(report.Missed))
+		t.Errorf("%d guarantees or limits were violated", len(report.Missed))
 	}
 }
 
@@ -103,11 +101,11 @@ func showLogs(t *testing.T, dir string) {
 	}
 }
 
-// needsMachine skips a test where namespaces and mounts are not to be had.
+// needsMachine skips the test unless it can create network namespaces and mount file systems.
 func needsMachine(t *testing.T) {
 	t.Helper()
 	if os.Geteuid() != 0 {
-		t.Skip("needs root for network namespaces and file systems of its own")
+		t.Skip("needs root to create network namespaces and mount file systems")
 	}
 	for _, program := range []string{"ip", "mkfs.ext4", "mount", "unshare"} {
 		if _, err := exec.LookPath(program); err != nil {
@@ -116,8 +114,8 @@ func needsMachine(t *testing.T) {
 	}
 }
 
-// TestOneMemberUnderLoad: the load finds nothing wrong with a member alone, and gets its answers,
-// few as they are on a machine that has other work.
+// TestOneMemberUnderLoad kills and restarts a single server under load, and checks that no guarantee is violated.
+// It requires only a few successful requests, because the machine may be busy.
 func TestOneMemberUnderLoad(t *testing.T) {
 	report := runChaos(t, chaos.Scenario{Name: "one member", Members: 1, Steps: []chaos.Step{
 		{Action: chaos.NoAction, Hold: time.Second, MaxGap: time.Second, ForbidFailures: true},
@@ -125,12 +123,11 @@ func TestOneMemberUnderLoad(t *testing.T) {
 		{Action: chaos.Restart, Target: chaos.SameMembers, Hold: time.Second},
 	}})
 	if report.Sessions.Acknowledged < 20 || report.Sessions.LoggedOut < 10 {
-		t.Errorf("only %d sessions and %d logouts", report.Sessions.Acknowledged, report.Sessions.LoggedOut)
+		t.Errorf("only %d sessions and %d logouts were acknowledged, want at least 20 and 10", report.Sessions.Acknowledged, report.Sessions.LoggedOut)
 	}
 }
 
-// TestClusterKills: three members, the leader killed with signal 9, then a
-// follower.
+// TestClusterKills kills the leader of three members with SIGKILL, and then a follower.
 func TestClusterKills(t *testing.T) {
 	testenv.SkipUnlessLong(t, "takes a quarter of a minute")
 	after := 3 * time.Second
@@ -143,8 +140,8 @@ func TestClusterKills(t *testing.T) {
 	}})
 }
 
-// TestClusterLeaderKills kills the leader twenty times and measures how long
-// nobody is served: the promise is under 1.5 s at the 99th percentile.
+// TestClusterLeaderKills kills the leader twenty times and measures each outage. The target is under 1.5 s at the
+// 99th percentile.
 func TestClusterLeaderKills(t *testing.T) {
 	if !*full {
 		t.Skip("takes minutes; -full runs it")
@@ -165,14 +162,13 @@ func TestClusterScenarios(t *testing.T) {
 	}
 }
 
-// TestClusterPartition cuts off the leader of three members in network
-// namespaces.
+// TestClusterPartition isolates the leader of three members, using network namespaces.
 func TestClusterPartition(t *testing.T) {
 	testenv.SkipUnlessLong(t, "takes a quarter of a minute")
 	all := scenarios(false)
 	at := slices.IndexFunc(all, func(s chaos.Scenario) bool { return s.Name == "isolated leader" })
 	if at < 0 {
-		t.Fatalf("no such scenario in %d", len(all))
+		t.Fatalf("none of the %d scenarios is named \"isolated leader\"", len(all))
 	}
 	runChaos(t, all[at])
 }

@@ -27,8 +27,8 @@ func newShell(t *testing.T) shell {
 	return shell{t, m, m.client(t)}
 }
 
-// ok runs a command that must succeed, fails one that must not. Both return
-// what the command said: ok on its output, fails on its error output.
+// ok runs a command that must succeed, and returns its standard output. Its counterpart, fails, requires the given
+// exit code and returns standard error.
 func (s shell) ok(stdin string, args ...string) string {
 	s.t.Helper()
 	out, _ := s.m.place.run(s.t, 0, stdin, s.reaching(args)...)
@@ -45,7 +45,7 @@ func (s shell) reaching(args []string) []string {
 	return append(slices.Clone(args), "--server", s.m.base(), "--secret", s.m.place.secretFile)
 }
 
-// names reads the names of a listing in JSON.
+// names runs a list command with --json, and returns the names in its output.
 func (s shell) names(args ...string) []string {
 	s.t.Helper()
 	var rows []struct{ Name string }
@@ -57,7 +57,7 @@ func (s shell) names(args ...string) []string {
 	return names
 }
 
-// logsIn reports whether a user gets in through a tree of a realm.
+// logsIn reports whether a user can log in with the given realm and journey.
 func (s shell) logsIn(realm, tree, user, password string) bool {
 	s.t.Helper()
 	_, err := s.c.Login(s.t.Context(), client.Journey{Realm: realm, Tree: tree}, client.Credentials(user, wire.Password(password)))
@@ -72,7 +72,7 @@ func TestCommandUsers(t *testing.T) {
 	expect := func(what string, got, want bool) {
 		t.Helper()
 		if got != want {
-			t.Errorf("%s: login %v, want %v", what, got, want)
+			t.Errorf("%s: login succeeded=%v, want %v", what, got, want)
 		}
 	}
 	const first, second = "the-first-password", "the-second-password"
@@ -97,7 +97,7 @@ func TestCommandUsers(t *testing.T) {
 	s.ok(lines, "users", "import", "-", "--overwrite")
 	expect("overwritten", s.logsIn("/", "Login", "bob", cheapPassword), true)
 	if said := s.fails(1, `{"username":"eve","_hash":"none"}`+"\n"+`{"username":"eva","_hash":"`+string(hash)+`"}`, "users", "import", "-"); !strings.Contains(said, "line 1: ") {
-		t.Errorf("a bad line: %s", said)
+		t.Errorf("the error does not name the invalid line 1: %s", said)
 	}
 	expect("behind a bad line", s.logsIn("/", "Login", "eva", cheapPassword), true)
 	if got, want := s.names("users", "list"), []string{"amadmin", "ann", "bob", "demo", "eva"}; !slices.Equal(got, want) {
@@ -127,7 +127,7 @@ func TestCommandSessions(t *testing.T) {
 	}
 	s.ok("", "sessions", "end", rows[0].Handle)
 	if bad := invalid(t, s.c, tokens); bad != 1 {
-		t.Errorf("%d sessions ended, want the one of the handle", bad)
+		t.Errorf("%d sessions ended, want only the one with the given handle", bad)
 	}
 	s.ok("", "sessions", "end", "--user", user)
 	if bad := invalid(t, s.c, tokens); bad != len(tokens) {
@@ -164,23 +164,23 @@ func TestCommandRealms(t *testing.T) {
 		}
 	}
 	if s.logsIn("/alpha", "Login", "bob", "some-password") {
-		t.Error("a user of one realm got into another")
+		t.Error("a user of one realm logged in to another realm")
 	}
 	s.fails(2, "", "realms", "delete", "/beta/eu") // without --yes
 	s.ok("", "realms", "delete", "/beta/eu", "--yes")
 	s.ok("", "realms", "create", "/beta/eu")
 	if got := s.names("users", "list", "--realm", "/beta/eu"); len(got) != 0 {
-		t.Errorf("a realm that was made again has users %q", got)
+		t.Errorf("a deleted and recreated realm still has the users %q", got)
 	}
 }
 
-// TestCommandJourneys brings in journeys that others published: what "check"
-// takes, "import" stores, and what it refuses leaves nothing behind. Exported,
-// deleted and imported again, they are the same, and users get in through them.
+// TestCommandJourneys imports journeys that third parties have published. "import" must accept every file that
+// "check" accepts, and a rejected file must leave nothing behind. After an export, deletion and second import, the
+// journeys must be unchanged, and users must be able to log in with them.
 func TestCommandJourneys(t *testing.T) {
 	s := newShell(t)
 	files, published := testenv.JourneyFiles(t, "frodo")
-	if !testenv.Long() { // each is brought in by two processes
+	if !testenv.Long() { // each file needs several processes
 		files, published = files[:min(len(files), 8)], false
 	}
 	built := s.names("journeys", "list")
@@ -190,17 +190,17 @@ func TestCommandJourneys(t *testing.T) {
 		code, _, _ := s.m.place.command(t, "", s.reaching([]string{"journeys", "import", path})...)
 		stored = s.names("journeys", "list")
 		if code != 0 && len(stored) != before {
-			t.Errorf("%s was refused, and something of it is stored: %q", filepath.Base(path), stored)
+			t.Errorf("the import of %s failed, but changed the stored journeys to %q", filepath.Base(path), stored)
 		}
-		// The member may have the inner trees that a file alone lacks.
+		// "check" may be stricter, because the member may have inner trees that the file lacks.
 		if checked, _, _ := s.m.place.command(t, "", "journeys", "check", path); checked < code {
-			t.Errorf("%s: check says %d, import %d", filepath.Base(path), checked, code)
+			t.Errorf("%s: check exited with %d, but import with %d", filepath.Base(path), checked, code)
 		}
 	}
 	if published && len(stored) < len(built)+5 {
-		t.Fatalf("of %d journeys %d were stored", len(files), len(stored)-len(built))
+		t.Fatalf("of %d journeys, only %d were stored; want at least 5", len(files), len(stored)-len(built))
 	}
-	t.Logf("of %d journeys %d were stored, the others name node types that are not there", len(files), len(stored)-len(built))
+	t.Logf("of %d journeys, %d were stored; the others use unsupported node types", len(files), len(stored)-len(built))
 
 	first := s.ok("", "journeys", "export")
 	for _, name := range stored {
@@ -211,7 +211,7 @@ func TestCommandJourneys(t *testing.T) {
 	}
 	s.ok(first, "journeys", "import", "-")
 	if second := s.ok("", "journeys", "export"); second != first {
-		t.Error("exported, imported and exported again the journeys differ")
+		t.Error("the exported journeys differ after they were deleted and imported again")
 	}
 	through := []string{"Login"}
 	if published {
@@ -219,23 +219,23 @@ func TestCommandJourneys(t *testing.T) {
 	}
 	for _, tree := range through {
 		if !slices.Contains(stored, tree) || !s.logsIn("/", tree, s.m.place.seed.User, s.m.place.seed.Password) {
-			t.Errorf("no login through %s", tree)
+			t.Errorf("cannot log in with the journey %s", tree)
 		}
 	}
 }
 
-// TestCommandsWithoutMember: what is said when there is nobody to talk to, or
-// the secret is another cluster's.
+// TestCommandsWithoutMember checks the error messages for another cluster's secret and for a server that is not
+// running.
 func TestCommandsWithoutMember(t *testing.T) {
 	s := newShell(t)
 	other := newPlace(t)
 	said := ""
 	if _, said = s.m.place.run(t, 1, "", "users", "list", "--server", s.m.base(), "--secret", other.secretFile); !strings.Contains(said, "secret") {
-		t.Errorf("another secret: %s", said)
+		t.Errorf("with the wrong secret, the error does not mention the secret: %s", said)
 	}
 	s.m.terminate(t)
 	if said = s.fails(1, "", "users", "list"); !strings.Contains(said, s.m.HTTP) || !strings.Contains(said, "sojourn serve") && !strings.Contains(said, "--server") {
-		t.Errorf("nobody there: %s", said)
+		t.Errorf("with no server running, want an error with the address and a remedy, got: %s", said)
 	}
 	if strings.Contains(said, string(s.m.place.operator)) {
 		t.Error("the operator token was printed")

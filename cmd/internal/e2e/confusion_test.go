@@ -21,17 +21,16 @@ import (
 	"sojourn/http/wire"
 )
 
-// matrix is a member, one token of every kind that it makes or takes, and every
-// place that takes one.
+// matrix holds a member and one token of every kind that the member issues or accepts.
 type matrix struct {
 	t      *testing.T
 	m      *member
 	tokens map[string]string
-	// asked are the questions of journeys, by the realm they run in.
+	// asked holds the first step of a login in each realm, by realm.
 	asked map[string]wire.Step
 }
 
-// amKeys are those of an AM, as it exports them.
+// amKeys holds the session keys of a PingAM server, in the form that PingAM exports.
 type amKeys struct{ signing, encryption []byte }
 
 func newAMKeys(t *testing.T, dir string) (k amKeys, settings []string) {
@@ -50,7 +49,7 @@ func newAMKeys(t *testing.T, dir string) (k amKeys, settings []string) {
 	return k, settings
 }
 
-// session is the token of a session of user0 in a realm at the AM.
+// session returns the token that PingAM would issue for a session of user0 in a realm.
 func (k amKeys) session(t *testing.T, realm, id string) string {
 	t.Helper()
 	claims, err := json.Marshal(map[string]any{
@@ -73,7 +72,7 @@ func (k amKeys) session(t *testing.T, realm, id string) string {
 	return "AQIC5wM2LY4Sfcx.*AAJTSQACMDEABHR5cGUAA0pXVAACUzEAAA..*" + text // SI 01, type JWT
 }
 
-// ask sends a request and returns the status and body of its answer.
+// ask sends a request and returns the response's status and body.
 func (x *matrix) ask(method, path string, header http.Header, body any) (int, string) {
 	x.t.Helper()
 	raw := []byte("{}")
@@ -96,14 +95,15 @@ func (x *matrix) ask(method, path string, header http.Header, body any) (int, st
 	got, err := io.ReadAll(answer.Body)
 	must(x.t, err)
 	if answer.StatusCode >= 500 {
-		x.t.Errorf("%s %s answers %d: %s", method, path, answer.StatusCode, got)
+		x.t.Errorf("%s %s returned %d: %s", method, path, answer.StatusCode, got)
 	}
 	return answer.StatusCode, string(got)
 }
 
 func with(name, value string) http.Header { return http.Header{name: {value}} }
 
-// places says of each place whether it takes a token. None of them ends anything.
+// places returns, for each place where a request can carry a token, a function that reports whether the server
+// accepts a token there. None of the functions ends a session or login.
 func (x *matrix) places() map[string]func(token string) bool {
 	const info = "realms/root/sessions?_action=getSessionInfo"
 	all := map[string]func(string) bool{
@@ -155,7 +155,7 @@ func (x *matrix) places() map[string]func(token string) bool {
 	return all
 }
 
-// under is the part of a path that names a realm below the top level.
+// under returns the URL path segment for a sub-realm, or "" for the top-level realm.
 func under(realm string) string {
 	if realm == "/" {
 		return ""
@@ -163,7 +163,7 @@ func under(realm string) string {
 	return "/realms" + realm
 }
 
-// own says which kinds of tokens a place is for.
+// own returns the kinds of token that a place must accept.
 func own(place string) []string {
 	if realm, ok := strings.CutPrefix(place, "the authId in "); ok {
 		return []string{"authId of " + realm}
@@ -181,14 +181,14 @@ func own(place string) []string {
 	return []string{"stored session", "session of its holder", "session of AM"}
 }
 
-// begin gathers what a journey in a realm is known by: its authId, and what that
-// says of where the journey waits.
+// begin starts a login in a realm and collects its identifiers: the authIds, and the session ID and encrypted
+// state inside them.
 func (x *matrix) begin(c *client.Client, realm string) {
 	x.t.Helper()
 	reply, err := c.Start(x.t.Context(), client.Journey{Realm: realm, Tree: "Steps"})
 	must(x.t, err)
 	x.asked[realm] = *reply.Step
-	// One that has been answered once waits in the realm's store.
+	// After its first answer, the login is held in the realm's journey store.
 	step := *reply.Step
 	step.Callbacks[0].Input[0].Value = "user0"
 	reply, err = c.Next(x.t.Context(), realm, step)
@@ -206,7 +206,7 @@ func (x *matrix) begin(c *client.Client, realm string) {
 	}
 }
 
-// login ends a journey of a realm and returns the token.
+// login completes a journey in a realm and returns the session token.
 func (x *matrix) login(c *client.Client, realm, tree string) string {
 	x.t.Helper()
 	done, err := c.Login(x.t.Context(), client.Journey{Realm: realm, Tree: tree}, func(s *wire.Step) error {
@@ -217,8 +217,8 @@ func (x *matrix) login(c *client.Client, realm, tree string) string {
 	return string(done.TokenID)
 }
 
-// TestTokenConfusion presents a token of every kind at every place that takes
-// one. It is taken at its own places, and nowhere else.
+// TestTokenConfusion presents every kind of token at every place that accepts a token. Each token must be accepted
+// only at the places that are meant for its kind.
 func TestTokenConfusion(t *testing.T) {
 	p := newPlace(t)
 	am, settings := newAMKeys(t, p.dir)
@@ -249,7 +249,7 @@ func TestTokenConfusion(t *testing.T) {
 	}
 	x.tokens["handle of a session of AM"] = x.handle(x.tokens["session of AM"])
 
-	// What is not a session, in the clothes of one.
+	// Disguise the other JWTs as client-side sessions, by adding a session token's prefix.
 	clothes := x.tokens["session of its holder"][:strings.LastIndexByte(x.tokens["session of its holder"], '*')+1]
 	for _, kind := range slices.Collect(maps.Keys(x.tokens)) {
 		if strings.HasPrefix(x.tokens[kind], "eyJ") && kind != "session of its holder, bare" {
@@ -262,20 +262,20 @@ func TestTokenConfusion(t *testing.T) {
 		for kind, token := range x.tokens {
 			want := slices.Contains(own(place), kind)
 			if got := takes(token); got != want {
-				t.Errorf("%s as %s: taken %v, want %v", kind, place, got, want)
+				t.Errorf("%s as %s: accepted=%v, want %v", kind, place, got, want)
 			}
 			met[kind] = met[kind] || want
 		}
 	}
 	for _, kind := range []string{"stored session", "session of its holder", "session of AM", "operator token", "persistent cookie", "suspended id", "authId of /", "authId of " + kept, "authId of " + held} {
 		if !met[kind] {
-			t.Errorf("no place takes a %s", kind)
+			t.Errorf("no place accepts a %s", kind)
 		}
 	}
 	x.handles()
 }
 
-// cookie is the persistent cookie that a login leaves.
+// cookie logs in and returns the persistent cookie that the login sets.
 func (x *matrix) cookie() string {
 	x.t.Helper()
 	body := any(nil)
@@ -301,7 +301,7 @@ func (x *matrix) cookie() string {
 		must(x.t, answer.Body.Close())
 		decoded, err := wire.DecodeReply(reply)
 		if err != nil || decoded.Step == nil {
-			x.t.Fatalf("instead of a step: %s", reply)
+			x.t.Fatalf("want a step, got %s", reply)
 		}
 		decoded.Step.Callbacks[0].Input[0].Value = value
 		body = json.RawMessage(wire.AppendStep(nil, *decoded.Step))
@@ -310,7 +310,7 @@ func (x *matrix) cookie() string {
 	return ""
 }
 
-// suspended is the id of a journey that waits for the link in a mail.
+// suspended returns the ID of a suspended login that waits for its emailed link to be opened.
 func (x *matrix) suspended(c *client.Client, post *postbox) string {
 	x.t.Helper()
 	_, err := c.UpdateUser(x.t.Context(), "/", wire.User{Name: "user0", Attributes: map[string][]string{"mail": {"user0@example.com"}}})
@@ -321,7 +321,7 @@ func (x *matrix) suspended(c *client.Client, post *postbox) string {
 	status, body := x.ask("PUT", "realms/root/realm-config/emailTemplates/link", with("Authorization", "Bearer "+x.tokens["operator token"]),
 		json.RawMessage(`{"enabled":true,"subject":{"en":"Go on"},"message":{"en":"Go on at {{object.resumeURI}} please"},"defaultLocale":"en"}`))
 	if status != 201 {
-		x.t.Fatalf("the template: %d %s", status, body)
+		x.t.Fatalf("creating the email template returned %d %s, want 201", status, body)
 	}
 	reply, err := c.Start(x.t.Context(), client.Journey{Tree: "Mailed"})
 	must(x.t, err)
@@ -338,7 +338,7 @@ func (x *matrix) suspended(c *client.Client, post *postbox) string {
 	return id
 }
 
-// handle is what names a session to whoever ends it.
+// handle returns the session handle of a token, which logoutByHandle uses to identify the session.
 func (x *matrix) handle(token string) string {
 	x.t.Helper()
 	header := with("Iplanetdirectorypro", token)
@@ -351,8 +351,8 @@ func (x *matrix) handle(token string) string {
 	return info.SessionHandle
 }
 
-// handles ends sessions by everything that is no handle of theirs, which ends
-// none, and then by their handles.
+// handles checks that logoutByHandle ends no session when it is given any other kind of token, and that it ends
+// each session when it is given that session's handle.
 func (x *matrix) handles() {
 	x.t.Helper()
 	sessions := []string{"stored session", "session of its holder", "session of AM"}
@@ -364,7 +364,7 @@ func (x *matrix) handles() {
 	end := func(token string) {
 		status, body := x.ask("POST", "realms/root/sessions?_action=logoutByHandle", with("Authorization", "Bearer "+x.tokens["operator token"]), map[string][]string{"sessionHandles": {token}})
 		if status != 200 && status != 400 {
-			x.t.Errorf("logoutByHandle answers %d: %s", status, body)
+			x.t.Errorf("logoutByHandle returned %d, want 200 or 400: %s", status, body)
 		}
 	}
 	for kind, token := range x.tokens {

@@ -14,12 +14,10 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestDamagedFolder damages each file of a data folder in several ways. A
-// member either refuses to start, with exit code 1, a message that names the
-// file (or the folder of it that cannot be read) and what to do; or it starts,
-// and then nothing may be missing: every acknowledged session is valid, every
-// logout is still one. A start that says nothing and has lost something is what
-// this test is for.
+// TestDamagedFolder damages each file of a data directory in several ways, to detect silent data loss. Two
+// outcomes are correct. The member may refuse to start, with exit code 1 and a message that gives a remedy and
+// names the file or its unreadable directory. Or it may start with all data intact: every acknowledged session is
+// valid, and every logout is still in effect.
 func TestDamagedFolder(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts a member for each way to damage each file")
 	for name, end := range map[string]func(*member, *testing.T){
@@ -43,7 +41,7 @@ func TestDamagedFolder(t *testing.T) {
 	}
 }
 
-// damageAll runs every kind of damage on every file of a place, each on a copy.
+// damageAll applies every kind of damage to every file of the store, each time on a fresh copy.
 func damageAll(t *testing.T, p *place, ended, alive []wire.TokenID) {
 	t.Helper()
 	var files []string
@@ -72,43 +70,43 @@ func damageAll(t *testing.T, p *place, ended, alive []wire.TokenID) {
 					starts++
 					c := m.client(t)
 					if bad := invalid(t, c, alive); bad > 0 {
-						t.Errorf("started, and %d of %d acknowledged sessions are lost", bad, len(alive))
+						t.Errorf("the member started, but %d of %d acknowledged sessions are lost", bad, len(alive))
 					}
 					if bad := invalid(t, c, ended); bad < len(ended) {
-						t.Errorf("started, and %d of %d ended sessions are back", len(ended)-bad, len(ended))
+						t.Errorf("the member started, but %d of %d logged-out sessions are valid again", len(ended)-bad, len(ended))
 					}
 					login(t, c, "user0", cheapPassword)
 					return
 				}
 				refusals++
 				if m == nil || m.code() != 1 {
-					t.Fatalf("no orderly refusal: %v", err)
+					t.Fatalf("the member neither started nor exited with code 1: %v", err)
 				}
 				said := m.log.String()
 				if !strings.Contains(said, path) && !strings.Contains(said, filepath.Dir(path)+": ") {
-					t.Errorf("does not name %s:\n%s", path, said)
+					t.Errorf("the error does not name %s:\n%s", path, said)
 				}
 				if !slices.ContainsFunc([]string{"move the data directory aside", "configure"}, func(remedy string) bool { return strings.Contains(said, remedy) }) {
-					t.Errorf("names no remedy:\n%s", said)
+					t.Errorf("the error gives no remedy:\n%s", said)
 				}
 			})
 		}
 	}
-	t.Logf("%d files: %d damages were refused, %d did no harm", len(files), refusals, starts)
+	t.Logf("%d files: %d kinds of damage prevented the start, %d were harmless", len(files), refusals, starts)
 	if refusals == 0 {
-		t.Error("no damage was refused")
+		t.Error("the member started in every case, want it to detect some damage")
 	}
 }
 
 // damage changes a file; do reports false when there is nothing to change.
 type damage struct {
 	name string
-	long bool // for the long form only
+	long bool // runs only with -full
 	do   func(t *testing.T, path string) bool
 }
 
 func damages() []damage {
-	// Files are allocated ahead: what counts is up to the last byte that is set.
+	// Files are preallocated, so only the part up to the last nonzero byte is in use.
 	flip := func(at func(used int) int) func(t *testing.T, path string) bool {
 		return func(t *testing.T, path string) bool {
 			data, used := contents(t, path)
@@ -149,7 +147,7 @@ func damages() []damage {
 	}
 }
 
-// contents reads a file and how much of it is in use.
+// contents returns a file's data, and its length without trailing zero bytes.
 func contents(t *testing.T, path string) (data []byte, used int) {
 	t.Helper()
 	data, err := os.ReadFile(path)
@@ -157,7 +155,7 @@ func contents(t *testing.T, path string) (data []byte, used int) {
 	return data, len(bytes.TrimRight(data, "\x00"))
 }
 
-// copy copies a place of which no process runs.
+// copy copies the data directory and secret of a stopped member.
 func (p *place) copy(t *testing.T) *place {
 	t.Helper()
 	dir := t.TempDir()

@@ -19,22 +19,22 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// released is the release before this one.
+// released is the commit of the earlier release that TestSupportDesk upgrades from.
 const released = "f36d9540"
 
 var buildReleased = sync.OnceValues(func() (string, error) { return buildRelease(released) })
 
-// desk is somebody of the support desk at a terminal.
+// desk simulates a support user at a terminal.
 type desk struct {
 	t    *testing.T
 	home string
 	at   []*member
 	turn int
-	// warned is what the last command said beside its answer.
+	// warned is the standard error of the last command.
 	warned string
 }
 
-// asks runs one command at the next member, as who has logged in there, and returns what it says.
+// asks runs a command against the next member as the logged-in user, and returns its standard output.
 func (d *desk) asks(stdin string, args ...string) string {
 	d.t.Helper()
 	d.turn++
@@ -60,17 +60,17 @@ func (d *desk) askAt(m *member, stdin string, args ...string) string {
 	return out.String()
 }
 
-// TestSupportDesk: whatever people have told the members by their logins, the support desk learns
-// by one command at any member, after all members were restarted: one in order, one that was
-// killed, and one that was of the release before. What it may do for people takes one command too.
+// TestSupportDesk checks that a support user can answer each common question about past logins with one command at
+// any member. Before the questions, all members restart: one gracefully, one after a kill, and one for an upgrade
+// from an earlier release. Unlocking an account and resetting a password must also take one command each.
 func TestSupportDesk(t *testing.T) {
-	testenv.SkipUnlessLong(t, "builds another release and starts three members of it")
+	testenv.SkipUnlessLong(t, "builds an earlier release and starts three members of it")
 	old, err := buildReleased()
 	if errors.Is(err, errNoHistory) {
 		t.Skip(err)
 	}
 	must(t, err)
-	_, err = build() // before anybody waits for it
+	_, err = build() // build now, so that the build time does not count against a timeout
 	must(t, err)
 	members := votersOf(t, old, 3)
 	restart := func(i int) {
@@ -145,7 +145,7 @@ func TestSupportDesk(t *testing.T) {
 		return names
 	}
 	if got := runs(); !slices.Equal(got, []string{members[1].Name, members[0].Name}) {
-		t.Errorf("while one member is of another release, this one runs at %q", got)
+		t.Errorf("with one member on the earlier release, the current version is listed for %q, want the other two", got)
 	}
 	members[0].terminate(t)
 	restart(0)
@@ -161,11 +161,11 @@ func TestSupportDesk(t *testing.T) {
 		t.Helper()
 		for _, text := range want {
 			if !strings.Contains(answer, text) {
-				t.Errorf("%s %q is not in the answer:\n%s", question, text, answer)
+				t.Errorf("%s The output does not contain %q:\n%s", question, text, answer)
 			}
 		}
 	}
-	for range members { // any of them answers
+	for range members { // every member gives the same result
 		says("Why can't Anna log in?", d.asks("", "logins", "--user", "anna", "--limit", "1"), "the account is locked")
 	}
 	says("Why can't Bert?", d.asks("", "logins", "--user", "bert"), "the account is inactive")
@@ -176,29 +176,29 @@ func TestSupportDesk(t *testing.T) {
 		t.Error("Anna is not unlocked")
 	}
 	if !valid(t, c, stolen) {
-		t.Error("the session of Anna's thief has ended before anybody asked for it")
+		t.Error("the stolen session ended before the password was reset")
 	}
 	d.asks(other, "users", "passwd", "anna", "--must-change", "--password-stdin")
 	if valid(t, c, stolen) {
-		t.Error("Anna has another password, and her thief goes on")
+		t.Error("the stolen session is still valid after the password reset")
 	}
 	if in, _, _ := logsIn(c, "Login", "anna", password); in {
-		t.Error("the stolen password is still good")
+		t.Error("the stolen password is still accepted")
 	}
 	if in, asked, _ := logsIn(c, "Login", "anna", other); in || asked == nil {
-		t.Error("Anna need not change her new password")
+		t.Error("Anna was not prompted to change the password that was set with --must-change")
 	}
 	night := d.asks("", "logins", "--from", "127.0.7.0/24", "--since", "18h")
 	says("Who logged in from this address?", night, "anna", "succeeded", "127.0.7.7")
 	if lines := strings.Count(night, "\n"); lines != 2 {
-		t.Errorf("from one address others came as well:\n%s", night)
+		t.Errorf("want a header and one login from the IP address range, got:\n%s", night)
 	}
 	fails := strings.Split(d.asks("", "logins", "--count", "journey", "--since", "1d"), "\n")
 	says("Which journey fails most?", fails[1], "18 ", "Pinned")
 	says("How many logins a minute?", d.asks("", "logins", "--count", "minute", "--limit", "5"), "SUCCEEDED", time.Now().Format("2006-01-02 "))
 
 	if got := runs(); len(got) != len(members) {
-		t.Errorf("Which release runs where? This one at %q", got)
+		t.Errorf("after the upgrade, the current version is listed for %q, want all members", got)
 	}
 	for _, m := range members[:2] {
 		for range 4 {
@@ -208,7 +208,7 @@ func TestSupportDesk(t *testing.T) {
 	busy(t, members[2], func() {
 		var crowd sync.WaitGroup
 		for range 20 {
-			crowd.Go(func() { // some may wait too long, and be refused
+			crowd.Go(func() { // some logins may wait too long and be rejected
 				_, _ = c.Start(t.Context(), client.Journey{Tree: "Login", Username: "desk", Password: password})
 			})
 		}
@@ -218,8 +218,7 @@ func TestSupportDesk(t *testing.T) {
 	says("Which member is slow?", d.warned, members[2].Name+" is slow: a login takes ")
 }
 
-// busy does something while a member has little of its processor, as beside a neighbour that
-// takes it.
+// busy runs do while the member is frozen seven eighths of the time, as if a noisy neighbor used its CPU.
 func busy(t *testing.T, m *member, do func()) {
 	t.Helper()
 	done := make(chan struct{})

@@ -14,11 +14,9 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestFullDisk fills the file system under a member, in two steps. Below the
-// minimum of free space nothing new is stored: logins are refused with 503, all
-// else goes on. On a disk that is full to the last byte no logout can be
-// acknowledged any more either, and it says so; sessions go on being valid, and
-// the process lives. When space returns, so do logins, and nothing was lost.
+// TestFullDisk fills a member's file system in two stages. Below the free space limit, the member stores nothing
+// new: logins get 503, and everything else works. On a completely full disk, logouts also get 503, but sessions
+// stay valid and the process keeps running. When space is freed, logins work again and no data is lost.
 func TestFullDisk(t *testing.T) {
 	testenv.SkipUnlessLong(t, "fills a disk")
 	if os.Geteuid() != 0 {
@@ -30,12 +28,12 @@ func TestFullDisk(t *testing.T) {
 	c := m.client(t)
 	importUsers(t, c, "user", 10)
 	tokens := makeSessions(t, c, "user", 10, 200)
-	low, full := tokens[:50], tokens[50:100] // to be ended on a disk that is nearly full, and full
+	low, full := tokens[:50], tokens[50:100] // to be logged out on a nearly full disk, and on a full disk
 	alive := tokens[100:]
 
 	begun := time.Now()
 
-	// 64 MiB is the minimum that the harness sets; half of it is "full".
+	// The harness sets limits.minFreeDisk to 64 MiB. The member treats half of that as full.
 	leave(t, disk, 48<<20)
 	eventually(t, 30*time.Second, "logins are refused when space is low", func() bool { return loginRefused(t, c) })
 	for i, token := range low {
@@ -44,7 +42,7 @@ func TestFullDisk(t *testing.T) {
 		}
 	}
 	if bad := invalid(t, c, tokens[50:]); bad > 0 {
-		t.Fatalf("with little space %d of %d sessions are not valid", bad, len(tokens[50:]))
+		t.Fatalf("with low disk space, %d of %d sessions are not valid", bad, len(tokens[50:]))
 	}
 
 	leave(t, disk, 0)
@@ -52,12 +50,12 @@ func TestFullDisk(t *testing.T) {
 		_, err := c.Logout(t.Context(), full[0])
 		return isUnavailable(t, err)
 	})
-	leave(t, disk, 0) // the ballast has gone meanwhile
+	leave(t, disk, 0) // the member has deleted its ballast file in the meantime
 	if !loginRefused(t, c) {
 		t.Error("a login on a full disk was not refused")
 	}
 	if !client.IsStatus(c.Ready(t.Context()), 503) {
-		t.Error("ready, though nothing can be written")
+		t.Error("the readiness check did not return 503 on a full disk")
 	}
 	must(t, c.Live(t.Context()))
 	if bad := invalid(t, c, alive); bad > 0 {
@@ -67,19 +65,19 @@ func TestFullDisk(t *testing.T) {
 		t.Fatalf("on a full disk %d ended sessions are valid", back)
 	}
 	if m.ended() {
-		t.Fatalf("the process died of a full disk\n%s", m.log)
+		t.Fatalf("the process exited on a full disk\n%s", m.log)
 	}
-	// The log may lie on the same disk.
+	// Rejected requests are logged at a limited rate, because the log may be on the same disk.
 	lines, seconds := strings.Count(m.log.String(), "request refused"), int(time.Since(begun)/time.Second)
 	if lines == 0 || lines > seconds+2 {
-		t.Errorf("%d lines about refused requests in %d seconds", lines, seconds)
+		t.Errorf("%d log lines about refused requests in %d seconds, want at least one and at most about one per second", lines, seconds)
 	}
 
 	must(t, os.Remove(filepath.Join(disk, "filler")))
 	eventually(t, 30*time.Second, "logins work again", func() bool { return !loginRefused(t, c) })
 	for i, token := range full {
 		if _, err := c.Logout(t.Context(), token); err != nil {
-			t.Fatalf("logout %d with space again: %v", i, err)
+			t.Fatalf("logout %d after space was freed: %v", i, err)
 		}
 	}
 	more := makeSessions(t, c, "user", 10, 100)
@@ -96,9 +94,8 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestDiskFillsUnderLoad fills the file system to the last byte at once while
-// logins run: whatever was being written then, the process lives, every login
-// is answered by a success or by 503, and what was acknowledged stays.
+// TestDiskFillsUnderLoad fills the file system completely while logins run. Whichever write is interrupted, the
+// process must keep running, every login must succeed or get 503, and no acknowledged session may be lost.
 func TestDiskFillsUnderLoad(t *testing.T) {
 	testenv.SkipUnlessLong(t, "fills a disk")
 	if os.Geteuid() != 0 {
@@ -149,16 +146,16 @@ func TestDiskFillsUnderLoad(t *testing.T) {
 	t.Logf("%d logins were acknowledged, 200 of them before the disk was full", len(tokens))
 }
 
-// loginRefused tries to log in and reports whether that was refused for want of
-// space. It fails the test for any other refusal.
+// loginRefused tries to log in and reports whether the login got 503, as it does when disk space is low. Any other
+// error fails the test.
 func loginRefused(t *testing.T, c *client.Client) bool {
 	t.Helper()
 	_, err := c.Start(t.Context(), client.Journey{Tree: "Login", Username: "user0", Password: cheapPassword})
 	return isUnavailable(t, err)
 }
 
-// isUnavailable reports whether err is a 503 with a time to come back; nil is
-// none. Any other error fails the test.
+// isUnavailable reports whether err is a 503 with Retry-After. It returns false for nil, and fails the test for
+// any other error.
 func isUnavailable(t *testing.T, err error) bool {
 	t.Helper()
 	if err == nil {
@@ -166,7 +163,7 @@ func isUnavailable(t *testing.T, err error) bool {
 	}
 	var refused *client.Error
 	if !errors.As(err, &refused) || refused.Status != 503 || refused.RetryAfter <= 0 {
-		t.Errorf("instead of 503 with Retry-After: %v", err)
+		t.Errorf("want 503 with Retry-After, got %v", err)
 	}
 	return true
 }

@@ -15,14 +15,15 @@ import (
 	"sojourn/internal/users/factor/phonetest"
 )
 
-// TestElsewhereInABrowser has people sign in at npm's oidc-provider, on another site, and by a phone. The provider "club" sends
-// them back by a form, as Apple does. BROWSER names a folder with the packages of .ci/pages.
+// TestElsewhereInABrowser signs users in through an identity provider on another site (npm's oidc-provider), and
+// with push approval on a phone. The identity provider "club" uses the form_post response mode, as Apple does.
+// BROWSER names a directory with the packages of .ci/pages.
 func TestElsewhereInABrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {
 		t.Skip("set BROWSER, as .ci/run does")
 	}
-	b := newBehind(t, "--set", "cookie.secure=true") // browsers take localhost for safe
+	b := newBehind(t, "--set", "cookie.secure=true") // browsers treat localhost as a secure origin
 	free := httptest.NewServer(nil)
 	free.Close()
 	const secret = "a secret: 100% + more"

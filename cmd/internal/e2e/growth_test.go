@@ -18,12 +18,10 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// unhurried lets members of a cluster take their time on a machine that has little of
-// it: a request is given up later, but before the client gives up.
+// unhurried raises the request timeout for busy machines. It stays below the client's timeout.
 const unhurried = "limits.requestTime=25s"
 
-// another starts a further member of the cluster that seed belongs to, with an
-// empty folder.
+// another starts a new member with an empty data directory, and joins it to the cluster of seed.
 func another(t *testing.T, seed *member, name string, args ...string) *member {
 	t.Helper()
 	p := *seed.place
@@ -31,9 +29,9 @@ func another(t *testing.T, seed *member, name string, args ...string) *member {
 	return p.start(t, append([]string{"--name", name, "--cluster", "127.0.0.1:0", "--join", seed.Cluster, "--set", unhurried}, args...)...)
 }
 
-// TestGrowth: a member that was alone, with what it has stored then, grows to
-// three while it serves; what is written through one is there at all when the
-// call returns; and it may go.
+// TestGrowth grows a single server with existing data to three members while it serves requests. A write through
+// one member must be visible at all members when the call returns. The cluster must then survive the loss of the
+// first member.
 func TestGrowth(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	ctx := t.Context()
@@ -54,7 +52,7 @@ func TestGrowth(t *testing.T) {
 		t.Helper()
 		for _, i := range at {
 			if v, err := clients[i].Peek(ctx, token); err != nil || v.Valid != want {
-				t.Errorf("member %d calls the session valid: %t, %v; want %t", i, v.Valid, err, want)
+				t.Errorf("member %d: session valid=%t, error %v; want valid=%t", i, v.Valid, err, want)
 			}
 		}
 	}
@@ -66,7 +64,7 @@ func TestGrowth(t *testing.T) {
 		must(t, a.CreateUser(ctx, "/", wire.User{Name: name, Password: "Correct-Horse-7"}))
 		reply, err := b.Start(ctx, client.Journey{Username: name, Password: "Correct-Horse-7"})
 		if err != nil || reply.Success == nil {
-			t.Fatalf("a user made at one member cannot log in at another: %v", err)
+			t.Fatalf("a user created at one member cannot log in at another: %v", err)
 		}
 		valid(reply.Success.TokenID, true, 0, 1, 2)
 		if _, err := c.Logout(ctx, reply.Success.TokenID); err != nil {
@@ -83,7 +81,7 @@ func TestGrowth(t *testing.T) {
 		_, err = b.PutTree(ctx, "/", "Login", tree)
 		must(t, err)
 		if read, err := c.Tree(ctx, "/", "Login"); err != nil || !strings.Contains(string(read), `"`+name+`"`) {
-			t.Errorf("a tree changed at one member is another one at the next: %v", err)
+			t.Errorf("a journey change at one member is not visible at the next (error %v)", err)
 		}
 	}
 
@@ -93,12 +91,12 @@ func TestGrowth(t *testing.T) {
 		return err == nil && v.Valid
 	})
 	if _, err := clients[2].Start(ctx, demo); err != nil {
-		t.Errorf("no login without the first member: %v", err)
+		t.Errorf("login failed after the first member was killed: %v", err)
 	}
 }
 
-// TestStrangers: who cannot prove to belong to the cluster is refused, and both
-// sides say so.
+// TestStrangers checks that a member rejects peers that cannot prove their cluster membership. If the peer is a
+// member with another secret, both sides must log the failure.
 func TestStrangers(t *testing.T) {
 	inside := newPlace(t).start(t, "--cluster", "127.0.0.1:0")
 	t.Run("another secret", func(t *testing.T) {
@@ -120,7 +118,7 @@ func TestStrangers(t *testing.T) {
 		m.kill(t)
 	})
 	t.Run("no certificate", func(t *testing.T) {
-		dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"sojourn/1"}}} //nolint:gosec // as somebody does who does not care
+		dialer := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"sojourn/1"}}} //nolint:gosec // this peer deliberately skips certificate verification
 		conn, err := dialer.DialContext(t.Context(), "tcp", inside.Cluster)
 		if err == nil {
 			refusedOn(t, conn)
@@ -135,7 +133,7 @@ func TestStrangers(t *testing.T) {
 	})
 }
 
-// refusedOn wants a connection to be closed by the other side.
+// refusedOn requires that the other side closes the connection.
 func refusedOn(t *testing.T, conn net.Conn) {
 	t.Helper()
 	defer conn.Close()
@@ -143,8 +141,8 @@ func refusedOn(t *testing.T, conn net.Conn) {
 	buffer := make([]byte, 1024)
 	for {
 		if _, err := conn.Read(buffer); err != nil {
-			if timeout, ok := err.(net.Error); ok && timeout.Timeout() { //nolint:errorlint // as it comes from Read
-				t.Error("the connection stays open")
+			if timeout, ok := err.(net.Error); ok && timeout.Timeout() { //nolint:errorlint // Read returns the error unwrapped
+				t.Error("the connection is still open after 10 s, want it closed by the member")
 			}
 			return
 		}

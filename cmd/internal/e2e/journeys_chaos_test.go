@@ -10,22 +10,20 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// runTrips runs a scenario under a load of journeys of several steps, whose
-// clients ask another member each time.
+// runTrips runs a scenario under a load of multi-step logins. Each request goes to a different member.
 func runTrips(t *testing.T, s chaos.Scenario) *chaos.Report {
 	t.Helper()
 	report := chaosReport(t, s, load.Config{
 		Writers: 4, Readers: 4, Watchers: 1, Journeys: 8, IdleJourneys: 40, IdlePause: 3 * time.Second, MaxOps: 3_000_000,
 	})
 	if report.Journeys.Completed < 100 {
-		t.Errorf("only %d journeys came to their ends", report.Journeys.Completed)
+		t.Errorf("only %d logins completed, want at least 100", report.Journeys.Completed)
 	}
 	return report
 }
 
-// kills is a scenario of so long in which one member of three is killed with
-// signal 9 again and again. It has no limits in time: machines that are short of
-// CPU run the gate as well.
+// kills returns a scenario of the given length that repeatedly kills one of three members with SIGKILL. It sets no
+// time limits, because CI machines may be short of CPU.
 func kills(t *testing.T, length time.Duration) chaos.Scenario {
 	t.Helper()
 	scenarios, err := chaos.Plan{Members: 3, Duration: length, FaultInterval: 8 * time.Second}.Scenarios("kill")
@@ -34,16 +32,14 @@ func kills(t *testing.T, length time.Duration) chaos.Scenario {
 	return scenarios[0]
 }
 
-// TestJourneysOutliveKills: no journey is lost or doubled by the loss of a
-// member.
+// TestJourneysOutliveKills checks that killing a member neither loses nor duplicates a login in progress.
 func TestJourneysOutliveKills(t *testing.T) {
 	testenv.SkipUnlessLong(t, "takes half a minute")
 	judge(t, runTrips(t, kills(t, 24*time.Second)))
 }
 
-// TestOneReplicaLosesJourneys: with one copy of each journey a lost member costs
-// journeys, and the judge says so; so the test above can fail. Nothing else goes
-// wrong.
+// TestOneReplicaLosesJourneys shows that TestJourneysOutliveKills can fail. With only one replica of each login,
+// killing a member loses logins, and the checker must report that. The guarantees after P3 must still hold.
 func TestOneReplicaLosesJourneys(t *testing.T) {
 	if !*full {
 		t.Skip("takes half a minute; -full runs it")
@@ -52,7 +48,7 @@ func TestOneReplicaLosesJourneys(t *testing.T) {
 	s.Replicas = 1
 	report := runTrips(t, s)
 	if report.Journeys.Count(history.Lost) == 0 {
-		t.Error("no journey was lost")
+		t.Error("no login was reported lost, want some with only one replica")
 	}
 	for _, p := range report.Guarantees {
 		if p.Name > "P3" && !p.OK() {

@@ -8,8 +8,7 @@ import (
 	"sojourn/http/wire"
 )
 
-// TestJourneys walks each journey of --dev with the Go client, which tests
-// otherwise only see against doubles.
+// TestJourneys runs each journey of --dev with the Go client, which other tests check only against test doubles.
 func TestJourneys(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t)
@@ -34,7 +33,7 @@ func TestJourneys(t *testing.T) {
 		name, realm, tree string
 		answers           []func(*wire.Step) error
 		asks              []callback.Type // the first callback of each step
-		status            int             // of the refusal at the end; 0 for a success
+		status            int             // the status of the final error; 0 for success
 		place             string          // the session property that the journey sets
 	}{
 		{name: "default tree", answers: []func(*wire.Step) error{right}, asks: []callback.Type{"NameCallback"}},
@@ -66,7 +65,7 @@ func TestJourneys(t *testing.T) {
 			step := 0
 			s, err := c.Login(t.Context(), client.Journey{Realm: tt.realm, Tree: tt.tree}, func(s *wire.Step) error {
 				if step == len(tt.answers) || s.Callbacks[0].Type != tt.asks[step] {
-					t.Fatalf("step %d asks %v", step, s.Callbacks)
+					t.Fatalf("step %d has unexpected callbacks: %v", step, s.Callbacks)
 				}
 				step++
 				return tt.answers[step-1](s)
@@ -76,7 +75,7 @@ func TestJourneys(t *testing.T) {
 			}
 			if tt.status != 0 {
 				if !client.IsStatus(err, tt.status) {
-					t.Fatalf("got %v, want a refusal of status %d", err, tt.status)
+					t.Fatalf("got %v, want an error with status %d", err, tt.status)
 				}
 				return
 			}
@@ -92,7 +91,7 @@ func TestJourneys(t *testing.T) {
 				realm = "/"
 			}
 			if info.Username != p.seed.User || info.Realm != realm || s.Realm != realm {
-				t.Errorf("session of %s in %s, answered realm %s", info.Username, info.Realm, s.Realm)
+				t.Errorf("the session belongs to %s in realm %s, and the response has realm %s; want the demo user and the login's realm", info.Username, info.Realm, s.Realm)
 			}
 			properties, err := c.SessionProperties(t.Context(), s.TokenID)
 			must(t, err)

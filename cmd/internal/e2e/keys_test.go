@@ -17,8 +17,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// realmWith makes a realm with the journey Steps and user0, whose settings of
-// authentication are changed as given: the JSON path is "group.name".
+// realmWith creates a realm with the journey Steps and the user user0, and applies changes to its authentication
+// settings. Each key of changes has the form "group.name".
 func realmWith(t *testing.T, m *member, name string, changes map[string]any) string {
 	t.Helper()
 	c, path := m.client(t), "/"+name
@@ -43,28 +43,27 @@ func realmWith(t *testing.T, m *member, name string, changes map[string]any) str
 	return path
 }
 
-// rotating is a realm in which journeys and sessions go on while keys rotate.
+// rotating runs logins and validates sessions in one realm while keys are rotated.
 type rotating struct {
 	realm string
 	turn  int
 	all   []*client.Client
 
-	// old is a journey that was begun, and tokens are of sessions that were made,
-	// before everything.
+	// old is a login that started before the first rotation. tokens lists all sessions, oldest first.
 	old    wire.Step
 	tokens []wire.TokenID
 	logins int
-	// through has a place for word of one login.
+	// through signals that a login has completed. It buffers one signal.
 	through chan struct{}
 }
 
 // fresh waits for a login that began after now.
 func (r *rotating) fresh(ctx context.Context) error {
 	select {
-	case <-r.through: // told before
+	case <-r.through: // discard an earlier signal
 	default:
 	}
-	for range 2 { // the first may have begun before
+	for range 2 { // the first login may have started before this call
 		select {
 		case <-r.through:
 		case <-ctx.Done():
@@ -74,7 +73,7 @@ func (r *rotating) fresh(ctx context.Context) error {
 	return nil
 }
 
-// next is the client of another member than before.
+// next returns the client of the next member in turn.
 func (r *rotating) next() *client.Client {
 	r.turn++
 	return r.all[r.turn%len(r.all)]
@@ -112,7 +111,7 @@ func (r *rotating) end(ctx context.Context, step wire.Step) error {
 	return nil
 }
 
-// valid wants the first sessions, and the last ones, to be valid at some member.
+// valid checks that the three oldest and three newest sessions are valid, each at the next member in turn.
 func (r *rotating) valid(ctx context.Context) error {
 	for i, token := range r.tokens {
 		if i >= 3 && i < len(r.tokens)-3 {
@@ -126,10 +125,9 @@ func (r *rotating) valid(ctx context.Context) error {
 	return nil
 }
 
-// TestRotationIsNotNoticed: while journeys and sessions of all kinds go on at
-// three members, each request at another, every key is rotated, twice, by
-// operators at other members, and not one request fails. What was begun before
-// all that is ended after it, and after a restart of everything.
+// TestRotationIsNotNoticed rotates every key twice, through different members, while logins and sessions of all
+// kinds are in use on three members. Each request goes to a different member, and none may fail. Logins that
+// started before the rotations must finish after them, and sessions must also survive a restart of all members.
 func TestRotationIsNotNoticed(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members, twice")
 	members := founded(t, 3)
@@ -202,9 +200,9 @@ func TestRotationIsNotNoticed(t *testing.T) {
 	after()
 	for _, r := range realms {
 		must(t, r.end(t.Context(), r.old))
-		t.Logf("%s: %d journeys during the rotations", r.realm, r.logins)
+		t.Logf("%s: %d logins during the rotations", r.realm, r.logins)
 		if r.logins < len(rings) {
-			t.Errorf("%s: only %d journeys during the rotations", r.realm, r.logins)
+			t.Errorf("%s: only %d logins during the rotations, want at least one for each key ring", r.realm, r.logins)
 		}
 	}
 	for _, m := range clients {
@@ -212,7 +210,7 @@ func TestRotationIsNotNoticed(t *testing.T) {
 		must(t, err)
 		for _, ring := range now {
 			if n := len(ring.Generations); n < 3 || ring.Generations[n-1].State != "active" || ring.Generations[0].State != "accepted" {
-				t.Errorf("%s has the generations %+v", ring.Purpose, ring.Generations)
+				t.Errorf("%s has the generations %+v, want at least 3, with the oldest accepted and the newest active", ring.Purpose, ring.Generations)
 			}
 		}
 	}
@@ -239,8 +237,8 @@ func TestRotationIsNotNoticed(t *testing.T) {
 	after()
 }
 
-// TestKeysThatAreKnownToOthers: a rotation that keeps nothing makes all that was
-// signed before worthless, at every member, when it returns.
+// TestKeysThatAreKnownToOthers checks the response to a key compromise. As soon as a rotation that retains no old
+// keys returns, every session and authId that was issued earlier is invalid.
 func TestKeysThatAreKnownToOthers(t *testing.T) {
 	m := newPlace(t).start(t)
 	m.importJourneys(t, "steps.json")
@@ -261,11 +259,11 @@ func TestKeysThatAreKnownToOthers(t *testing.T) {
 	must(t, err)
 	for _, r := range []*rotating{stored, kept} {
 		if v, err := c.Peek(t.Context(), r.tokens[0]); err != nil || v.Valid {
-			t.Errorf("a session of %s after all keys were given up: %+v, %v", r.realm, v, err)
+			t.Errorf("a session of %s after all keys were revoked: %+v, %v; want it invalid", r.realm, v, err)
 		}
 	}
 	if err := stored.end(t.Context(), step); err == nil || !strings.Contains(err.Error(), "Signature not valid") {
-		t.Errorf("a journey after all keys were given up: %v", err)
+		t.Errorf("continuing a login after all keys were revoked: got %v, want a signature error", err)
 	}
 	for _, r := range []*rotating{stored, kept} {
 		step, err := r.begin(t.Context())
@@ -278,9 +276,8 @@ func TestKeysThatAreKnownToOthers(t *testing.T) {
 	}
 }
 
-// TestSessionsOfAMGoOn: who is logged in at an AM is logged in here, until the
-// day that is configured; and a logout is final, for every token of the session
-// and after a restart.
+// TestSessionsOfAMGoOn checks that sessions issued by PingAM are valid until the date in migration.until. A logout
+// is final: it applies to every token of the session, and survives a restart.
 func TestSessionsOfAMGoOn(t *testing.T) {
 	p := newPlace(t)
 	am, settings := newAMKeys(t, p.dir)
@@ -296,7 +293,7 @@ func TestSessionsOfAMGoOn(t *testing.T) {
 	valid(one, true)
 	valid(two, true)
 	if reply, err := m.client(t).Start(t.Context(), client.Journey{Realm: "/held", Tree: "Steps", Session: one}); err != nil || reply.Success == nil {
-		t.Errorf("who has a session is asked to log in: %+v, %v", reply, err)
+		t.Errorf("starting a login with a PingAM session: %+v, %v; want success without a prompt", reply, err)
 	}
 	if ended, err := m.client(t).Logout(t.Context(), one); err != nil || !ended {
 		t.Errorf("logout: %v, %v", ended, err)

@@ -14,12 +14,10 @@ import (
 	"sojourn/http/wire"
 )
 
-// TestKill9 kills a member with signal 9, again and again, while clients log
-// in, validate and log out. After each restart everything that a client was
-// told must still hold: a session is valid until its logout is acknowledged and
-// never again after. What got no answer may have happened or not, but once: the
-// last step of a journey, sent again, gives the one session of this journey,
-// and no logout is undone by it.
+// TestKill9 repeatedly kills a member with SIGKILL while clients log in, validate and log out. After each restart,
+// every acknowledged result must still hold: a session is valid until its logout is acknowledged, and never after
+// that. A request without a response may or may not have taken effect, but at most once. Repeating the last step
+// of a login must return that login's only session, and must not undo a logout.
 func TestKill9(t *testing.T) {
 	const workers = 8
 	rounds := pick(100, 20, 4)
@@ -69,20 +67,20 @@ func TestKill9(t *testing.T) {
 		all.add(b.figures)
 	}
 	slices.Sort(restarts)
-	t.Logf("%d kills: %d logins and %d logouts acknowledged; without answer %d logins (%d of them had made their session) and %d logouts (%d had ended it)",
+	t.Logf("%d kills: %d logins and %d logouts acknowledged; no response to %d logins (%d had taken effect) and %d logouts (%d had taken effect)",
 		rounds, all.logins, all.logouts, all.lostLogins, all.madeLogins, all.lostLogouts, all.madeLogouts)
 	t.Logf("%d validations under load, %d checks after restarts, %d last steps sent again", all.validations, all.checks, all.repeats)
-	t.Logf("exec to ready: %v least, %v median, %v most", restarts[0], restarts[len(restarts)/2], restarts[len(restarts)-1])
+	t.Logf("exec to ready: min %v, median %v, max %v", restarts[0], restarts[len(restarts)/2], restarts[len(restarts)-1])
 	if all.lostLogins == 0 || all.logouts == 0 {
 		t.Error("no login was in flight at any kill, or none was logged out: nothing was tested")
 	}
 }
 
-// maxAlive is how many sessions a user keeps: a query lists 120 at most.
+// maxAlive limits each user's sessions, because a session query returns at most 120.
 const maxAlive = 80
 
-// ledger is what the clients of one user were told. One goroutine at a time
-// works with it, so that nobody else ends its sessions.
+// ledger records the responses that one user's clients received. Only one goroutine uses it at a time, so nothing
+// else ends the user's sessions.
 type ledger struct {
 	user    string
 	random  *rand.Rand
@@ -90,7 +88,7 @@ type ledger struct {
 	figures figures
 }
 
-// entry is one journey that was answered to its last step, and its session.
+// entry is a login whose last step was sent, and its session.
 type entry struct {
 	last  wire.Step // the last request: authId and answers
 	token wire.TokenID
@@ -100,9 +98,9 @@ type entry struct {
 type state int
 
 const (
-	asked  state = iota // the last step was sent, no answer came
+	asked  state = iota // the last step was sent, but got no response
 	alive               // the session was acknowledged
-	ending              // its logout was sent, no answer came
+	ending              // the logout was sent, but got no response
 	gone                // its logout was acknowledged
 )
 
@@ -156,8 +154,8 @@ func (b *ledger) work(t *testing.T, c *client.Client, logins *atomic.Int64) {
 	}
 }
 
-// refused reports an answer where there should have been one, or none: a
-// client with good credentials is never told that it is not authorised.
+// refused fails the test if err is an error response from the server. A network error is expected when the member
+// stops, but a client with valid credentials must never be rejected.
 func refused(t *testing.T, what string, err error) {
 	t.Helper()
 	if e, ok := errors.AsType[*client.Error](err); ok {
@@ -194,7 +192,7 @@ func (b *ledger) logout(t *testing.T, c *client.Client, e *entry) error {
 		return err
 	}
 	if !ended {
-		t.Errorf("%s: logout of a live session ended none", b.user)
+		t.Errorf("%s: logging out a valid session reported that no session was ended", b.user)
 	}
 	e.state = gone
 	b.figures.logouts++
@@ -205,7 +203,7 @@ func (b *ledger) logout(t *testing.T, c *client.Client, e *entry) error {
 	return err
 }
 
-// pick returns a random entry of a state; there is one.
+// pick returns a random entry in state s. At least one must exist.
 func (b *ledger) pick(s state) *entry {
 	var found []*entry
 	for _, e := range b.entries {
@@ -226,8 +224,7 @@ func (b *ledger) count(s state) int {
 	return n
 }
 
-// newest returns the entry of a state that was made last: its authId has not
-// expired. Nil when there is none.
+// newest returns the most recent entry in state s, or nil if there is none. Its authId has not expired yet.
 func (b *ledger) newest(s state) *entry {
 	for _, e := range slices.Backward(b.entries) {
 		if e.state == s {
@@ -237,8 +234,7 @@ func (b *ledger) newest(s state) *entry {
 	return nil
 }
 
-// check compares a member that was started again with the ledger, and settles
-// what got no answer.
+// check compares a restarted member with the ledger, and resolves the requests that got no response.
 func (b *ledger) check(t *testing.T, c *client.Client) {
 	before, err := c.SessionsOf(t.Context(), "/", b.user)
 	if err != nil {
@@ -267,7 +263,7 @@ func (b *ledger) check(t *testing.T, c *client.Client) {
 		case e.state == alive && !is.Valid:
 			t.Errorf("%s: an acknowledged session is lost", b.user)
 		case e.state == gone && is.Valid:
-			t.Errorf("%s: a session is back after its acknowledged logout", b.user)
+			t.Errorf("%s: a session is valid again after its acknowledged logout", b.user)
 		}
 		if e.state == alive {
 			known++
@@ -290,27 +286,26 @@ func (b *ledger) check(t *testing.T, c *client.Client) {
 		return
 	}
 	if want := b.count(alive); len(after) != want {
-		t.Errorf("%s has %d sessions, want %d: one from each journey that is not logged out", b.user, len(after), want)
+		t.Errorf("%s has %d sessions, want %d: one for each login that was not logged out", b.user, len(after), want)
 	}
 }
 
-// repeat sends the last step of a journey again, as a client does that got no
-// answer.
+// repeat resends the last step of a login, as a client does when it gets no response.
 func (b *ledger) repeat(t *testing.T, c *client.Client, e *entry) {
 	reply, err := c.Next(t.Context(), "/", e.last)
 	b.figures.repeats++
 	if e.state == gone {
-		// A journey of which the session was ended is over: error 110.
+		// After its session has ended, the login is over, and PingAM's error 110 is expected.
 		if !client.IsStatus(err, 401) {
-			t.Errorf("%s: the last step after the logout: %+v, %v", b.user, reply, err)
+			t.Errorf("%s: repeating the last step after the logout: %+v, %v; want 401", b.user, reply, err)
 		}
 		if v, err := c.Peek(t.Context(), e.token); err != nil || v.Valid {
-			t.Errorf("%s: its last step brought an ended session back (%v)", b.user, err)
+			t.Errorf("%s: repeating the last step restored a logged-out session (error %v)", b.user, err)
 		}
 		return
 	}
 	if err != nil || reply.Success == nil {
-		t.Errorf("%s: the last step, sent again: %+v, %v", b.user, reply, err)
+		t.Errorf("%s: repeating the last step: %+v, %v; want success", b.user, reply, err)
 		return
 	}
 	token := reply.Success.TokenID
@@ -320,9 +315,9 @@ func (b *ledger) repeat(t *testing.T, c *client.Client, e *entry) {
 		b.figures.lostLogins++
 		b.repeat(t, c, e)
 	case token != e.token:
-		t.Errorf("%s: the last step, sent again, gave another token", b.user)
+		t.Errorf("%s: repeating the last step returned a different token", b.user)
 	}
 	if v, err := c.Peek(t.Context(), token); err != nil || !v.Valid {
-		t.Errorf("%s: the token of a step sent again is not valid (%v)", b.user, err)
+		t.Errorf("%s: the token from a repeated step is not valid (error %v)", b.user, err)
 	}
 }

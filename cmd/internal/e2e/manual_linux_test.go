@@ -25,26 +25,25 @@ import (
 // blockLimit is how long the commands of one block may take, on a busy machine.
 const blockLimit = 2 * time.Minute
 
-// TestManual does what the README and the pages of docs say: it gives the blocks of
-// each page to one shell, in a folder that looks like a clone. A comment before a
-// block tells what its reader knows:
+// TestManual runs the commands in the README and in docs. It sends the code blocks of each page to one shell, in a
+// directory that looks like a clone of the repository. An HTML comment before a block controls how it runs:
 //
-//	<!-- not run: WHY -->   it is not run
-//	<!-- serves -->         it runs until the page ends; the next one waits until it is ready
-//	<!-- 3 members -->      the next one waits until it has started so many
-//	<!-- needs PROGRAM -->  it is not run where that, or a file with this path, is not installed
-//	<!-- opens URL -->      it serves this page, where somebody signs in; the text that follows is
-//	                        what the page says
-//	<!-- long, ... -->      it is run with LONG=1 alone: its commands take time
-//	<!-- file NAME -->      it is what the reader has in this file, in any language
+//	<!-- not run: WHY -->   skip the block
+//	<!-- serves -->         run the block until the page ends; the next block waits until the server is ready
+//	<!-- 3 members -->      the next block waits until this many members are ready
+//	<!-- needs PROGRAM -->  skip the block unless this program, or the file at this path, is installed
+//	<!-- opens URL -->      the block serves this URL, where the test signs in; the following text block is
+//	                        the expected content of the page
+//	<!-- long, ... -->      run the block only with LONG=1, because it is slow
+//	<!-- file NAME -->      write the block, which may be in any language, to this file
 //
-// "needs" and "opens" may both stand there, with a comma. "<!-- with a member -->" on a line of its own says that the reader runs one already, as
-// install.md says; "<!-- with the release before -->" is explained at earlier. A block of text that
-// follows is what the commands print, with "..." for what differs.
+// "needs" and "opens" can be combined, separated by a comma. A text block after a command block is the expected
+// output, with "..." for the parts that vary.
 //
-// Two more markers go on a line by themselves. "<!-- with a cluster -->" runs the blocks of its
-// section in a separate shell, against the test cluster of cluster.md, and only with LONG=1.
-// "<!-- with its own addresses -->" is for a page whose configuration file sets the address.
+// Four more markers go on a line by themselves. "<!-- with a member -->" first starts a server as install.md
+// describes. "<!-- with a cluster -->" runs the blocks of its section in a separate shell, against the test
+// cluster of cluster.md, and only with LONG=1. "<!-- with its own addresses -->" is for a page whose configuration
+// file sets the address. For "<!-- with the release before -->", see the constant earlier.
 func TestManual(t *testing.T) {
 	for _, tool := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
@@ -126,9 +125,9 @@ type block struct {
 	line     int
 	commands string
 	serves   bool
-	members  int    // that it starts in the background
-	opens    string // the page that it serves, "" for none
-	prints   string // "" if the page does not say
+	members  int    // how many members it starts in the background
+	opens    string // the URL that it serves, or ""
+	prints   string // the expected output, or "" if the page shows none
 }
 
 var (
@@ -136,10 +135,10 @@ var (
 	startMembers = regexp.MustCompile(`^(\d+) members$`)
 )
 
-// blocksOf are the blocks of a page that are run.
+// blocksOf returns the blocks of a page that the test runs.
 func blocksOf(page string) []block {
 	var all []block
-	printed := false // a text here is what the last block prints
+	printed := false // whether a text block here is the previous block's expected output
 	for _, at := range fences.FindAllStringSubmatchIndex(page, -1) {
 		group := func(i int) string {
 			if at[2*i] < 0 {
@@ -161,7 +160,7 @@ func blocksOf(page string) []block {
 				commands: fmt.Sprintf("mkdir -p %s\ncat >%s <<'END OF FILE'\n%sEND OF FILE\n", filepath.Dir(file), file, text),
 			})
 			printed = false
-		case kind != "sh" && kind != "text" && kind != "json": // what somebody reads
+		case kind != "sh" && kind != "text" && kind != "json": // an example that is not run
 		case kind != "sh":
 			if printed {
 				all[len(all)-1].prints = text
@@ -181,7 +180,7 @@ func blocksOf(page string) []block {
 	return all
 }
 
-// lacks reports whether a program is needed that is not installed.
+// lacks reports whether a block needs a program or file that is not installed.
 func lacks(program string, needed bool) bool {
 	if !needed {
 		return false
@@ -194,18 +193,17 @@ func lacks(program string, needed bool) bool {
 	return err != nil
 }
 
-// reader is somebody who types what a page says.
+// reader simulates a reader who types a page's commands into a shell.
 type reader struct {
 	dir, address string
 	shell        io.Writer
-	done         <-chan string // a line for each block that ended well; closed with the shell
+	done         <-chan string // receives a line for each successful block; closed when the shell exits
 	password     string        // of the demo user
 	typed        int           // blocks so far
 }
 
-// newReader starts a shell. Addresses of the pages are on a loopback address of its
-// own there, so that their ports are free, and "go" gives it the program that is built
-// already.
+// newReader starts a shell. Each reader uses its own loopback address instead of 127.0.0.1, so that the ports in
+// the docs are free. A shell function replaces "go", so that the prebuilt binary is used.
 func newReader(t *testing.T) *reader {
 	t.Helper()
 	r := &reader{dir: t.TempDir(), address: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))}
@@ -222,7 +220,7 @@ func newReader(t *testing.T) *reader {
 	cmd := exec.Command("bash", "-e")
 	cmd.Dir, cmd.SysProcAttr = r.dir, attributes()
 	cmd.Env = append(environment(), "PROGRAM="+program, "TMPDIR="+temp, "SOJOURN_LIMITS_MIN_FREE_DISK=64MiB",
-		"SOJOURN_CLUSTER_SLOW=2", "SOJOURN_LIMITS_REQUEST_TIME=25s", // on a machine that has little time for them
+		"SOJOURN_CLUSTER_SLOW=2", "SOJOURN_LIMITS_REQUEST_TIME=25s", // tolerate a busy machine
 		"SOJOURN_HTTP_ADDR="+r.address+":8080", "SOJOURN_SERVER=http://"+r.address+":8080/am")
 	cmd.Stderr = t.Output()
 	shell, err := cmd.StdinPipe()
@@ -241,10 +239,10 @@ func newReader(t *testing.T) *reader {
 	}()
 	t.Cleanup(func() {
 		_ = shell.Close()
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // and all that it has started
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // kills the whole process group
 		for range done {
 		}
-		_ = cmd.Wait() // the blocks have told how they ended
+		_ = cmd.Wait() // failed blocks have already been reported
 		must(t, ends.Close())
 	})
 	r.shell, r.done = shell, done
@@ -261,7 +259,7 @@ func (r *reader) types(t *testing.T, text string) {
 	must(t, err)
 }
 
-// do types a block and waits until it has done what the page says.
+// do runs a block, waits for it, and compares its output with the page.
 func (r *reader) do(t *testing.T, b block) {
 	t.Helper()
 	r.typed++
@@ -278,7 +276,7 @@ func (r *reader) do(t *testing.T, b block) {
 	r.types(t, fmt.Sprintf("{\n%s} >%s 2>&1 </dev/null 3>&-%s\necho >&3\n", here(b.commands), said, background))
 	text := func() string {
 		raw, err := os.ReadFile(said)
-		if !errors.Is(err, fs.ErrNotExist) { // the shell makes it in its time
+		if !errors.Is(err, fs.ErrNotExist) { // the shell may not have created the file yet
 			must(t, err)
 		}
 		return string(raw)
@@ -304,21 +302,21 @@ func (r *reader) do(t *testing.T, b block) {
 		r.password = found[1]
 	}
 	if missing := firstMissing(text(), here(b.prints)); missing != "" {
-		t.Errorf("line %d: it does not print %q, but:\n%s", b.line, missing, text())
+		t.Errorf("line %d: the output does not contain %q:\n%s", b.line, missing, text())
 	}
 }
 
-// installLimit is how long a block may take that installs libraries first.
+// installLimit is the timeout for a block that installs libraries first.
 const installLimit = 5 * time.Minute
 
-// open types a block that serves a page, signs in there, and ends what the block has started.
+// open runs a block that serves a web page, signs in on that page, and then kills the block's processes.
 func (r *reader) open(t *testing.T, b block) {
 	t.Helper()
 	here := strings.NewReplacer("127.0.0.1", r.address).Replace
 	said := filepath.Join(r.dir, fmt.Sprint("said-", r.typed))
-	keyboard := filepath.Join(r.dir, fmt.Sprint("keyboard-", r.typed)) // it is there, and nobody types
+	keyboard := filepath.Join(r.dir, fmt.Sprint("keyboard-", r.typed)) // a standard input that stays open and empty
 	must(t, syscall.Mkfifo(keyboard, 0o600))
-	// A group of its own, which can be ended.
+	// Run the block in its own process group, so that all its processes can be killed.
 	r.types(t, fmt.Sprintf("set -m\n{\n%s} >%s 2>&1 <>%s 3>&- &\nset +m\necho $! >&3\n", here(b.commands), said, keyboard))
 	group, err := strconv.Atoi(<-r.done)
 	must(t, err)
@@ -331,11 +329,11 @@ func (r *reader) open(t *testing.T, b block) {
 	for end := time.Now().Add(installLimit); ; time.Sleep(200 * time.Millisecond) {
 		where, page, err := user.visit(here(b.opens), nil, "")
 		if err != nil && runs() && time.Now().Before(end) {
-			continue // it is not there yet
+			continue // the page is not served yet
 		}
 		if err != nil || page.status != http.StatusOK || firstMissing(page.body, here(b.prints)) != "" {
 			text, _ := os.ReadFile(said)
-			t.Errorf("line %d: %s says %d %q, %v; the commands:\n%s", b.line, where, page.status, page.body, err, text)
+			t.Errorf("line %d: %s returned %d %q, error %v; output of the commands:\n%s", b.line, where, page.status, page.body, err, text)
 		}
 		return
 	}
@@ -343,8 +341,8 @@ func (r *reader) open(t *testing.T, b block) {
 
 var demoPassword = regexp.MustCompile(`"password":"([^"]+)"`)
 
-// firstMissing is the first line of want that got has not, in this order. Runs of
-// spaces are one.
+// firstMissing returns the first line of want that does not appear in got in the same order, or "" if all do. Any
+// run of whitespace matches any other.
 func firstMissing(got, want string) string {
 	squeeze := func(s string) string { return strings.Join(strings.Fields(s), " ") }
 	rest := squeeze(got)
@@ -365,7 +363,7 @@ var (
 	headings = regexp.MustCompile(`(?m)^#+ (.*)$`)
 )
 
-// TestManualLinks: what pages link to in this repository is there.
+// TestManualLinks checks that every relative link in the docs points to an existing file and heading.
 func TestManualLinks(t *testing.T) {
 	for _, page := range manualPages(t) {
 		text, err := os.ReadFile(page)
@@ -378,7 +376,7 @@ func TestManualLinks(t *testing.T) {
 			}
 			there, err := os.Stat(target)
 			if err != nil {
-				t.Errorf("%s links to %s, which is not there", filepath.Base(page), link[1])
+				t.Errorf("%s links to %s, which does not exist", filepath.Base(page), link[1])
 				continue
 			}
 			if anchor != "" && !there.IsDir() && !hasAnchor(t, target, anchor) {
@@ -388,7 +386,7 @@ func TestManualLinks(t *testing.T) {
 	}
 }
 
-// hasAnchor says whether a heading of the page has this name in links.
+// hasAnchor reports whether a heading of the page has the given link anchor.
 func hasAnchor(t *testing.T, page, anchor string) bool {
 	t.Helper()
 	text, err := os.ReadFile(page)

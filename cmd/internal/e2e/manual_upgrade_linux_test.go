@@ -33,8 +33,8 @@ func apart(page, marker string, all []block) (rest, section []block) {
 	return rest, section
 }
 
-// atTheReleaseBefore is what the reader of that section has done until then. Members of that
-// release speak protocol 5.
+// atTheReleaseBefore holds the commands that the upgrade section assumes the reader has already run. Members of
+// the previous release use protocol 5.
 const atTheReleaseBefore = `export SOJOURN_SECRET_FILE=secret SOJOURN_SERVER=http://127.0.0.1:8081/am
 until [ "$(./sojourn members --json | grep -c '"protocol": 5')" = 3 ]; do sleep 0.2; done
 echo Correct-Horse-7 | ./sojourn users add alice --password-stdin
@@ -44,8 +44,8 @@ until TOKEN=$(curl -s -X POST -H 'X-OpenAM-Username: alice' -H 'X-OpenAM-Passwor
 TOKEN=${TOKEN##*\"}
 `
 
-// upgrades follows a section from members of the previous release to those of this one. Who has
-// typed a name before types the password after it, at another member.
+// upgrades runs a section that upgrades a cluster from the previous release. Logins that submitted a username
+// before the upgrade must accept the password after it, at another member.
 func upgrades(t *testing.T, start block, section []block) {
 	t.Helper()
 	old, err := buildPrevious()
@@ -78,7 +78,7 @@ func upgrades(t *testing.T, start block, section []block) {
 		step.Callbacks[0].Input[0].Value = "Correct-Horse-7"
 		reply, err := members[(i+1)%len(members)].Next(t.Context(), "/", *step)
 		if err != nil || reply.Success == nil {
-			t.Errorf("the login that was in progress at m%d: %+v, %v", i+1, reply, err)
+			t.Errorf("the login that was in progress at m%d: %+v, %v; want success", i+1, reply, err)
 		}
 	}
 }

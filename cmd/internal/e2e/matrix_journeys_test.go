@@ -31,10 +31,10 @@ func severalPages(t *testing.T, c *cell) {
 	answers := answersOfPages()
 	for i, callback := range asks {
 		if got := string(step.Callbacks[0].Type); got != callback {
-			t.Fatalf("page %d asks with a %s, want %s", i+1, got, callback)
+			t.Fatalf("page %d starts with a %s, want %s", i+1, got, callback)
 		}
 		if got := storeOf(t, step.AuthID); got != want {
-			t.Errorf("the journey is kept as %q at page %d, want %q", got, i+1, want)
+			t.Errorf("the journey store is %q at page %d, want %q", got, i+1, want)
 		}
 		if i < len(asks)-1 {
 			step = c.must(t, step, answers[i])
@@ -46,7 +46,7 @@ func severalPages(t *testing.T, c *cell) {
 		kind = "JWT"
 	}
 	if got := typeOf(t, string(token)); got != kind {
-		t.Errorf("the session is kept as %q, want %q", got, kind)
+		t.Errorf("the session type is %q, want %q", got, kind)
 	}
 	c.everywhere(t, token, true)
 }
@@ -58,20 +58,20 @@ func wrongAnswers(t *testing.T, c *cell) {
 	}
 	reply, err := c.next(t, step, "a wrong password")
 	if !refusedLogin(err) {
-		t.Fatalf("a wrong password: %+v, %v", reply, err)
+		t.Fatalf("a wrong password: %+v, %v; want a login failure", reply, err)
 	}
-	// The journey is over: the right password is other answers to an old step.
+	// The login has ended, so the correct password counts as a different answer to an old step.
 	if reply, err = c.next(t, step, cheapPassword); !isTimeout(err) {
-		t.Errorf("the right password after the journey's end: %+v, %v; want error 110", reply, err)
+		t.Errorf("the correct password after the login failed: %+v, %v; want error 110", reply, err)
 	}
 	if reply, err = c.next(t, step, "a wrong password"); !refusedLogin(err) && !isTimeout(err) {
-		t.Errorf("the wrong password again: %+v, %v", reply, err)
+		t.Errorf("repeating the wrong password: %+v, %v; want a login failure or error 110", reply, err)
 	}
 	refused := c.start(t, treePages)
 	refused = c.must(t, refused, matrixWho)
 	refused = c.must(t, refused, 0)
 	if reply, err = c.next(t, refused, 1); !refusedLogin(err) { // the button "No"
-		t.Errorf("the question answered with no: %+v, %v", reply, err)
+		t.Errorf("answering the confirmation with No: %+v, %v; want a login failure", reply, err)
 	}
 }
 
@@ -82,7 +82,7 @@ func sameAgain(t *testing.T, c *cell) {
 		once := c.must(t, step, value)
 		again := c.must(t, step, value)
 		if a, b := once.Callbacks[0], again.Callbacks[0]; a.Type != b.Type {
-			t.Errorf("page %d answered twice: a %s, then a %s", i+1, a.Type, b.Type)
+			t.Errorf("answering page %d twice returned a %s and then a %s, want the same", i+1, a.Type, b.Type)
 		}
 		step = again
 	}
@@ -101,17 +101,17 @@ func lastAgain(t *testing.T, c *cell) {
 		token := c.finish(t, step, answers[3])
 		v, err := c.at().Peek(t.Context(), token)
 		if err != nil || !v.Valid {
-			t.Fatalf("a token of a repeated answer: %+v, %v", v, err)
+			t.Fatalf("validating the token from a repeated step: %+v, %v; want it valid", v, err)
 		}
 		uids[v.SessionUID] = true
 		tokens = append(tokens, token)
 	}
 	if len(uids) != 1 {
-		t.Errorf("one journey made %d sessions", len(uids))
+		t.Errorf("one login created %d sessions, want 1", len(uids))
 	}
 	for _, token := range tokens[1:] {
 		if !c.client && token != tokens[0] {
-			t.Error("the same answers had another token")
+			t.Error("repeating the last step returned a different token")
 		}
 	}
 	if ended, err := c.at().Logout(t.Context(), tokens[0]); err != nil || !ended {
@@ -120,7 +120,7 @@ func lastAgain(t *testing.T, c *cell) {
 	for _, token := range tokens {
 		c.everywhere(t, token, false)
 	}
-	// What has ended is not made again.
+	// Repeating the last step must not recreate a logged-out session.
 	if reply, err := c.next(t, step, answers[3]); err == nil && reply.Success != nil {
 		c.everywhere(t, reply.Success.TokenID, false)
 	}
@@ -136,7 +136,7 @@ func otherAnswers(t *testing.T, c *cell) {
 	if reply, err := c.next(t, second, 1); !isTimeout(err) {
 		t.Errorf("other answers to the second page: %+v, %v; want error 110", reply, err)
 	}
-	// Nobody who tries that stops the journey.
+	// The rejected answers do not disturb the login.
 	c.everywhere(t, c.walk(t, third, 2), true)
 	if reply, err := c.next(t, third, 1); !isTimeout(err) {
 		t.Errorf("other answers after the end: %+v, %v; want error 110", reply, err)
@@ -147,12 +147,12 @@ func zeroPage(t *testing.T, c *cell) {
 	j := client.Journey{Realm: c.realm, Tree: treeLogin, Username: matrixWho, Password: cheapPassword}
 	reply, err := c.at().Start(t.Context(), j)
 	if err != nil || reply.Success == nil {
-		t.Fatalf("name and password in the header: %+v, %v", reply, err)
+		t.Fatalf("username and password in headers: %+v, %v; want success", reply, err)
 	}
 	c.everywhere(t, reply.Success.TokenID, true)
 	j.Password = "a wrong one"
 	if reply, err := c.at().Start(t.Context(), j); !refusedLogin(err) {
-		t.Errorf("a wrong password in the header: %+v, %v", reply, err)
+		t.Errorf("a wrong password in a header: %+v, %v; want a login failure", reply, err)
 	}
 }
 
@@ -163,11 +163,11 @@ func noSession(t *testing.T, c *cell) {
 	}
 	reply, err := c.next(t, step, cheapPassword)
 	if err != nil || reply.Success == nil || !reply.Success.NoSession || reply.Success.TokenID != "" {
-		t.Errorf("with noSession: %+v, %v", reply, err)
+		t.Errorf("with noSession: %+v, %v; want success without a token", reply, err)
 	}
 }
 
-// allowlistState is AM's claim whitelist-state of an authId, "" for none.
+// allowlistState returns PingAM's whitelist-state claim of an authId, or "" if it has none.
 func allowlistState(t *testing.T, id wire.SignedAuthID) string {
 	t.Helper()
 	_, rest, _ := strings.Cut(string(id), ".")
@@ -189,7 +189,7 @@ func allowlisting(t *testing.T, c *cell) {
 	for i := range answers {
 		state := allowlistState(t, step.AuthID)
 		if state == "" || seen[state] {
-			t.Errorf("page %d: the allowlist's state is %q, which is empty or was there before", i+1, state)
+			t.Errorf("page %d: whitelist-state is %q, want a new, nonempty value", i+1, state)
 		}
 		seen[state] = true
 		if i == len(answers)-1 {
@@ -202,15 +202,15 @@ func allowlisting(t *testing.T, c *cell) {
 		step = after
 	}
 	c.keep(t, c.stores, "")
-	// A journey that began with the claims keeps them, one that begins now has none.
+	// A login that started with allowlisting still finishes, and a new login has no allowlist claim.
 	c.everywhere(t, c.finish(t, step, answers[len(answers)-1]), true)
 	if state := allowlistState(t, c.start(t, treePages).AuthID); state != "" {
-		t.Errorf("without allowlisting the claim is %q", state)
+		t.Errorf("without allowlisting, whitelist-state is %q, want none", state)
 	}
 }
 
-// switching: what has begun stays where it is, what begins goes where the realm
-// says now.
+// switching changes the realm's stores while logins and sessions exist. Existing ones stay in their store, and new
+// ones use the new settings.
 func switching(t *testing.T, c *cell) {
 	defer c.keep(t, c.stores, "")
 	first := c.must(t, c.start(t, treePages), matrixWho)
@@ -231,7 +231,7 @@ func switching(t *testing.T, c *cell) {
 	c.keep(t, c.stores, "")
 	first = c.must(t, first, 1)
 	if now := storeOf(t, first.AuthID); now != kept {
-		t.Errorf("a journey moved from %q to %q", kept, now)
+		t.Errorf("a login in progress moved from store %q to %q", kept, now)
 	}
 	sessions = append(sessions, c.walk(t, first, 2))
 	for _, step := range begun {

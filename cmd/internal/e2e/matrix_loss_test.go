@@ -9,15 +9,14 @@ import (
 	"sojourn/http/wire"
 )
 
-// remains is what is under way in a cell when members are lost.
+// remains holds the logins and sessions that exist in a cell when members are killed.
 type remains struct {
 	*cell
 	middle      []wire.Step // with two pages answered
 	alive, gone []wire.TokenID
 }
 
-// leave leaves so many journeys in their middle, and sessions, half of which
-// have ended.
+// leave creates n logins in progress, n valid sessions and n logged-out sessions.
 func (c *cell) leave(t *testing.T, n int) *remains {
 	t.Helper()
 	r := &remains{cell: c}
@@ -37,7 +36,7 @@ func (c *cell) leave(t *testing.T, n int) *remains {
 	return r
 }
 
-// look asks for all sessions at each member of a.
+// look validates all sessions at each member of a.
 func (r *remains) look(t *testing.T, a *anywhere) {
 	t.Helper()
 	for want, tokens := range map[bool][]wire.TokenID{true: r.alive, false: r.gone} {
@@ -49,15 +48,14 @@ func (r *remains) look(t *testing.T, a *anywhere) {
 					return err
 				})
 				if err != nil || v.Valid != want {
-					t.Errorf("%s: a session is valid: %t, %v; want %t", r.realm, v.Valid, err, want)
+					t.Errorf("%s: session valid=%t, error %v; want valid=%t", r.realm, v.Valid, err, want)
 				}
 			}
 		}
 	}
 }
 
-// goOn answers the rest of each journey, and returns how many ended with a
-// session and how many are unknown by error 110.
+// goOn continues each login to its end. It returns how many created a session, and how many got error 110.
 func (r *remains) goOn(t *testing.T, a *anywhere) (ended, unknown int) {
 	t.Helper()
 	for _, step := range r.middle {
@@ -71,7 +69,7 @@ func (r *remains) goOn(t *testing.T, a *anywhere) (ended, unknown int) {
 			case isTimeout(err):
 				unknown++
 			case err != nil:
-				t.Errorf("%s: a journey in its middle: %v", r.realm, err)
+				t.Errorf("%s: continuing a login failed: %v", r.realm, err)
 			case reply.Success != nil:
 				ended++
 				r.alive = append(r.alive, reply.Success.TokenID)
@@ -85,10 +83,10 @@ func (r *remains) goOn(t *testing.T, a *anywhere) (ended, unknown int) {
 	return ended, unknown
 }
 
-// perCell is how many journeys and sessions each cell has under way.
+// perCell is the number of logins in progress, and of sessions, in each cell.
 const perCell = 3
 
-// leaveAll leaves something in every cell.
+// leaveAll calls leave for every cell.
 func (s *stage) leaveAll(t *testing.T) []*remains {
 	t.Helper()
 	var all []*remains
@@ -98,8 +96,8 @@ func (s *stage) leaveAll(t *testing.T) []*remains {
 	return all
 }
 
-// losses: with three members, one is killed while journeys and sessions are under
-// way; then all are, at once, or the only one is.
+// losses kills members while logins and sessions exist: first one member if there are several, and then all
+// members at once.
 func (s *stage) losses(t *testing.T) {
 	if len(s.members) > 1 {
 		t.Run("kill -9 of one", func(sub *testing.T) { s.loseOne(sub, t) })
@@ -107,9 +105,8 @@ func (s *stage) losses(t *testing.T) {
 	t.Run("kill -9 of all", func(sub *testing.T) { s.loseAll(sub, t) })
 }
 
-// loseOne: every journey, in whatever store, goes on without the member, and no
-// session is lost or comes back. Members that are started again live as long as
-// the test of all.
+// loseOne kills one member. Every login must continue, in any store, no session may be lost, and no logout undone.
+// The restarted member runs until the parent test, whole, ends.
 func (s *stage) loseOne(t, whole *testing.T) {
 	all := s.leaveAll(t)
 	lost := s.members[1]
@@ -118,7 +115,7 @@ func (s *stage) loseOne(t, whole *testing.T) {
 	a := balance(t, others)
 	for _, r := range all {
 		if ended, _ := r.goOn(t, a); ended != perCell {
-			t.Errorf("%s: %d of %d journeys were finished without the member", r.realm, ended, perCell)
+			t.Errorf("%s: only %d of %d logins finished after a member was killed", r.realm, ended, perCell)
 		}
 		r.look(t, a)
 	}
@@ -130,7 +127,7 @@ func (s *stage) loseOne(t, whole *testing.T) {
 	}
 }
 
-// meet makes clients of the members as they are now.
+// meet creates clients for the current members.
 func (s *stage) meet(t *testing.T) {
 	t.Helper()
 	s.clients = nil
@@ -139,9 +136,8 @@ func (s *stage) meet(t *testing.T) {
 	}
 }
 
-// loseAll: journeys that are kept in memory are lost, with the answer on which
-// clients begin again; those that are stored or kept by the client go on, as do
-// all sessions, and what has ended stays so.
+// loseAll kills and restarts all members. In-memory logins are lost, and get error 110, which makes clients start
+// over. Logins in the CTS or in a JWT continue, all sessions stay valid, and all logouts stay in effect.
 func (s *stage) loseAll(t, whole *testing.T) {
 	all := s.leaveAll(t)
 	for _, m := range s.members {
@@ -154,18 +150,18 @@ func (s *stage) loseAll(t, whole *testing.T) {
 		ended, unknown := r.goOn(t, a)
 		if r.journeys == "In-Memory" {
 			if unknown != perCell {
-				t.Errorf("%s: %d of %d journeys are unknown after all memory was lost", r.realm, unknown, perCell)
+				t.Errorf("%s: %d of %d in-memory logins got error 110 after all members restarted, want all", r.realm, unknown, perCell)
 			}
 			continue
 		}
 		if ended != perCell {
-			t.Errorf("%s: %d of %d journeys went on after a restart of all members", r.realm, ended, perCell)
+			t.Errorf("%s: only %d of %d logins finished after all members restarted", r.realm, ended, perCell)
 		}
 		r.look(t, a)
 	}
 }
 
-// restart starts all members again, where they were.
+// restart restarts all members at their previous addresses.
 func (s *stage) restart(t *testing.T) {
 	t.Helper()
 	said := make([]<-chan error, len(s.members))

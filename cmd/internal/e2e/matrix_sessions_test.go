@@ -40,12 +40,11 @@ func describing(t *testing.T, c *cell) {
 		t.Errorf("the session ends %v minutes after its latest access, want about 120", life)
 	}
 	if _, err := c.at().Info(t.Context(), "no-token-of-ours"); !client.IsStatus(err, 401) {
-		t.Errorf("getSessionInfo of a token that is none: %v", err)
+		t.Errorf("getSessionInfo with an invalid token: got %v, want 401", err)
 	}
 }
 
-// changing: AM's limits of client-side sessions are that nothing in them can be
-// changed and that they cannot be refreshed.
+// changing updates and refreshes a session. As in PingAM, neither is possible for a client-side session.
 func changing(t *testing.T, c *cell) {
 	token := c.login(t)
 	changes := wire.Properties{{Name: "demo.place", Value: "elsewhere"}}
@@ -60,7 +59,7 @@ func changing(t *testing.T, c *cell) {
 		}
 		now, err := c.at().SessionProperties(t.Context(), token)
 		if err != nil || property(now, "demo.place") != "pages" {
-			t.Errorf("after a change that was refused: %v, %v", now, err)
+			t.Errorf("properties after a rejected update: %v, %v; want them unchanged", now, err)
 		}
 		c.everywhere(t, token, true)
 		return
@@ -79,29 +78,29 @@ func changing(t *testing.T, c *cell) {
 	}
 	list, err := c.at().SessionsOf(t.Context(), c.realm, matrixWho)
 	if err != nil || len(list) == 0 {
-		t.Errorf("the list of sessions: %d, %v", len(list), err)
+		t.Errorf("listing sessions returned %d, error %v; want at least one", len(list), err)
 	}
 }
 
 func logout(t *testing.T, c *cell) {
 	kept := c.login(t)
-	for range len(c.clients) { // each time told to another member
+	for range len(c.clients) { // each logout goes to another member
 		token := c.login(t)
 		if ended, err := c.at().Logout(t.Context(), token); err != nil || !ended {
 			t.Fatalf("logout: %t, %v", ended, err)
 		}
 		c.everywhere(t, token, false)
 		if ended, err := c.at().Logout(t.Context(), token); err != nil || ended {
-			t.Errorf("logout of what has ended: %t, %v", ended, err)
+			t.Errorf("second logout: ended=%t, error %v; want ended=false", ended, err)
 		}
 		if _, err := c.at().Info(t.Context(), token); !client.IsStatus(err, 401) {
-			t.Errorf("getSessionInfo of what has ended: %v", err)
+			t.Errorf("getSessionInfo after the logout: got %v, want 401", err)
 		}
 	}
 	c.everywhere(t, kept, true)
 }
 
-// logoutOfUser ends client-side sessions too where the realm says so.
+// logoutOfUser checks that logout by user also ends client-side sessions if statelessLogoutByUser is set.
 func logoutOfUser(t *testing.T, c *cell) {
 	must(t, c.at().PutSettings(t.Context(), c.realm, "session", []byte(
 		`{"sessionPropertyWhitelist":["AMCtxId","demo.place"],"stateless":{"statelessLogoutByUser":true}}`)))
@@ -117,12 +116,12 @@ func existing(t *testing.T, c *cell) {
 	token := c.login(t)
 	reply, err := c.at().Start(t.Context(), client.Journey{Realm: c.realm, Tree: treePages, Session: token})
 	if err != nil || reply.Success == nil || reply.Success.TokenID != "" || reply.Success.NoSession {
-		t.Errorf("a session that satisfies the request: %+v, %v", reply, err)
+		t.Errorf("starting a login with a sufficient session: %+v, %v; want success without a new token", reply, err)
 	}
 	c.everywhere(t, token, true)
 }
 
-// levelOf logs a session in once more, for a higher level.
+// levelOf attempts a session upgrade to a higher authentication level, as the given user.
 func (c *cell) levelOf(t *testing.T, token wire.TokenID, user string) (wire.Reply, error) {
 	t.Helper()
 	c = c.with(token)
@@ -153,7 +152,7 @@ func upgrade(t *testing.T, c *cell) {
 func failedUpgrade(t *testing.T, c *cell) {
 	old := c.login(t)
 	if reply, err := c.levelOf(t, old, "nobody"); !refusedLogin(err) {
-		t.Errorf("an upgrade by somebody unknown: %+v, %v", reply, err)
+		t.Errorf("an upgrade as an unknown user: %+v, %v; want a login failure", reply, err)
 	}
 	if reply, err := c.levelOf(t, old, "user1"); !client.IsStatus(err, 400) {
 		t.Errorf("an upgrade as another user: %+v, %v; want AM's error 124", reply, err)
@@ -166,7 +165,7 @@ func forceAuth(t *testing.T, c *cell) {
 	holder := c.with(old)
 	token := holder.walk(t, holder.startWith(t, client.Journey{Tree: treePages, ForceAuth: true}), 0)
 	if slices.Contains([]wire.TokenID{old, ""}, token) {
-		t.Error("ForceAuth made no new token")
+		t.Error("ForceAuth did not issue a new token")
 	}
 	c.everywhere(t, token, true)
 	c.everywhere(t, old, false)

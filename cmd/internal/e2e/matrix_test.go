@@ -16,11 +16,10 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// The matrix of stores: three places for journeys, two for sessions. Each cell is
-// a realm, all of them in one cluster, of one member or of three, and whatever is
-// asked is asked at another member than before.
+// These tests cover the matrix of three journey stores and two kinds of session. Each cell of the matrix is a
+// realm, and all realms share one cluster of one or three members. Each request goes to the next member in turn.
 
-// stores says where a realm keeps its journeys and its sessions.
+// stores specifies where a realm stores its logins in progress and its sessions.
 type stores struct {
 	// journeys is a value of authenticationSessionsStateManagement, client one of
 	// statelessSessionsEnabled.
@@ -28,7 +27,7 @@ type stores struct {
 	client   bool
 }
 
-// storeMatrix is all combinations.
+// storeMatrix returns all combinations of stores.
 func storeMatrix() []stores {
 	var all []stores
 	for _, journeys := range []string{"In-Memory", "CTS", "JWT"} {
@@ -57,16 +56,16 @@ type cell struct {
 	*stage
 	stores
 	realm   string
-	session wire.TokenID // that goes along with what is answered; empty for none
+	session wire.TokenID // sent with each login request; empty for none
 }
 
-// with is the cell for a client that has a session.
+// with returns a copy of the cell whose login requests carry a session token.
 func (c *cell) with(token wire.TokenID) *cell {
 	return &cell{stage: c.stage, stores: c.stores, realm: c.realm, session: token}
 }
 
-// The journeys of testdata/stores.json: all on one page; four pages; one page for
-// a higher level.
+// The journeys of testdata/stores.json. Login has one page, Pages has four, and Level has one page that raises the
+// authentication level.
 const (
 	treeLogin = "Login"
 	treePages = "Pages"
@@ -74,7 +73,7 @@ const (
 	matrixWho = "user0"
 )
 
-// answersOfPages answer the pages of treePages.
+// answersOfPages returns the answer to each page of treePages.
 func answersOfPages() []any { return []any{matrixWho, 1, 0, cheapPassword} }
 
 // newStage starts members and makes the realms.
@@ -108,18 +107,18 @@ func (s *stage) build(t *testing.T, of stores) {
 
 func (s *stage) cell(of stores) *cell { return &cell{stage: s, stores: of, realm: "/" + of.String()} }
 
-// at is the member whose turn it is.
+// at returns the client of the next member in turn.
 func (s *stage) at() *client.Client { return s.clients[int(s.turn.Add(1))%len(s.clients)] }
 
-// keep changes where the realm keeps what begins from now on; trees are further
-// members of the settings group of that name, each with a comma before it.
+// keep sets the stores that the realm uses for new logins and sessions. trees holds additional JSON fields for the
+// settings group "trees", each preceded by a comma.
 func (c *cell) keep(t *testing.T, of stores, trees string) {
 	t.Helper()
 	must(t, c.at().PutSettings(t.Context(), c.realm, "authentication", fmt.Appendf(nil,
 		`{"trees":{"authenticationSessionsStateManagement":%q%s},"general":{"statelessSessionsEnabled":%t}}`, of.journeys, trees, of.client)))
 }
 
-// start begins a journey, which has to ask.
+// start starts a login, and requires that it returns a step.
 func (c *cell) start(t *testing.T, tree string) wire.Step {
 	t.Helper()
 	return c.startWith(t, client.Journey{Tree: tree})
@@ -135,8 +134,8 @@ func (c *cell) startWith(t *testing.T, j client.Journey) wire.Step {
 	return *reply.Step
 }
 
-// answered is a step with the first callback that asks answered, or with those
-// that ask for a name and a password.
+// answered returns a copy of step with value in its first callback that has an input. A later PasswordCallback
+// gets cheapPassword.
 func answered(step wire.Step, value any) wire.Step {
 	step.Callbacks = slices.Clone(step.Callbacks)
 	first := true
@@ -162,7 +161,7 @@ func (c *cell) next(t *testing.T, step wire.Step, value any) (wire.Reply, error)
 	return c.at().Answer(t.Context(), client.Journey{Realm: c.realm, Session: c.session}, answered(step, value))
 }
 
-// must answers a step and wants another.
+// must answers a step, and requires another step in response.
 func (c *cell) must(t *testing.T, step wire.Step, value any) wire.Step {
 	t.Helper()
 	reply, err := c.next(t, step, value)
@@ -172,7 +171,7 @@ func (c *cell) must(t *testing.T, step wire.Step, value any) wire.Step {
 	return *reply.Step
 }
 
-// finish answers a step and wants a session.
+// finish answers a step, and requires a session in response.
 func (c *cell) finish(t *testing.T, step wire.Step, value any) wire.TokenID {
 	t.Helper()
 	reply, err := c.next(t, step, value)
@@ -185,7 +184,7 @@ func (c *cell) finish(t *testing.T, step wire.Step, value any) wire.TokenID {
 	return reply.Success.TokenID
 }
 
-// walk answers all pages of treePages from the one of that index on.
+// walk answers the pages of treePages, starting at index from, and returns the session token.
 func (c *cell) walk(t *testing.T, step wire.Step, from int) wire.TokenID {
 	t.Helper()
 	answers := answersOfPages()
@@ -201,13 +200,13 @@ func (c *cell) login(t *testing.T) wire.TokenID {
 	return c.walk(t, c.start(t, treePages), 0)
 }
 
-// everywhere wants all members to call a session valid, or none.
+// everywhere requires that all members report a session as valid or invalid, according to want.
 func (c *cell) everywhere(t *testing.T, token wire.TokenID, want bool) {
 	t.Helper()
 	for i, at := range c.clients {
 		v, err := at.Peek(t.Context(), token)
 		if err != nil || v.Valid != want {
-			t.Errorf("member %d calls a session valid: %t, %v; want %t", i+1, v.Valid, err, want)
+			t.Errorf("member %d: session valid=%t, error %v; want valid=%t", i+1, v.Valid, err, want)
 		}
 		if want && (v.UID != matrixWho || v.Realm != c.realm) {
 			t.Errorf("member %d: a session of %q in %q, want %s in %s", i+1, v.UID, v.Realm, matrixWho, c.realm)
@@ -215,13 +214,13 @@ func (c *cell) everywhere(t *testing.T, token wire.TokenID, want bool) {
 	}
 }
 
-// isTimeout reports whether err is AM's error 110, on which clients begin again.
+// isTimeout reports whether err is PingAM's error 110, which makes clients restart the login.
 func isTimeout(err error) bool {
 	var e *client.Error
 	return errors.As(err, &e) && e.Status == 401 && slices.Contains(e.Detail, callback.Entry{Name: "errorCode", Value: "110"})
 }
 
-// refusedLogin reports whether err is a refusal of a login, with AM's text.
+// refusedLogin reports whether err is PingAM's "Login failure" error.
 func refusedLogin(err error) bool {
 	var e *client.Error
 	return errors.As(err, &e) && e.Status == 401 && e.Message == "Login failure"
@@ -232,7 +231,7 @@ func storeOf(t *testing.T, id wire.SignedAuthID) string {
 	t.Helper()
 	parts := strings.Split(string(id), ".")
 	if len(parts) != 3 {
-		t.Fatalf("an authId of %d parts", len(parts))
+		t.Fatalf("the authId has %d parts, want 3", len(parts))
 	}
 	raw, err := base64.RawURLEncoding.DecodeString(parts[1])
 	must(t, err)
@@ -243,12 +242,12 @@ func storeOf(t *testing.T, id wire.SignedAuthID) string {
 	return typeOf(t, claims.SessionID)
 }
 
-// typeOf is the extension "type" of a session id, which is random*extensions*tail.
+// typeOf returns the "type" extension of a session ID, which has the form random*extensions*tail.
 func typeOf(t *testing.T, id string) string {
 	t.Helper()
 	parts := strings.SplitN(id, "*", 3)
 	if len(parts) != 3 {
-		t.Fatalf("a session id without extensions, of %d bytes", len(id))
+		t.Fatalf("a session ID of %d bytes has no extensions", len(id))
 	}
 	plain := strings.NewReplacer("-", "+", "_", "/", ".", "=").Replace(parts[1])
 	raw, err := base64.StdEncoding.DecodeString(plain)
@@ -258,11 +257,11 @@ func typeOf(t *testing.T, id string) string {
 		for i := range pair {
 			size := int(text[0])<<8 | int(text[1])
 			if len(text) < 2+size {
-				t.Fatal("the extensions of a session id are cut off")
+				t.Fatal("the extensions of a session ID are truncated")
 			}
 			pair[i], text = text[2:2+size], text[2+size:]
 			if i == 0 && len(text) < 2 {
-				t.Fatal("an extension of a session id without a value")
+				t.Fatal("an extension of a session ID has no value")
 			}
 		}
 		if pair[0] == "type" {
@@ -292,7 +291,7 @@ func TestStores(t *testing.T) {
 	}
 }
 
-// storeCase is one thing that holds in every cell.
+// storeCase is a test that must pass in every cell.
 type storeCase struct {
 	name string
 	run  func(*testing.T, *cell)

@@ -15,22 +15,19 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// How memory is measured. RssAnon is what the kernel has given the process for
-// its heap, stacks and everything else that is no file. All of it counts: the
-// baseline is a member that has answered next to nothing, so that garbage which
-// the collector has not taken yet, and buffers of requests, are on the bill.
-// Files that the store maps belong to the page cache. Both ends are read when
-// the value has stopped falling. The peak in between is the kernel's own mark
-// (VmHWM: all resident pages, files included), reset before the load.
+// The memory tests measure RssAnon: the process's resident heap, stacks and other memory that is not backed by a
+// file. The baseline is a member that has served almost no requests, so uncollected garbage and request buffers
+// count too. Files that the store maps belong to the page cache, and do not count. The values before and after the
+// load are read once they have stopped falling. The peak is the kernel's VmHWM (all resident pages, including
+// files), which is reset before the load.
 
 const mib = 1 << 20
 
-// TestMemoryOfStarts: starts that nobody answers cost no memory that grows with
-// them, a million of them less than 32 MiB. The gate makes a quarter of them and
-// holds them to the same limit: about 24 MiB are garbage that any load leaves,
-// so that it finds what keeps 33 bytes for a start, and the long form 8.
+// TestMemoryOfStarts checks that logins that are started but never answered retain no memory: a million of them
+// must add less than 32 MiB. CI starts a quarter as many, with the same limit. Any load leaves about 24 MiB of
+// garbage, so CI detects a leak of 33 bytes per start, and -full a leak of 8 bytes.
 func TestMemoryOfStarts(t *testing.T) {
-	testenv.SkipUnlessLong(t, "keeps a quarter of a million logins")
+	testenv.SkipUnlessLong(t, "starts a quarter of a million logins")
 	const limit = 32 * mib
 	n := pick(1_000_000, 250_000, 50_000)
 	p := newPlace(t)
@@ -51,18 +48,17 @@ func TestMemoryOfStarts(t *testing.T) {
 	if after-before >= limit || peak >= limit {
 		t.Errorf("%d unanswered starts added %s, at the peak %s; want less than %s", n, inMiB(after-before), inMiB(peak), inMiB(limit))
 	}
-	// None of them was kept, and still each can be answered.
+	// The server stored none of the logins, but each can still be continued.
 	must(t, client.Credentials(p.seed.User, wire.Password(p.seed.Password))(reply.Step))
 	if reply, err = c.Next(t.Context(), "/", *reply.Step); err != nil || reply.Success == nil {
-		t.Errorf("the first start, answered: %+v, %v", reply, err)
+		t.Errorf("continuing the first login: %+v, %v; want success", reply, err)
 	}
 }
 
-// TestMemoryOfJourneys: a journey in its middle, here one whose name was given
-// and whose password is asked for, costs at most 4 KiB with everything that is
-// kept for it. That they are kept is shown by finishing some of them.
+// TestMemoryOfJourneys checks that a login in progress uses at most 4 KiB in total. Each login has submitted a
+// username and waits for the password. The test finishes a sample of them to prove that they were stored.
 func TestMemoryOfJourneys(t *testing.T) {
-	testenv.SkipUnlessLong(t, "keeps thousands of journeys")
+	testenv.SkipUnlessLong(t, "stores thousands of logins in progress")
 	const limit = 4 << 10
 	n := pick(100_000, 20_000, 20_000)
 	p := newPlace(t)
@@ -76,17 +72,17 @@ func TestMemoryOfJourneys(t *testing.T) {
 	took := time.Since(begun)
 	after := m.settled(t)
 	each := (after - before) / int64(n)
-	t.Logf("%d journeys to their middle in %v: RssAnon %s before, %s after: %d bytes each",
+	t.Logf("created %d logins in progress in %v: RssAnon %s before, %s after: %d bytes each",
 		n, took.Round(time.Millisecond), inMiB(before), inMiB(after), each)
 	if each > limit {
-		t.Errorf("a journey in its middle costs %d bytes, want at most %d", each, limit)
+		t.Errorf("a login in progress uses %d bytes, want at most %d", each, limit)
 	}
 	const sample = 200
 	for i := range sample {
 		step := steps[i*n/sample]
 		must(t, client.Credentials("", cheapPassword)(&step))
 		if reply, err := c.Next(t.Context(), "/", step); err != nil || reply.Success == nil {
-			t.Fatalf("journey %d of %d cannot be finished: %+v, %v", i*n/sample, n, reply, err)
+			t.Fatalf("login %d of %d cannot be finished: %+v, %v", i*n/sample, n, reply, err)
 		}
 	}
 }
@@ -107,7 +103,7 @@ func (m *member) memory(t *testing.T, name string) int64 {
 	return 0
 }
 
-// resetPeak makes the kernel forget the most pages that were resident.
+// resetPeak resets the kernel's peak resident set size (VmHWM) of the process.
 func (m *member) resetPeak(t *testing.T) {
 	t.Helper()
 	must(t, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", m.pid()), []byte("5"), 0))
@@ -129,14 +125,13 @@ func (m *member) settled(t *testing.T) int64 {
 
 func inMiB(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/mib) }
 
-// Floods run over some connections, on each of which a batch of requests is
-// written before the first answer is read.
+// A flood uses floodPipes connections. On each, it pipelines floodBatch requests before it reads a response.
 const (
 	floodPipes = 4
 	floodBatch = 32
 )
 
-// starts begins n journeys and forgets their answers.
+// starts starts n logins and discards the responses.
 func (m *member) starts(t *testing.T, tree string, n int) {
 	t.Helper()
 	m.flood(t, n, func(p *pipe, batch []wire.Step) error {
@@ -144,8 +139,7 @@ func (m *member) starts(t *testing.T, tree string, n int) {
 	})
 }
 
-// middles begins n journeys and answers the first callback of each with the
-// user's name. It returns what they ask then.
+// middles starts n logins and submits the username to each. It returns the next step of each login.
 func (m *member) middles(t *testing.T, tree, user string, n int) []wire.Step {
 	t.Helper()
 	return m.flood(t, n, func(p *pipe, batch []wire.Step) error {
@@ -168,7 +162,7 @@ func (m *member) middles(t *testing.T, tree, user string, n int) []wire.Step {
 	})
 }
 
-// flood has f work on batches of n steps.
+// flood splits n steps into batches, calls f for each batch, and returns the steps.
 func (m *member) flood(t *testing.T, n int, f func(p *pipe, batch []wire.Step) error) []wire.Step {
 	t.Helper()
 	steps := make([]wire.Step, n)
@@ -191,8 +185,7 @@ func (m *member) flood(t *testing.T, n int, f func(p *pipe, batch []wire.Step) e
 	return steps
 }
 
-// round sends one request for each step of a batch and reads the answers, all of
-// them of status 200.
+// round sends one request for each step of a batch and reads the responses, which must all have status 200.
 func (p *pipe) round(batch []wire.Step, request func(b []byte, i int) []byte, keep func(i int, body []byte) error) error {
 	var requests []byte
 	for i := range batch {

@@ -22,17 +22,17 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// Releases, by their commits. Members run together with those of the previous one.
+// The commits of earlier releases. Current members can run in one cluster with members of the previous release.
 const (
 	first      = "ad181d6"
 	previous   = "46cf014"
 	release030 = "afa48a9e"
 )
 
-// previousBinary spares the tests to build it.
+// previousBinary provides a prebuilt binary of the previous release, so that the tests need not build it.
 var previousBinary = flag.String("previous", "", "program of the previous release; built from the repository's history when empty")
 
-// buildFirst and buildPrevious make the programs of these releases, once.
+// buildFirst and buildPrevious build the binaries of those releases, once.
 var (
 	buildFirst    = sync.OnceValues(func() (string, error) { return buildRelease(first) })
 	buildPrevious = sync.OnceValues(func() (string, error) {
@@ -46,7 +46,7 @@ var (
 // buildRelease030 builds release 0.3.0, once.
 var buildRelease030 = sync.OnceValues(func() (string, error) { return buildRelease(release030) })
 
-// buildRelease makes the binary of a commit out of the repository's own history.
+// buildRelease builds the binary of a commit from the repository's history.
 func buildRelease(commit string) (string, error) {
 	root, err := exec.Command("git", "rev-parse", "--show-toplevel").Output()
 	if err != nil {
@@ -65,7 +65,7 @@ func buildRelease(commit string) (string, error) {
 	if out, err := exec.Command("tar", "-xf", tarball, "-C", dir).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("unpack %s: %w\n%s", commit, err, out)
 	}
-	cmd := exec.Command("go", "build", "-trimpath", "-o", binary, "./cmd/sojourn") // whatever the folder is called, it is compiled once
+	cmd := exec.Command("go", "build", "-trimpath", "-o", binary, "./cmd/sojourn") // -trimpath makes the build cache independent of the directory
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w\n%s", commit, err, out)
@@ -75,12 +75,10 @@ func buildRelease(commit string) (string, error) {
 
 var errNoHistory = errors.New("the repository's history is not here")
 
-// TestMixedVersions upgrades a cluster of the previous version under load, member
-// by member, on their folders. No acknowledged session is lost and no logout
-// undone; no journey has a wrong end or two sessions. Those that lived at a member
-// of the previous version when it left begin again, as they did before; once all
-// members are new none does. Users are administered at each member all the while. Then one
-// member goes back.
+// TestMixedVersions performs a rolling upgrade from earlier releases under load, and then rolls one member back.
+// No acknowledged session may be lost and no logout undone. No login may have a wrong outcome or create two
+// sessions. Logins that an old member held when it stopped may have to start over, as they did in that release,
+// but none may once all members are upgraded. The test also administers users through each member at every stage.
 func TestMixedVersions(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds another version and starts three members of it")
 	hold := time.Duration(pick(20, 1, 0)) * time.Second
@@ -98,14 +96,14 @@ func TestMixedVersions(t *testing.T) {
 
 // upgradeUnderLoad is TestMixedVersions for one earlier binary. Each phase lasts for hold.
 func upgradeUnderLoad(t *testing.T, old string, hold time.Duration) {
-	_, err := build() // before anybody waits for it
+	_, err := build() // build now, so that the build time does not count against a timeout
 	must(t, err)
 	const workers = 6
 	members := votersOf(t, old, 3)
 	importUsers(t, members[0].client(t), "user", workers)
 	members[0].importJourneys(t, "steps.json")
 	lb := balance(t, members)
-	for _, c := range lb.clients { // the previous version served what was before a change for a moment longer
+	for _, c := range lb.clients { // the previous release may serve stale configuration briefly after a change
 		eventually(t, readyLimit, "the journey is known", func() bool {
 			_, err := c.Start(t.Context(), client.Journey{Tree: "Steps"})
 			return err == nil
@@ -145,7 +143,7 @@ func upgradeUnderLoad(t *testing.T, old string, hold time.Duration) {
 		administer(t, lb.clients, fmt.Sprintf("-%d-%d", phase.Load(), i))
 		begun = time.Now()
 		waiting.finish(t, steps)
-		t.Logf("%s: a member replaced in %v, %d journeys finished in %v", phases[phase.Load()],
+		t.Logf("%s: replaced a member in %v, finished %d logins in %v", phases[phase.Load()],
 			replaced.Round(time.Millisecond), len(steps), time.Since(begun).Round(time.Millisecond))
 	}
 	pause()
@@ -166,20 +164,20 @@ func upgradeUnderLoad(t *testing.T, old string, hold time.Duration) {
 		sum.add(b.counts)
 		for i, c := range lb.clients {
 			if err := b.check(t.Context(), c); err != nil {
-				t.Errorf("in the end, member %d, %s: %v", i, b.user, err)
+				t.Errorf("final check, member %d, %s: %v", i, b.user, err)
 			}
 		}
 	}
-	t.Logf("%d logins, %d refusals of a wrong password, %d logouts, %d validations; %d last steps repeated; %d requests sent again",
+	t.Logf("%d logins, %d wrong passwords rejected, %d logouts, %d validations; %d last steps repeated; %d requests retried",
 		sum.logins, sum.wrong, sum.logouts, sum.validations, sum.repeats, lb.refused.Load())
 	for p, lost := range sum.lost {
-		t.Logf("journeys that had to begin again, %s: %d", phases[p], lost)
+		t.Logf("logins that had to start over, %s: %d", phases[p], lost)
 	}
 	if sum.lost[phaseNew] > 0 {
-		t.Errorf("%d journeys were lost while all members were new", sum.lost[phaseNew])
+		t.Errorf("%d logins in progress were lost after all members were upgraded", sum.lost[phaseNew])
 	}
 	if sum.logins < 100 || sum.logouts < 20 || sum.wrong == 0 || sum.repeats == 0 {
-		t.Error("too little was tried")
+		t.Error("too little load: want at least 100 logins, 20 logouts, one wrong password and one repeated step")
 	}
 }
 
@@ -209,7 +207,7 @@ func (c *mixedCounts) add(d mixedCounts) {
 	}
 }
 
-// mixedBook is what the clients of one user were told.
+// mixedBook records the responses that one user's clients received.
 type mixedBook struct {
 	lb          *anywhere
 	user        string
@@ -219,11 +217,10 @@ type mixedBook struct {
 	counts      mixedCounts
 }
 
-// errBegin says that the journey has to begin again.
+// errBegin means that the login was lost and must start over.
 var errBegin = errors.New("begin again")
 
-// journey runs the journey Steps and returns its session, empty for a verdict
-// against it.
+// journey runs the journey Steps and returns the session token, or "" if the login was rejected.
 func (b *mixedBook) journey(ctx context.Context, password string) (wire.TokenID, error) {
 	reply, err := b.lb.start(ctx, "Steps")
 	if err != nil {
@@ -244,7 +241,7 @@ func (b *mixedBook) journey(ctx context.Context, password string) (wire.TokenID,
 		again, err := b.lb.next(ctx, last, value)
 		switch verdict := mixedVerdict(err); {
 		case err == nil && again.Success != nil && again.Success.TokenID == reply.Success.TokenID:
-		case err != nil && errors.Is(verdict, errBegin): // it is known to be over
+		case err != nil && errors.Is(verdict, errBegin): // the server reports that the login has ended
 		default:
 			return "", fmt.Errorf("the last step, repeated, gives something else: %+v, %w", again, err)
 		}
@@ -255,7 +252,8 @@ func (b *mixedBook) journey(ctx context.Context, password string) (wire.TokenID,
 	return reply.Success.TokenID, nil
 }
 
-// mixedVerdict tells the refusals of a journey apart: nil is a verdict against it.
+// mixedVerdict classifies the error of a login step. It returns nil for a rejected login, errBegin for a lost
+// login, and err otherwise.
 func mixedVerdict(err error) error {
 	var said *client.Error
 	switch {
@@ -269,7 +267,7 @@ func mixedVerdict(err error) error {
 	return err
 }
 
-// middles begins journeys and answers their first step.
+// middles starts n logins and answers their first step.
 func (b *mixedBook) middles(t *testing.T, n int) []wire.Step {
 	t.Helper()
 	var steps []wire.Step
@@ -286,8 +284,7 @@ func (b *mixedBook) middles(t *testing.T, n int) []wire.Step {
 	return steps
 }
 
-// finish answers the last step of journeys: each ends in a session or has to
-// begin again.
+// finish answers the last step of each login. Each must create a session or have to start over.
 func (b *mixedBook) finish(t *testing.T, steps []wire.Step) {
 	t.Helper()
 	for _, step := range steps {
@@ -299,13 +296,13 @@ func (b *mixedBook) finish(t *testing.T, steps []wire.Step) {
 		case errors.Is(mixedVerdict(err), errBegin):
 			b.counts.lost[b.phase.Load()]++
 		default:
-			t.Errorf("%s: a journey with a right password ended with %+v, %v", phases[b.phase.Load()], reply, err)
+			t.Errorf("%s: a login with the correct password ended with %+v, %v", phases[b.phase.Load()], reply, err)
 		}
 	}
 }
 
-// round is a login, sometimes one with a wrong password, a logout for most of
-// them, and validations of what should be valid and of what should not.
+// round performs one login, sometimes with a wrong password, and usually one logout. It also validates one session
+// that must be valid and one that must not.
 func (b *mixedBook) round(ctx context.Context) error {
 	phase := b.phase.Load()
 	wrong := b.random.IntN(8) == 0
@@ -364,7 +361,7 @@ func (b *mixedBook) validate(ctx context.Context, token wire.TokenID, want bool)
 	return err
 }
 
-// check wants of one member that it knows every session.
+// check verifies that one member reports the correct state for every session.
 func (b *mixedBook) check(ctx context.Context, c *client.Client) error {
 	one := &anywhere{clients: []*client.Client{c}}
 	for want, tokens := range map[bool][]wire.TokenID{true: b.alive, false: b.gone} {

@@ -10,12 +10,12 @@ import (
 	"sojourn/http/wire"
 )
 
-// administer has users imported, given other passwords, logged out and locked, each at another
-// member. What one member was told holds at all: users have hashes of all kinds that the
-// previous release takes.
+// administer creates users with each kind of password hash that the previous release accepts. It then changes one
+// user's password, logs the user out, and locks and unlocks the account. Each request goes to the next member, and
+// a change at one member must apply at all.
 func administer(t *testing.T, members []*client.Client, turn string) {
 	t.Helper()
-	lb := &anywhere{clients: members} // one after the other, whoever asks beside
+	lb := &anywhere{clients: members} // a separate balancer, so that concurrent load does not make it skip members
 	ask := func(what string, f func(ctx context.Context, c *client.Client) error) {
 		t.Helper()
 		if err := lb.ask(t.Context(), f); err != nil {
@@ -34,7 +34,7 @@ func administer(t *testing.T, members []*client.Client, turn string) {
 					token = reply.Success.TokenID
 				}
 				if in := reply.Success != nil; in != want {
-					t.Errorf("%s: %s is let in by %q: %t", turn, name, password, in)
+					t.Errorf("%s: login of %s with password %q: succeeded=%t, want the opposite", turn, name, password, in)
 				}
 				return nil
 			})
@@ -48,8 +48,8 @@ func administer(t *testing.T, members []*client.Client, turn string) {
 			err := (&anywhere{clients: members[i : i+1]}).ask(t.Context(), func(ctx context.Context, c *client.Client) error {
 				return c.CreateUser(ctx, "/", wire.User{Name: name, Hash: wire.Password(hash)})
 			})
-			if err != nil && !client.IsStatus(err, http.StatusConflict) { // asked twice
-				t.Errorf("%s: a new user at member %d: %v", turn, i, err)
+			if err != nil && !client.IsStatus(err, http.StatusConflict) { // a retried request gets 409
+				t.Errorf("%s: creating a user at member %d: %v", turn, i, err)
 				continue
 			}
 			lets(len(members), name, cheapPassword, true)

@@ -23,8 +23,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// crowds asks for a page again and again, many times at once as browsers do, until its application
-// has had its tokens renewed a few times. Who asks at once uses one refresh token.
+// crowds requests a page concurrently and repeatedly, as browsers do, until the application has refreshed its
+// tokens ten times. Concurrent requests share one refresh token.
 func (b *browser) crowds(address string) (renewed int, err error) {
 	var group errgroup.Group
 	var count atomic.Int32
@@ -46,8 +46,9 @@ func (b *browser) crowds(address string) (renewed int, err error) {
 	return int(count.Load()), err
 }
 
-// uses runs an application that prints "visit URL" where it needs somebody with a browser, and
-// reads where the browser has arrived. Before each "again?" it waits for next.
+// uses runs an application and acts as its user's browser. When the application prints "visit URL", uses visits
+// the URL and writes the final redirect URL to the application's input. When it prints "again?", uses calls next,
+// and closes the input if next returns false.
 func (b *browser) uses(t *testing.T, back string, next func() bool, command ...string) {
 	t.Helper()
 	app := exec.CommandContext(t.Context(), command[0], command[1:]...)
@@ -81,7 +82,7 @@ func (b *browser) uses(t *testing.T, back string, next func() bool, command ...s
 	}
 }
 
-// applications is the folder with the programs of testdata/apps.
+// applications returns the directory with the programs of testdata/apps, or skips the test.
 func applications(t *testing.T) string {
 	t.Helper()
 	dir := os.Getenv("APPS")
@@ -91,8 +92,8 @@ func applications(t *testing.T) string {
 	return dir
 }
 
-// TestApplications has applications log people in that know OpenID Connect and nothing of AM. Each
-// of their requests goes to another of three members.
+// TestApplications logs users in through third-party OpenID Connect clients that know nothing about PingAM. Each
+// request goes to the next of three members.
 func TestApplications(t *testing.T) {
 	programs := applications(t)
 	front := newFront(t)
@@ -132,7 +133,7 @@ func TestApplications(t *testing.T) {
 			if filepath.Ext(tc.program) == ".mjs" {
 				command = []string{"node", command[0]}
 			}
-			// go-oidc goes on while the keys change.
+			// go-oidc must keep working across key rotations.
 			rotations := 0
 			rotate := func() bool {
 				rotations++
@@ -146,14 +147,14 @@ func TestApplications(t *testing.T) {
 			user := newBrowser(t, "user0", cheapPassword)
 			user.uses(t, back, rotate, append(command, login+tc.issuer, tc.client, back, tc.way, tc.secret)...)
 			if user.logins == 0 {
-				t.Error("nobody was asked to sign in")
+				t.Error("the user was never asked to sign in")
 			}
 		})
 	}
 }
 
-// addSigner makes a client of the top level realm that proves who it is by its key, which it
-// returns as a JWK.
+// addSigner registers a client in the top-level realm that authenticates with private_key_jwt. It returns the
+// private key as a JWK.
 func addSigner(t *testing.T, m *member, back string) string {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -169,7 +170,7 @@ func addSigner(t *testing.T, m *member, back string) string {
 	return string(private)
 }
 
-// register adds a client by the command line, and returns its secret.
+// register adds an OAuth client with the command line, and returns its secret.
 func register(t *testing.T, m *member, id string, args ...string) string {
 	t.Helper()
 	args = append([]string{"clients", "add", id, "--json", "--server", m.base(), "--secret", m.place.secretFile}, args...)
@@ -179,8 +180,7 @@ func register(t *testing.T, m *member, id string, args ...string) string {
 	return made.Secret
 }
 
-// testGuard runs a configuration of docs/proxies that lets only those in who have signed in by
-// OpenID Connect.
+// testGuard tests a proxy configuration from docs/proxies that requires an OpenID Connect login.
 func testGuard(t *testing.T, m *member, login, programs, name string) {
 	address, port := freeAddress(t)
 	site := "http://" + address
@@ -217,7 +217,7 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 		t.Helper()
 		where, page, err := user.visit(site+"/x?a=1", nil, "")
 		if err != nil || where != site+"/x?a=1" || !strings.Contains(page.body, `"`+id+`"`) || !strings.Contains(page.body, `"user0"`) {
-			t.Errorf("the page is %s: %d %s, %v", where, page.status, page.body, err)
+			t.Errorf("want the requested page with the user's ID and name, got %s: %d %s, %v", where, page.status, page.body, err)
 		}
 		if user.logins != logins {
 			t.Errorf("signed in %d times, want %d", user.logins, logins)
@@ -225,7 +225,7 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 	}
 	opens(1)
 	opens(1)
-	// Nobody can say that they are somebody else, also not in another spelling.
+	// A user cannot spoof the identity header, with either hyphens or underscores.
 	in, err := http.NewRequest(http.MethodGet, site+"/x", nil) //nolint:noctx // loopback
 	must(t, err)
 	for _, between := range []string{"-", "_"} {
@@ -237,12 +237,12 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 	must(t, errors.Join(json.NewDecoder(out.Body).Decode(&seen), out.Body.Close()))
 	for header, values := range seen {
 		if variable(header) == variable(kind.names) && !slices.Equal(values, []string{id}) {
-			t.Errorf("the application reads %s: %q", header, values)
+			t.Errorf("the application received %s: %q, want only the user's ID", header, values)
 		}
 	}
 	if name == "oauth2-proxy" {
 		if answer, err := user.open(site+"/oauth2/auth", nil); err != nil || answer.status != http.StatusAccepted || answer.header.Get("X-Auth-Request-User") != id {
-			t.Errorf("asked by another proxy it says %d %v, %v", answer.status, answer.header, err)
+			t.Errorf("/oauth2/auth returned %d %v, %v; want 202 with the user's ID", answer.status, answer.header, err)
 		}
 	}
 	renewed, err := user.crowds(site + "/x")
@@ -261,7 +261,7 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 	opens(3)
 }
 
-// testZitadel runs the client that zitadel shows how to use its library with.
+// testZitadel runs the example client of Zitadel's OpenID Connect library.
 func testZitadel(t *testing.T, m *member, login, programs string) {
 	address, port := freeAddress(t)
 	secret := register(t, m, "zitadel", "--redirect", "http://"+address+"/auth/callback")
@@ -277,8 +277,8 @@ func testZitadel(t *testing.T, m *member, login, programs string) {
 	})
 	id, err := m.client(t).UserID(t.Context(), "/", "user0")
 	must(t, err)
-	// It compares the subject of userinfo with the one of the ID token.
+	// The application compares the subject in userinfo with the subject in the ID token.
 	if where, page, err := user.visit("http://"+address+"/login", nil, ""); err != nil || !strings.Contains(page.body, `"sub":"`+id+`"`) {
-		t.Errorf("the application says at %s: %d %s, %v", where, page.status, page.body, err)
+		t.Errorf("want the user's ID as sub, but the application at %s returned %d %s, %v", where, page.status, page.body, err)
 	}
 }

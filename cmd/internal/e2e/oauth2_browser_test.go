@@ -12,9 +12,9 @@ import (
 	"sojourn/http/wire"
 )
 
-// TestApplicationsInABrowser has somebody sign in for applications in a browser, unchanged: the
-// React page of docs/guides/app-development.md, and Ping's SDK with its successor. Each request goes to another of three members.
-// BROWSER names a folder with the packages of .ci/pages.
+// TestApplicationsInABrowser signs a user in to unmodified browser applications: the React page of
+// docs/guides/app-development.md, Ping's SDK and that SDK's successor. Each request goes to the next of three
+// members. BROWSER names a directory with the packages of .ci/pages.
 func TestApplicationsInABrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {
@@ -49,7 +49,7 @@ func TestApplicationsInABrowser(t *testing.T) {
 	must(t, visit.Run())
 }
 
-// webPage serves a page at an origin of its own, with the script app.js of a folder.
+// webPage serves a page on a new origin. The page loads the script app.js from the returned directory.
 func webPage(t *testing.T) (origin, folder string) {
 	t.Helper()
 	folder = t.TempDir()
@@ -59,7 +59,7 @@ func webPage(t *testing.T) (origin, folder string) {
 	return strings.Replace(s.URL, "127.0.0.1", "localhost", 1), folder
 }
 
-// bundle makes the script of a page.
+// bundle builds a page's app.js with esbuild.
 func bundle(t *testing.T, packages, source, folder string) {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), filepath.Join(packages, "node_modules/.bin/esbuild"), source, "--bundle", "--jsx=automatic", "--log-level=error", "--outfile="+filepath.Join(folder, "app.js"))

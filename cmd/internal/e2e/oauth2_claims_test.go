@@ -19,8 +19,8 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// TestScriptedClaims has a realm's own script say what applications are told, in the ID token and in
-// userinfo alike. Where it fails nobody is let in, and the log says why.
+// TestScriptedClaims checks that a realm's claims script determines the claims in both the ID token and userinfo.
+// If the script fails, no tokens are issued, and the log gives the reason.
 func TestScriptedClaims(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t, "--set", "http.publicURL=http://login.example.com")
@@ -43,41 +43,41 @@ func TestScriptedClaims(t *testing.T) {
 	v.subject = "7"
 	made := v.tokens(v.code(nil), nil)
 	if about, claims := v.userinfo(made, http.MethodGet, false), v.login(made); about["first"] != "Ann" || claims["first"] != "Ann" || claims["by"] != "Login" || claims["subname"] != p.seed.User {
-		t.Errorf("userinfo says %v, the ID token %v", about, claims)
+		t.Errorf("the scripted claims are missing: userinfo has %v, the ID token has %v", about, claims)
 	}
 	if claims := v.login(made); claims["sent"] != "grant_type,redirect_uri" {
-		t.Errorf("of a request for tokens a script sees %v", claims["sent"])
+		t.Errorf("the script sees the token request parameters %v, want grant_type,redirect_uri", claims["sent"])
 	}
-	// The user is known by that token all the same.
+	// The ID token still identifies the user as an id_token_hint, although the script changed its subject.
 	if code, logins := v.authorize(map[string]string{"prompt": "none", "id_token_hint": made.ID}); code.Get("code") == "" || logins > 0 {
-		t.Errorf("with a hint: %v", code)
+		t.Errorf("prompt=none with id_token_hint returned %v, want a code without a login", code)
 	}
 
-	// The one that the manual shows.
+	// Run the example script from the docs.
 	page, err := os.ReadFile("../../../docs/guides/scripts.md")
 	must(t, err)
 	shown := regexp.MustCompile("(?s)```js\n(claims\\..*?)```").FindSubmatch(page)
 	if len(shown) != 2 {
-		t.Fatal("docs/guides/scripts.md shows no script of claims")
+		t.Fatal("docs/guides/scripts.md has no example of a claims script")
 	}
 	write(string(shown[1]))
 	v.subject = p.seed.User
 	if about := v.userinfo(v.tokens(v.code(nil), nil), http.MethodGet, false); about["department"] != "Sales" {
-		t.Errorf("by the manual's script userinfo says %v", about)
+		t.Errorf("with the script from the docs, userinfo is %v, want the department Sales", about)
 	}
 
 	write("var a = 1;\nidentity.nope();")
 	code := v.code(nil)
 	if _, fault := v.exchange(map[string]string{"grant_type": "authorization_code", "code": code.Get("code"), "redirect_uri": v.redirect}); fault != "server_error" {
-		t.Errorf("with a script that fails: %q", fault)
+		t.Errorf("with a failing script, the error is %q, want server_error", fault)
 	}
 	eventually(t, time.Minute, "the log says what is wrong with the script", func() bool { return strings.Contains(m.log.String(), `script \"Claims\", line 2`) })
 	write(`({values: claims})`)
 	v.login(v.tokens(code, nil)) // the code was not used up
 }
 
-// TestApplicationsThatSign has applications show who they are by what they sign (private_key_jwt), with
-// keys that the cluster has and with keys that they publish.
+// TestApplicationsThatSign tests client authentication with private_key_jwt, both with keys in the client's
+// configuration and with keys that are published at a jwks_uri.
 func TestApplicationsThatSign(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
@@ -116,11 +116,11 @@ func TestApplicationsThatSign(t *testing.T) {
 				"client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}, "client_assertion": {signed},
 			}, nil)
 			if answer.StatusCode != http.StatusUnauthorized {
-				t.Errorf("the same assertion again: status %d", answer.StatusCode)
+				t.Errorf("replaying the assertion returned status %d, want 401", answer.StatusCode)
 			}
 		})
 	}
 	if n := asked.Load(); n != 1 {
-		t.Errorf("the published keys were asked for %d times", n)
+		t.Errorf("the jwks_uri was fetched %d times, want 1", n)
 	}
 }

@@ -21,20 +21,20 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// latest is the release before this one.
+// latest is the commit of the earlier release that TestApplicationsBesideTheReleaseBefore runs.
 const latest = "1d437749"
 
-// signers are three members, and an application that they know.
+// signers is a cluster of three members with one registered OAuth client.
 type signers struct {
 	*fleet.Fleet
 	*load.App
 	*testing.T
 
 	operator client.OperatorToken
-	program  string // a link to what the second member runs
+	program  string // a symlink to the second member's binary
 }
 
-// newSigners starts members, of which the second may run another program.
+// newSigners starts three members. The second one runs the binary second, unless that is empty.
 func newSigners(t *testing.T, second string, flags ...string) *signers {
 	t.Helper()
 	binary, err := build()
@@ -67,7 +67,7 @@ func newSigners(t *testing.T, second string, flags ...string) *signers {
 	return s
 }
 
-// runs chooses the program of the second member, which does not run.
+// runs selects the binary of the second member, which must be stopped. An empty program means the current source.
 func (s *signers) runs(program string) {
 	s.Helper()
 	if program == "" {
@@ -97,10 +97,10 @@ func (s *signers) login(c *client.Client) (wire.TokenID, error) {
 	return reply.Success.TokenID, nil
 }
 
-// A thousand users are signed in while the leader is killed with signal 9. Whoever begins again
-// where no answer came is signed in, and no code gives tokens twice.
+// TestSignInsOutliveTheLeader runs a thousand authorization code flows while the leader is killed with SIGKILL. A
+// flow that gets no response must succeed when it starts over, and no code may issue tokens twice.
 func TestSignInsOutliveTheLeader(t *testing.T) {
-	testenv.SkipUnlessLong(t, "in short sim.TestOneCodeIsOneAnswer crashes a member")
+	testenv.SkipUnlessLong(t, "kills the leader during 1,000 sign-ins; sim.TestOneCodeIsOneAnswer is the short form")
 	const workers, all = 16, 1000
 	s := newSigners(t, "")
 	session, err := s.login(s.client(0))
@@ -112,7 +112,7 @@ func TestSignInsOutliveTheLeader(t *testing.T) {
 			for at := worker; begun.Add(1) <= all; at++ {
 				for tries := 0; ; tries++ {
 					if tries == 100 {
-						t.Error("nobody signs a user in")
+						t.Error("a sign-in failed 100 times in a row")
 						return
 					}
 					at++
@@ -137,14 +137,14 @@ func TestSignInsOutliveTheLeader(t *testing.T) {
 	}
 	must(t, s.Kill(leader))
 	clients.Wait()
-	t.Logf("%d signed in, %d tries failed, %d codes had been used up without an answer", done.Load(), again.Load(), gone.Load())
+	t.Logf("%d sign-ins succeeded, %d attempts failed, %d codes were used up by a request that got no response", done.Load(), again.Load(), gone.Load())
 	if again.Load() == 0 {
-		t.Error("nobody noticed that the leader was killed: nothing was tested")
+		t.Error("no sign-in failed when the leader was killed, so nothing was tested")
 	}
 }
 
-// signIn has a user signed in by requests to two members. Where no answer came, the code is tried
-// once more: it may give tokens only if the first request did not use it.
+// signIn requests a code at one member and redeems it at another. If that fails, it tries the code once more at a
+// third member, which may issue tokens only if the first request did not use up the code.
 func (s *signers) signIn(at int, session wire.TokenID, gone *atomic.Int64) bool {
 	ctx, cancel := context.WithTimeout(s.Context(), 10*time.Second)
 	defer cancel()
@@ -168,16 +168,16 @@ func (s *signers) signIn(at int, session wire.TokenID, gone *atomic.Int64) bool 
 	return tokens.Access != ""
 }
 
-// mayFail fails the test for an answer that nobody should get while a member dies.
+// mayFail fails the test unless err is expected while a member dies: a network error or a 503.
 func (s *signers) mayFail(err error) {
 	if said, ok := errors.AsType[*client.Error](err); ok && said.Status != http.StatusServiceUnavailable || errors.Is(err, load.ErrInvalidGrant) {
-		s.Errorf("an application heard %v", err)
+		s.Errorf("the application got %v, want only network errors or 503", err)
 	}
 }
 
-// TestApplicationsBesideTheReleaseBefore: while a member of the release before is there, which
-// would log users out and leave what applications were given, they are given nothing, and hear
-// 503. Nothing that they have is lost when a member steps back and forth.
+// TestApplicationsBesideTheReleaseBefore checks that token requests get 503 while the cluster has a member of an
+// earlier release, because a logout at that member would not revoke the tokens. Tokens that were already issued
+// must survive a member's rollback and second upgrade.
 func TestApplicationsBesideTheReleaseBefore(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds another release")
 	old, err := buildRelease(latest)
@@ -191,7 +191,7 @@ func TestApplicationsBesideTheReleaseBefore(t *testing.T) {
 	code, err := s.RequestCode(t.Context(), s.BaseURL(0), session)
 	must(t, err)
 	if _, err := s.RedeemCode(t.Context(), s.BaseURL(2), code); !client.IsStatus(err, http.StatusServiceUnavailable) {
-		t.Errorf("beside a member of the release before: %v", err)
+		t.Errorf("redeeming a code while a member runs the earlier release: got %v, want 503", err)
 	}
 	second := func(program string) {
 		t.Helper()
@@ -208,19 +208,19 @@ func TestApplicationsBesideTheReleaseBefore(t *testing.T) {
 	})
 
 	second(old)
-	must(t, s.Terminate(0)) // the old one may lead, and has to apply the log alone with another
+	must(t, s.Terminate(0)) // the old member is now needed for the quorum, and may become the leader
 	for _, at := range []int{1, 2} {
 		if _, err := s.login(s.client(at)); err != nil {
 			t.Errorf("a login at %s: %v", s.Name(at), err)
 		}
 	}
 	if all, err := s.client(1).RotateKeys(t.Context(), wire.KeyRotation{}); err != nil || len(all) == 0 {
-		t.Errorf("the old member rotates %d rings, %v", len(all), err)
+		t.Errorf("key rotation at the old member returned %d key rings, error %v", len(all), err)
 	}
 	must(t, s.Restart(t.Context(), 0))
 	must(t, s.WaitReady(t.Context(), 0))
 	if active, err := s.Introspect(t.Context(), s.BaseURL(2), tokens.Access); err != nil || !active {
-		t.Errorf("what was given before the step back is good: %t, %v", active, err)
+		t.Errorf("an access token issued before the rollback: active=%t, error %v; want it active", active, err)
 	}
 
 	second("")
@@ -233,7 +233,7 @@ func TestApplicationsBesideTheReleaseBefore(t *testing.T) {
 	}
 	for at := range 3 {
 		if active, err := s.Introspect(t.Context(), s.BaseURL(at), tokens.Access); err != nil || active {
-			t.Errorf("%s after the logout: %t, %v", s.Name(at), active, err)
+			t.Errorf("%s after the logout: the access token has active=%t, error %v; want it inactive", s.Name(at), active, err)
 		}
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// TestConformance does over HTTP what the OpenID Foundation's conformance suite does for the profile
-// "Basic OP" (oidcc-basic-certification-test-plan): a subtest for each of its modules, by its name.
-// What the suite only warns of is checked here as well, unless a module says why not.
+// TestConformance reproduces the "Basic OP" profile of the OpenID Foundation's conformance suite
+// (oidcc-basic-certification-test-plan) over HTTP. Each module of the suite is a subtest with the same name. The
+// suite's warnings count as failures, unless a module explains why not.
 func TestConformance(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t, "--set", "http.publicURL=http://login.example.com")
@@ -33,7 +33,7 @@ func TestConformance(t *testing.T) {
 		"oidcc-server": func(v *visitor) {
 			code, _ := v.authorize(nil)
 			if len(code.Get("code")) < 16 || code.Get("iss") != v.discovery.Issuer {
-				v.t.Errorf("answer %v", code)
+				v.t.Errorf("the authorization response is %v, want a code and iss", code)
 			}
 			v.login(v.tokens(code, nil))
 		},
@@ -44,12 +44,12 @@ func TestConformance(t *testing.T) {
 			made := v.tokens(v.code(nil), nil)
 			signed, err := jose.ParseSignedCompact(made.ID, []jose.SignatureAlgorithm{jose.RS256})
 			if err != nil || signed.Signatures[0].Header.KeyID == "" {
-				v.t.Errorf("an ID token with the header %+v, %v", signed, err)
+				v.t.Errorf("want an RS256 ID token with a key ID, got %+v, %v", signed, err)
 			}
 		},
-		"oidcc-idtoken-unsigned": func(v *visitor) { // the suite asks for one where "none" is offered
+		"oidcc-idtoken-unsigned": func(v *visitor) { // the suite requests an unsigned token only if "none" is advertised
 			if slices.Contains(v.discovery.Signing, "none") {
-				v.t.Errorf("algorithms %v", v.discovery.Signing)
+				v.t.Errorf("discovery advertises the algorithms %v, want them without none", v.discovery.Signing)
 			}
 		},
 		"oidcc-userinfo-get":         func(v *visitor) { v.userinfo(v.tokens(v.code(nil), nil), http.MethodGet, false) },
@@ -57,7 +57,7 @@ func TestConformance(t *testing.T) {
 		"oidcc-userinfo-post-body":   func(v *visitor) { v.userinfo(v.tokens(v.code(nil), nil), http.MethodPost, true) },
 		"oidcc-ensure-request-without-nonce-succeeds-for-code-flow": func(v *visitor) {
 			if claims := v.login(v.tokens(v.code(map[string]string{"nonce": ""}), nil)); claims["nonce"] != nil {
-				v.t.Errorf("a nonce that nobody sent: %v", claims["nonce"])
+				v.t.Errorf("the ID token has the nonce %v, although the request had none", claims["nonce"])
 			}
 		},
 		"oidcc-scope-profile": func(v *visitor) { v.told("openid profile", "name", "given_name", "family_name", "preferred_username") },
@@ -79,7 +79,7 @@ func TestConformance(t *testing.T) {
 				v.t.Errorf("acr %v", claims["acr"])
 			}
 		},
-		"oidcc-claims-essential": func(v *visitor) { // the parameter is not offered, and passed over
+		"oidcc-claims-essential": func(v *visitor) { // the claims parameter is not supported, and is ignored
 			v.goesWith("claims", `{"userinfo":{"name":{"essential":true}}}`)
 		},
 		"oidcc-prompt-login":          func(v *visitor) { v.again(map[string]string{"prompt": "login"}, 1) },
@@ -123,7 +123,7 @@ func TestConformance(t *testing.T) {
 			other := *v
 			other.client = "second"
 			if _, code := other.exchange(map[string]string{"grant_type": "refresh_token", "refresh_token": made.Refresh}); code != "invalid_grant" {
-				v.t.Errorf("another client's refresh token: %q", code)
+				v.t.Errorf("refreshing with another client's token returned the error %q, want invalid_grant", code)
 			}
 			next, code := v.exchange(map[string]string{"grant_type": "refresh_token", "refresh_token": made.Refresh})
 			if code != "" || next.Access == made.Access {
@@ -132,11 +132,11 @@ func TestConformance(t *testing.T) {
 			after := v.login(next)
 			for _, same := range []string{"iss", "sub", "aud", "azp", "auth_time"} {
 				if after[same] != claims[same] {
-					v.t.Errorf("%s was %v and is %v", same, claims[same], after[same])
+					v.t.Errorf("the refresh changed %s from %v to %v", same, claims[same], after[same])
 				}
 			}
 			if after["iat"] == claims["iat"] {
-				v.t.Error("the same time for two ID tokens")
+				v.t.Error("the refreshed ID token has the same iat as the first")
 			}
 		},
 		"oidcc-ensure-request-with-valid-pkce-succeeds": func(v *visitor) {
@@ -147,7 +147,7 @@ func TestConformance(t *testing.T) {
 		},
 	}
 	if len(modules) != 38 {
-		t.Errorf("%d modules, and the suite has 38", len(modules))
+		t.Errorf("the test has %d modules, but the suite has 38", len(modules))
 	}
 	for _, name := range slices.Sorted(maps.Keys(modules)) {
 		t.Run(name, func(t *testing.T) {
@@ -157,5 +157,5 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// requestObject is an unsigned one: {"alg":"none"}, {"client_id":"first"}.
+// requestObject is an unsigned request object: {"alg":"none"}, {"client_id":"first"}.
 const requestObject = "eyJhbGciOiJub25lIn0.eyJjbGllbnRfaWQiOiJmaXJzdCJ9."

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestLogoutConformance is TestConformance for the plan of logouts that an application begins
+// TestLogoutConformance is like TestConformance, for RP-initiated logout
 // (oidcc-rp-initiated-logout-certification-test-plan).
 func TestLogoutConformance(t *testing.T) {
 	p := newPlace(t)
@@ -20,8 +20,8 @@ func TestLogoutConformance(t *testing.T) {
 	const home = "https://first.example.com/bye"
 	modules := map[string]struct {
 		sent map[string]string // "own" is the ID token
-		back string            // what the application's address gets, "-" where nobody is sent there
-		ends bool              // the session
+		back string            // the query of the post-logout redirect, or "-" for no redirect
+		ends bool              // whether the session ends
 	}{
 		"oidcc-rp-initiated-logout":                                         {map[string]string{"id_token_hint": "own", "post_logout_redirect_uri": home, "state": "s-2"}, "state=s-2", true},
 		"oidcc-rp-initiated-logout-no-state":                                {map[string]string{"id_token_hint": "own", "post_logout_redirect_uri": home}, "", true},
@@ -57,7 +57,7 @@ func TestLogoutConformance(t *testing.T) {
 				t.Errorf("status %d, to %q: %s", answer.StatusCode, answer.Header.Get("Location"), body)
 			}
 			if code, _ := v.authorize(map[string]string{"prompt": "none"}); (code.Get("code") == "") != module.ends {
-				t.Errorf("the session should be over: %t, and the application gets %v", module.ends, code)
+				t.Errorf("want session ended=%t, but prompt=none returned %v", module.ends, code)
 			}
 		})
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// application is the configuration of one whose users are not asked for their consent.
+// application returns the configuration of a confidential OAuth client with implied consent.
 func application(id string) string {
 	return `{"coreOAuth2ClientConfig": {"userpassword": "the-secret-of-` + id + `", "clientType": "Confidential",
 			"redirectionUris": ["https://` + id + `.example.com/callback"], "scopes": ["openid", "profile", "email", "address", "phone"]},
@@ -26,20 +26,20 @@ func application(id string) string {
 		"coreOpenIDClientConfig": {"postLogoutRedirectUri": ["https://` + id + `.example.com/bye"]}}`
 }
 
-// putApplication makes an application known to the top level realm.
+// putApplication registers an OAuth client in the top-level realm.
 func (m *member) putApplication(t *testing.T, id, body string) {
 	t.Helper()
 	m.operate(t, http.MethodPut, "/json/realm-config/agents/OAuth2Client/"+id, body)
 }
 
-// fillProfile gives a user what applications may be told.
+// fillProfile sets the user attributes from which claims are built.
 func (m *member) fillProfile(t *testing.T, user string) {
 	t.Helper()
 	m.operate(t, http.MethodPut, "/json/users/"+user, `{"cn": "Ann Lee", "givenName": "Ann", "sn": "Lee", "mail": "ann@example.com",
 		"telephoneNumber": "+44 1", "postalAddress": "1 High Street", "departmentNumber": "Sales"}`)
 }
 
-// operate asks the API as the operator.
+// operate sends a REST request with the operator token, and requires success.
 func (m *member) operate(t *testing.T, method, path, body string) {
 	t.Helper()
 	q, err := http.NewRequestWithContext(t.Context(), method, m.base()+path, strings.NewReader(body))
@@ -50,22 +50,22 @@ func (m *member) operate(t *testing.T, method, path, body string) {
 	q.Header.Set("Accept-API-Version", "protocol=2.1,resource=1.0")
 	answer, err := http.DefaultClient.Do(q)
 	must(t, err)
-	defer answer.Body.Close() //nolint:errcheck // it is read
+	defer answer.Body.Close() //nolint:errcheck // the body is only read
 	if text, _ := io.ReadAll(answer.Body); answer.StatusCode >= 300 {
 		t.Fatalf("%s %s: status %d, %s", method, path, answer.StatusCode, text)
 	}
 }
 
-// visitor is somebody with a browser, and the application that they want to use.
+// visitor simulates a user with a browser, and the OAuth client that the user signs in to.
 type visitor struct {
 	*browser
 
 	t         *testing.T
 	client    string
 	redirect  string
-	inBody    bool   // the client's secret
-	assertion string // in the place of the secret, empty for none
-	subject   string // what the application is to know the user by
+	inBody    bool   // send the client secret in the request body
+	assertion string // a client assertion to send instead of the secret, or ""
+	subject   string // the expected sub claim
 	discovery struct {
 		Issuer     string   `json:"issuer"`
 		Authorize  string   `json:"authorization_endpoint"`
@@ -77,7 +77,7 @@ type visitor struct {
 	}
 }
 
-// newVisitor returns one to whom a member answers for all addresses.
+// newVisitor returns a visitor whose requests go to m, whatever their host name.
 func newVisitor(t *testing.T, m *member) *visitor {
 	t.Helper()
 	v := &visitor{browser: newBrowser(t, m.place.seed.User, m.place.seed.Password), t: t, client: "first", redirect: "https://first.example.com/callback", subject: m.place.seed.User}
@@ -92,7 +92,7 @@ func newVisitor(t *testing.T, m *member) *visitor {
 	return v
 }
 
-// send makes a request: with fields it is a form.
+// send makes a request. If fields is not nil, it is sent as a form.
 func (v *visitor) send(method, to string, fields url.Values, header map[string]string) (*http.Response, []byte) {
 	v.t.Helper()
 	var body io.Reader
@@ -111,13 +111,14 @@ func (v *visitor) send(method, to string, fields url.Values, header map[string]s
 	}
 	answer, err := v.http.Do(q)
 	must(v.t, err)
-	defer answer.Body.Close() //nolint:errcheck // it is read
+	defer answer.Body.Close() //nolint:errcheck // the body is only read
 	text, err := io.ReadAll(answer.Body)
 	must(v.t, err)
 	return answer, text
 }
 
-// wants are the parameters of authorize. An empty change leaves one out.
+// wants returns the parameters of an authorization request, with changes applied. An empty value removes a
+// parameter.
 func (v *visitor) wants(changes map[string]string) url.Values {
 	fields := url.Values{"client_id": {v.client}, "redirect_uri": {v.redirect}, "response_type": {"code"}, "scope": {"openid"}, "state": {"s-1"}, "nonce": {"n-1"}}
 	for name, value := range changes {
@@ -128,8 +129,8 @@ func (v *visitor) wants(changes map[string]string) url.Values {
 	return fields
 }
 
-// authorize sends the browser there, and returns what the application gets, and how often the user
-// was asked to log in.
+// authorize sends the browser to the authorization endpoint. It returns the parameters that reach the redirect
+// URI, and how many times the user had to log in.
 func (v *visitor) authorize(changes map[string]string) (got url.Values, logins int) {
 	v.t.Helper()
 	return v.arrive(v.discovery.Authorize+"?"+v.wants(changes).Encode(), nil)
@@ -140,7 +141,7 @@ func (v *visitor) arrive(address string, form url.Values) (got url.Values, login
 	before := v.logins
 	where, page, err := v.visit(address, form, v.redirect)
 	if err != nil || !strings.HasPrefix(where, v.redirect) {
-		v.t.Fatalf("the browser is led to %s: %d %s, %v", where, page.status, afterBody(page.body), err)
+		v.t.Fatalf("the browser ended at %s instead of the redirect URI: %d %s, %v", where, page.status, afterBody(page.body), err)
 	}
 	to, err := url.Parse(where)
 	must(v.t, err)
@@ -150,26 +151,26 @@ func (v *visitor) arrive(address string, form url.Values) (got url.Values, login
 	return to.Query(), v.logins - before
 }
 
-// code is an answer with one.
+// code is like authorize, but requires that the response has a code.
 func (v *visitor) code(changes map[string]string) url.Values {
 	v.t.Helper()
 	got, _ := v.authorize(changes)
 	if got.Get("code") == "" {
-		v.t.Fatalf("instead of a code the application gets %v", got)
+		v.t.Fatalf("the authorization response has no code: %v", got)
 	}
 	return got
 }
 
-// refused wants the application to be told one of these errors.
+// refused requires that an authorization request returns one of the given errors, without a login.
 func (v *visitor) refused(changes map[string]string, errors ...string) {
 	v.t.Helper()
 	got, logins := v.authorize(changes)
 	if !slices.Contains(errors, got.Get("error")) || got.Get("iss") != v.discovery.Issuer || logins > 0 {
-		v.t.Errorf("after %d logins the application is told %v, want one of %v", logins, got, errors)
+		v.t.Errorf("after %d logins, the authorization response is %v; want no login and one of the errors %v", logins, got, errors)
 	}
 }
 
-// tokens are what the application gets.
+// tokens is the response of the token endpoint.
 type tokens struct {
 	Access  string `json:"access_token"`
 	Refresh string `json:"refresh_token"`
@@ -183,12 +184,12 @@ func (v *visitor) tokens(code url.Values, more map[string]string) tokens {
 	maps.Copy(fields, more)
 	got, fault := v.exchange(fields)
 	if fault != "" || !strings.EqualFold(got.Type, "Bearer") {
-		v.t.Fatalf("instead of tokens the application gets %q", fault)
+		v.t.Fatalf("want bearer tokens, got the error %q", fault)
 	}
 	return got
 }
 
-// exchange asks for tokens, and returns the error's code where there are none.
+// exchange calls the token endpoint, and returns the tokens or the OAuth error code.
 func (v *visitor) exchange(fields map[string]string) (got tokens, fault string) {
 	v.t.Helper()
 	form, header := url.Values{}, map[string]string{}
@@ -226,7 +227,7 @@ func (v *visitor) exchange(fields map[string]string) (got tokens, fault string) 
 	return got, refusal.Error
 }
 
-// login checks an ID token as an application has to, and returns what it says.
+// login validates an ID token as a relying party must, and returns its claims.
 func (v *visitor) login(made tokens) map[string]any {
 	v.t.Helper()
 	_, body := v.send(http.MethodGet, v.discovery.Keys, nil, nil)
@@ -236,7 +237,7 @@ func (v *visitor) login(made tokens) map[string]any {
 	must(v.t, err)
 	found := keys.Key(signed.Signatures[0].Header.KeyID)
 	if len(found) != 1 {
-		v.t.Fatalf("%d keys are called %q", len(found), signed.Signatures[0].Header.KeyID)
+		v.t.Fatalf("%d published keys have the ID %q, want 1", len(found), signed.Signatures[0].Header.KeyID)
 	}
 	raw, err := signed.Verify(found[0])
 	must(v.t, err)
@@ -246,12 +247,12 @@ func (v *visitor) login(made tokens) map[string]any {
 	exp, _ := claims["exp"].(float64)
 	if claims["iss"] != v.discovery.Issuer || claims["aud"] != v.client || claims["sub"] != v.subject ||
 		claims["nonce"] != nil && claims["nonce"] != "n-1" || int64(exp) <= time.Now().Unix() || claims["at_hash"] != base64.RawURLEncoding.EncodeToString(sum[:16]) {
-		v.t.Errorf("an ID token says %v", claims)
+		v.t.Errorf("the ID token has invalid claims: %v", claims)
 	}
 	return claims
 }
 
-// userinfo asks about the user, and wants the ID token's subject.
+// userinfo calls the userinfo endpoint, and requires the same subject as in the ID token.
 func (v *visitor) userinfo(made tokens, method string, inBody bool) map[string]any {
 	v.t.Helper()
 	var fields url.Values
@@ -270,14 +271,14 @@ func (v *visitor) userinfo(made tokens, method string, inBody bool) map[string]a
 	return claims
 }
 
-// told asks for scopes and wants claims in userinfo, and not in the ID token.
+// told requests scopes, and requires that the named claims are in userinfo but not in the ID token.
 func (v *visitor) told(scopes string, names ...string) {
 	v.t.Helper()
 	made := v.tokens(v.code(map[string]string{"scope": scopes}), nil)
 	about, claims := v.userinfo(made, http.MethodGet, false), v.login(made)
 	for _, name := range names {
 		if about[name] == nil || claims[name] != nil {
-			v.t.Errorf("%s is %v in userinfo, and %v in the ID token", name, about[name], claims[name])
+			v.t.Errorf("%s is %v in userinfo and %v in the ID token, want it only in userinfo", name, about[name], claims[name])
 		}
 	}
 }
@@ -288,8 +289,8 @@ func (v *visitor) goesWith(name, value string) map[string]any {
 	return v.login(v.tokens(v.code(map[string]string{name: value}), nil))
 }
 
-// again logs in and comes again two seconds later, with changes. It wants so many further logins, and
-// the same user.
+// again logs in, and sends a second authorization request with changes two seconds later. It requires want
+// additional logins, and the same user.
 func (v *visitor) again(changes map[string]string, want int) {
 	v.t.Helper()
 	first := v.tokens(v.code(nil), nil)
@@ -300,7 +301,7 @@ func (v *visitor) again(changes map[string]string, want int) {
 	}
 	code, logins := v.authorize(changes)
 	if code.Get("code") == "" || logins != want {
-		v.t.Fatalf("the second time it gets %v after %d logins, want %d", code, logins, want)
+		v.t.Fatalf("the second authorization returned %v after %d logins, want a code after %d", code, logins, want)
 	}
 	after := v.login(v.tokens(code, nil))
 	was, _ := before["auth_time"].(float64)
@@ -310,16 +311,16 @@ func (v *visitor) again(changes map[string]string, want int) {
 	}
 }
 
-// reuse uses a code twice: the second time nobody gets anything, and what it gave is taken back.
+// reuse redeems a code twice. The second request must fail, and must revoke the tokens from the first.
 func (v *visitor) reuse(after time.Duration) {
 	v.t.Helper()
 	code := v.code(nil)
 	made := v.tokens(code, nil)
 	time.Sleep(after)
 	if _, fault := v.exchange(map[string]string{"grant_type": "authorization_code", "code": code.Get("code"), "redirect_uri": v.redirect}); fault != "invalid_grant" {
-		v.t.Errorf("the code once more: %q", fault)
+		v.t.Errorf("reusing the code returned the error %q, want invalid_grant", fault)
 	}
 	if answer, _ := v.send(http.MethodGet, v.discovery.Userinfo, nil, map[string]string{"Authorization": "Bearer " + made.Access}); answer.StatusCode != http.StatusUnauthorized {
-		v.t.Errorf("what the code gave: status %d", answer.StatusCode)
+		v.t.Errorf("after the code was reused, userinfo returned %d for its access token, want 401", answer.StatusCode)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestReleasesAdminister: the programs of the releases do all that the first one can on a
-// member of today.
+// TestReleasesAdminister checks that the command line of each earlier release can administer a current server,
+// with the commands that the first release had.
 func TestReleasesAdminister(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds other versions")
 	for commit, build := range map[string]func() (string, error){first: buildFirst, previous: buildPrevious, release030: buildRelease030} {
@@ -77,7 +77,7 @@ func administers(t *testing.T, old string) {
 			args = append(args, "--server", m.base(), "--secret", p.secretFile)
 		}
 		if code, out, said := admin.command(t, step.stdin, args...); code != 0 || !strings.Contains(out, step.says) {
-			t.Errorf("sojourn %s: exit code %d, without %q:\n%s%s", step.command, code, step.says, out, said)
+			t.Errorf("sojourn %s: exit code %d; want 0 and output that contains %q:\n%s%s", step.command, code, step.says, out, said)
 		}
 	}
 }

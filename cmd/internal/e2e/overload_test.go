@@ -21,11 +21,10 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestOverload: ten times as many logins as a member can check passwords for, and
-// as many starts again, while journeys that were begun before go on. All of
-// these are finished at the first try and within a bound, whoever comes too much
-// is told so, and memory stays within a bound that depends on the number of
-// connections, not of requests.
+// TestOverload floods a member with ten times as many logins as it can check passwords for, and with requests that
+// only start a login. Logins that were already in progress must all finish at the first attempt, within a time
+// limit. Excess requests must get 503 with Retry-After. Memory must stay below a limit that depends on the number
+// of connections, not of requests.
 func TestOverload(t *testing.T) {
 	testenv.SkipUnlessLong(t, "loads the machine for seconds")
 	// With lockout, the rate limit per IP address refuses most of the flood. Without it, the flood
@@ -37,12 +36,12 @@ func TestOverload(t *testing.T) {
 
 func checkOverload(t *testing.T, lockout bool) {
 	const (
-		checks  = 20       // that 99 of 100 journeys wait for at most, where newcomers wait for 60
-		arena   = 20 * mib // that hashes work in, one for each core
-		growth  = 20 * mib // of the resident pages, in addition to arenas and connections
-		clients = 400      // more than the pool takes and the member has places
-		pace    = 40       // journeys that go on, in a second
-		// reserved is for how many of them at a time the member keeps places.
+		checks  = 20       // p99 limit for logins in progress, in password checks; new logins wait for 60
+		arena   = 20 * mib // memory for password hashing, per core
+		growth  = 20 * mib // resident memory allowed in addition to arenas and connections
+		clients = 400      // more than the hash queue and the request limit admit
+		pace    = 40       // logins in progress that are continued per second
+		// reserved is the number of request slots that the member reserves for logins in progress.
 		reserved = 40
 		// connection is the memory of an open connection that has served a login: a goroutine stack of
 		// 64 KiB, its buffers, and the garbage that the collector allows for them.
@@ -84,7 +83,7 @@ func checkOverload(t *testing.T, lockout bool) {
 	m.resetPeak(t)
 	took := make([]time.Duration, len(steps))
 	var group errgroup.Group
-	group.SetLimit(reserved - 10) // where the machine is slower than the pace
+	group.SetLimit(reserved - 10) // stay within the reserved slots if the machine cannot keep up
 	next := time.NewTicker(time.Second / pace)
 	defer next.Stop()
 	var half int64
@@ -121,29 +120,29 @@ func checkOverload(t *testing.T, lockout bool) {
 		return took[int(share*float64(len(took)-1))].Round(time.Microsecond)
 	}
 	t.Logf("%v of flood: logins %s; starts %s", flood, &logins, &starts)
-	t.Logf("%d journeys that went on: p50 %v, p99 %v, worst %v", len(took), at(0.5), at(0.99), at(1))
+	t.Logf("%d continued logins: p50 %v, p99 %v, worst %v", len(took), at(0.5), at(0.99), at(1))
 	t.Logf("resident pages: %s in the first half, %s in the second, bound %s; RssAnon %s before, %s after",
 		inMiB(half), inMiB(peak), inMiB(bound), inMiB(before), inMiB(after))
-	one := flood * time.Duration(runtime.NumCPU()) / time.Duration(max(1, logins.done.Load())) // what a check takes here and now
+	one := flood * time.Duration(runtime.NumCPU()) / time.Duration(max(1, logins.done.Load())) // the measured duration of one password check
 	if limit := max(time.Second/2, checks*one); at(0.99) > limit {
-		t.Errorf("the 99th percentile of journeys that go on is %v, want at most %v", at(0.99), limit)
+		t.Errorf("the 99th percentile of continued logins is %v, want at most %v", at(0.99), limit)
 	}
 	if logins.done.Load() == 0 || logins.refused.Load() < 2*logins.done.Load() {
-		t.Errorf("this was no flood: logins %s", &logins)
+		t.Errorf("want some flood logins served and at least twice as many refused, got %s", &logins)
 	}
 	if other := logins.other.Load() + starts.other.Load(); other > 0 {
-		t.Errorf("%d answers were neither a verdict nor 503 with Retry-After: logins %s; starts %s", other, &logins, &starts)
+		t.Errorf("%d responses were not a step, a 401 or a 503 with Retry-After: logins %s; starts %s", other, &logins, &starts)
 	}
 	if max(half, peak) > bound {
 		t.Errorf("the flood takes more memory than %s", inMiB(bound))
 	}
-	if flood >= time.Minute && peak > half+growth { // in less, arenas are still coming
+	if flood >= time.Minute && peak > half+growth { // in a shorter flood, arenas are still being allocated
 		t.Errorf("memory grows with the flood: %s more in its second half", inMiB(peak-half))
 	}
 }
 
-// importSlowUser makes a user whose password takes nine passes over the usual memory,
-// so that a crowd can ask for more checks than there are, and returns the name.
+// importSlowUser creates a user whose Argon2 hash takes nine passes, so that the flood can exceed the member's
+// hashing capacity. It returns the username.
 func importSlowUser(t *testing.T, c *client.Client) string {
 	t.Helper()
 	const name = "slow"
@@ -157,7 +156,7 @@ func importSlowUser(t *testing.T, c *client.Client) string {
 	return name
 }
 
-// tally counts what a crowd is told.
+// tally counts the responses to the flood by outcome.
 type tally struct{ done, refused, other atomic.Int64 }
 
 func (n *tally) note(reply wire.Reply, err error) {

@@ -21,7 +21,7 @@ const (
 	keyCodes   = "e2e00000-0000-4000-8000-000000000045"
 	keyRecover = "e2e00000-0000-4000-8000-000000000046"
 	keyAny     = "e2e00000-0000-4000-8000-000000000047"
-	keyMake    = "e2e00000-0000-4000-8000-000000000048" // by data, and the next by a script
+	keyMake    = "e2e00000-0000-4000-8000-000000000048" // keyMake sends its options as data, and keyMakeBy as a script
 	keyMakeBy  = "e2e00000-0000-4000-8000-000000000049"
 	keyUse     = "e2e00000-0000-4000-8000-00000000004a"
 	keyUseBy   = "e2e00000-0000-4000-8000-00000000004b"
@@ -77,8 +77,8 @@ func publishPasskeys(t *testing.T, c *client.Client) {
 	}
 }
 
-// TestPasskeys has Chromium register a passkey at a member's own pages and log in with it.
-// BROWSER names a folder with the packages of .ci/pages.
+// TestPasskeys registers a passkey in Chromium on the built-in login pages, and logs in with it. BROWSER names a
+// directory with the packages of .ci/pages.
 func TestPasskeys(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {

@@ -23,10 +23,11 @@ import (
 	"sojourn/internal/users/factor/phonetest"
 )
 
-// pushed is what a gateway is sent.
+// pushed is a notification that a push gateway receives.
 type pushed struct{ To, ID, Message string }
 
-// gateway gives a cluster one, and returns the last message that this has got.
+// gateway starts a push gateway and configures the cluster to use it. The returned function returns the latest
+// notification.
 func (b *behind) gateway(t *testing.T) (last func() pushed) {
 	t.Helper()
 	var mu sync.Mutex
@@ -51,7 +52,7 @@ func (b *behind) gateway(t *testing.T) (last func() pushed) {
 	}
 }
 
-// posts sends what a phone says, and reports whether that is taken.
+// posts sends a phone's request, and reports whether the server accepted it.
 func posts(ctx context.Context, post phonetest.Request) (bool, error) {
 	body, err := json.Marshal(post)
 	if err != nil {
@@ -72,17 +73,18 @@ func posts(ctx context.Context, post phonetest.Request) (bool, error) {
 	return out.StatusCode == http.StatusOK, nil
 }
 
-// holder has a phone, and signs in at any member.
+// holder is a user with a phone, whose requests go to any member.
 type holder struct {
 	t *testing.T
 	c *client.Client
 }
 
-// next answers a step with values for its first inputs. A failure has neither step nor success.
+// next submits a step with values for its first inputs. If the login fails, the reply has neither a step nor a
+// success.
 func (h holder) next(step *wire.Step, values ...any) wire.Reply {
 	h.t.Helper()
 	if step == nil {
-		h.t.Fatal("the journey is over")
+		h.t.Fatal("the login has ended, want another step")
 	}
 	for _, c := range step.Callbacks {
 		for i := 0; i < len(c.Input) && len(values) > 0; i++ {
@@ -103,7 +105,7 @@ func (h holder) begin(tree string, values ...any) *wire.Step {
 	return h.next(reply.Step, values...).Step
 }
 
-// shown is what a step has for a phone.
+// shown returns the named output of a step's first callback of the given type, or "" if there is none.
 func shown(step *wire.Step, of callback.Type, name string) string {
 	for _, c := range step.Callbacks {
 		if text, _ := c.Out(name).(string); c.Type == of {
@@ -113,8 +115,8 @@ func shown(step *wire.Step, of callback.Type, name string) string {
 	return ""
 }
 
-// TestPhones has a phone register for push and bind a key, in each store of journeys. What it answers counts once,
-// while members are killed.
+// TestPhones registers a phone for push approval and binds a device key, with each journey store, while members
+// are killed. Each response from the phone must count only once.
 func TestPhones(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	b := newBehind(t)
@@ -134,7 +136,8 @@ func TestPhones(t *testing.T) {
 
 const phonePassword = "Correct-Horse-1"
 
-// race sends what phones say at the same time, to all members in turn, and returns which one is taken.
+// race sends requests from phones concurrently, spread over all members. It returns the index of the only accepted
+// request, or -1 if none was accepted.
 func (h holder) race(all ...phonetest.Request) (winner int) {
 	h.t.Helper()
 	taken := make([]bool, len(all))
@@ -151,7 +154,7 @@ func (h holder) race(all ...phonetest.Request) (winner int) {
 	winner = -1
 	for i, is := range taken {
 		if is && winner >= 0 {
-			h.t.Errorf("several are taken: %v", taken)
+			h.t.Errorf("more than one request was accepted: %v", taken)
 		}
 		if is {
 			winner = i
@@ -174,7 +177,7 @@ func (h holder) pushes(b *behind, user string, last func() pushed) (approve func
 	b.without(t, func() {
 		winner := h.race(all...)
 		if winner < 0 || h.next(h.next(step).Step).Success == nil {
-			t.Fatalf("phone %d has scanned the code, and nobody is signed in", winner)
+			t.Fatalf("the registration did not end in a successful login (accepted phone: %d)", winner)
 		}
 		phone = phones[winner]
 	})
@@ -185,33 +188,33 @@ func (h holder) pushes(b *behind, user string, last func() pushed) (approve func
 	}
 	number := func(step *wire.Step) string { return shown(step, callback.HiddenValue, "value") }
 
-	// Yes and no at the same time.
+	// Approvals and denials race each other.
 	step = h.begin("Push", user, phonePassword)
 	if last().To != phone.Address {
-		t.Errorf("%s has scanned the code, and %s is asked", phone.Address, last().To)
+		t.Errorf("the registered phone is %s, but the notification went to %s", phone.Address, last().To)
 	}
 	for i := range all {
 		all[i] = says(map[string]any{"challengeResponse": number(step), "deny": i%2 == 1, "try": i})
 	}
 	b.without(t, func() {
 		if winner, end := h.race(all...), h.next(step); winner < 0 || (end.Success != nil) != (winner%2 == 0) || end.Step != nil {
-			t.Errorf("answer %d is taken, and the journey says %+v", winner, end)
+			t.Errorf("response %d was accepted (even approves, odd denies), but the login returned %+v", winner, end)
 		}
 	})
 
-	// An approval outlives a member, and is good for no other login.
+	// An approval survives the loss of a member, and is not valid for another login.
 	step = h.begin("Push", user, phonePassword)
 	yes := says(map[string]any{"challengeResponse": number(step)})
 	other := h.begin("Push", user, phonePassword)
 	if h.race(yes) != 0 {
-		t.Error("the approval is not taken")
+		t.Error("the approval was not accepted")
 	}
 	b.without(t, func() {
 		if yes.MessageID = last().ID; h.race(yes) == 0 || h.next(other).Step == nil {
-			t.Error("it is taken for another login")
+			t.Error("the approval was accepted for another login")
 		}
 		if end, again := h.next(step), h.next(step); end.Success == nil || again.Success != nil && again.Success.TokenID != end.Success.TokenID {
-			t.Errorf("the login ends in %+v, and again in %+v", end, again)
+			t.Errorf("the last step returned %+v, and its repetition %+v; want exactly one session", end, again)
 		}
 	})
 	return func(step *wire.Step) {
@@ -221,7 +224,7 @@ func (h holder) pushes(b *behind, user string, last func() pushed) (approve func
 	}
 }
 
-// binds signs as the SDK for Android does.
+// binds binds a device key and signs in with it, signing as the Android SDK does.
 func (h holder) binds(b *behind, user string, approve func(*wire.Step)) {
 	t := h.t
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
@@ -246,7 +249,7 @@ func (h holder) binds(b *behind, user string, approve func(*wire.Step)) {
 	step = h.next(h.next(step).Step, phonePassword).Step
 	b.without(t, func() {
 		if end := h.next(step, sign(step, callback.DeviceBinding), "Pixel", "device-1"); end.Success == nil {
-			t.Fatalf("no key is bound: %+v", end)
+			t.Fatalf("binding the key returned %+v, want success", end)
 		}
 	})
 	step, other := h.begin("Bind", user), h.begin("Bind", user)
@@ -254,10 +257,10 @@ func (h holder) binds(b *behind, user string, approve func(*wire.Step)) {
 	b.without(t, func() {
 		end, again := h.next(step, signed), h.next(step, signed)
 		if end.Success == nil || again.Success != nil && again.Success.TokenID != end.Success.TokenID {
-			t.Errorf("the login ends in %+v, and again in %+v", end, again)
+			t.Errorf("the last step returned %+v, and its repetition %+v; want exactly one session", end, again)
 		}
 		if end := h.next(other, signed); end.Success != nil {
-			t.Error("a signature is good for another login")
+			t.Error("a signature was accepted for another login")
 		}
 	})
 }

@@ -16,9 +16,9 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// The two versions of the tree Pinned. Both ask on a page that says which it is,
-// then for the password. The first then checks it; with the second every
-// journey fails. A publication is one write.
+// Nodes of the two versions of the journey Pinned. Both ask for the username, on a page whose header names the
+// version, and then for the password. Version "one" checks the password, and version "two" always fails.
+// Publishing a version takes a single write.
 const (
 	pinnedPageOne = "e2e00000-0000-4000-8000-000000000011"
 	pinnedPageTwo = "e2e00000-0000-4000-8000-000000000012"
@@ -60,7 +60,7 @@ func publishPinned(t *testing.T, c *client.Client) {
 	must(t, err)
 }
 
-// verdict says how a journey on a version must end.
+// verdict returns an error unless a login ended as its version requires: success for "one", failure for "two".
 func verdict(version string, reply wire.Reply, err error) error {
 	var said *client.Error
 	switch {
@@ -72,9 +72,9 @@ func verdict(version string, reply wire.Reply, err error) error {
 	return fmt.Errorf("a journey on version %s ended with %+v, %w", version, reply.Success, err)
 }
 
-// TestPinned: trees are published and rolled back while journeys run, and all
-// members are restarted one by one, so that in the end nobody is left who saw the
-// version that a journey began on. Each ends as its version wants.
+// TestPinned publishes and rolls back versions of a journey while logins run. It also restarts all members one at
+// a time, so that no remaining process has seen the version that the oldest logins started with. Every login must
+// finish with the version that it started with.
 func TestPinned(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	members := votersOf(t, "", 3)
@@ -156,16 +156,16 @@ func TestPinned(t *testing.T) {
 	reply, err = lb.next(t.Context(), *reply.Step, cheapPassword)
 	must(t, verdict("two", reply, err))
 	if version, err := lb.pinned(t.Context()); version != "one" {
-		t.Errorf("after the roll-back a journey is on version %q, %v", version, err)
+		t.Errorf("after the rollback, a new login uses version %q (error %v), want one", version, err)
 	}
-	t.Logf("under load %d journeys ended on the first version and %d on the second; %d answers, %d requests were sent again",
+	t.Logf("under load, %d logins ended on the first version and %d on the second; %d responses, %d requests retried",
 		ended[0].Load(), ended[1].Load(), lb.answered.Load(), lb.refused.Load())
 	if ended[0].Load() == 0 || ended[1].Load() == 0 {
-		t.Error("one of the versions was not under load")
+		t.Error("the load ran no login on one of the two versions")
 	}
 }
 
-// pinned runs a journey of the tree Pinned and tells on which version.
+// pinned runs one login with the journey Pinned, checks its outcome, and returns the version that it used.
 func (a *anywhere) pinned(ctx context.Context) (version string, err error) {
 	reply, err := a.start(ctx, "Pinned")
 	if err != nil {
@@ -182,7 +182,7 @@ func (a *anywhere) pinned(ctx context.Context) (version string, err error) {
 	return version, verdict(version, reply, err)
 }
 
-// votersOf is a cluster of n members that all vote, of the program given.
+// votersOf starts a cluster of n members with the given binary, and waits until all are voters.
 func votersOf(t *testing.T, binary string, n int) []*member {
 	t.Helper()
 	p := newPlaceOf(t, t.TempDir(), binary)

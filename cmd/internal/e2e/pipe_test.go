@@ -10,9 +10,8 @@ import (
 	"time"
 )
 
-// pipe is a connection on which requests are written as bytes, many before the
-// first answer is read: a client that costs so little that the tests can make a
-// million requests, and one that says what no library would.
+// pipe is a raw connection that pipelines HTTP requests. It is cheap enough for a million requests, and can send
+// input that no HTTP library would.
 type pipe struct {
 	net.Conn
 	in *bufio.Reader
@@ -26,7 +25,7 @@ func (m *member) pipe(t *testing.T) *pipe {
 	return &pipe{conn, bufio.NewReaderSize(conn, 64<<10)}
 }
 
-// answer is one that was read whole.
+// answer is an HTTP response whose body has been read.
 type answer struct {
 	*http.Response
 	body []byte
@@ -43,7 +42,7 @@ func (p *pipe) send(requests []byte) error {
 	return nil
 }
 
-// receive reads the next answer.
+// receive reads the next response.
 func (p *pipe) receive() (answer, error) {
 	resp, err := http.ReadResponse(p.in, nil)
 	if err != nil {
@@ -56,7 +55,7 @@ func (p *pipe) receive() (answer, error) {
 	return answer{resp, body}, resp.Body.Close()
 }
 
-// authenticate appends a request for a tree; without a body it starts it.
+// authenticate appends an authenticate request to b. With a nil body, the request starts the journey tree.
 func authenticate(b []byte, tree string, body []byte) []byte {
 	query := ""
 	if body == nil {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// postbox is a mail server that keeps what it is given.
+// postbox is a minimal SMTP server that collects the emails it receives.
 type postbox struct {
 	addr  *net.TCPAddr
 	mails chan string
@@ -40,7 +40,7 @@ func openPostbox(t *testing.T) *postbox {
 	return b
 }
 
-// settings make a member send its mails here.
+// settings returns the flags that make a member send its emails to this server.
 func (b *postbox) settings() []string {
 	return []string{
 		"--set", "mail.host=127.0.0.1", "--set", fmt.Sprintf("mail.port=%d", b.addr.Port), "--set", "mail.tls=none",
@@ -76,7 +76,7 @@ func (b *postbox) take(conn net.Conn) {
 	}
 }
 
-// mail is the next one, as text.
+// mail waits for the next email and returns its decoded text.
 func (b *postbox) mail(t *testing.T) string {
 	t.Helper()
 	select {
@@ -85,7 +85,7 @@ func (b *postbox) mail(t *testing.T) string {
 		must(t, err)
 		return string(text)
 	case <-time.After(readyLimit):
-		t.Fatal("no mail has come")
+		t.Fatal("timed out waiting for an email")
 		return ""
 	}
 }

@@ -26,11 +26,11 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// full asks for as many sessions, journeys and rounds as the promises name.
-// Without it the same code runs with fewer.
+// full runs the tests with as many sessions, logins and rounds as the documented targets specify. Without it, the
+// same code runs with fewer.
 var full = flag.Bool("full", false, "run the long forms of the tests with real processes")
 
-// pick is the size of a test: with -full, of its long form, of its short one.
+// pick returns the size of a test: most with -full, gate with LONG=1, and short otherwise.
 func pick(most, gate, short int) int {
 	switch {
 	case *full:
@@ -41,13 +41,13 @@ func pick(most, gate, short int) int {
 	return gate
 }
 
-// workshop is the folder of what is made once for all tests: the binary.
+// workshop is a temporary directory for the binaries that are built once for all tests.
 var workshop string
 
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if *full {
-		_ = os.Setenv("LONG", "1") // fails for names that are none
+		_ = os.Setenv("LONG", "1") // fails only for an invalid variable name
 	}
 	var err error
 	if workshop, err = os.MkdirTemp("", "sojourn-e2e-"); err != nil {
@@ -62,9 +62,8 @@ func TestMain(m *testing.M) {
 	}))
 }
 
-// build makes the binary, when the first test needs it, with the flags and variables
-// that the tests are built with: so no package is compiled twice. Those of ".ci/run" are
-// the shipped binary's.
+// build builds the binary when the first test needs it. It inherits the tests' build flags and environment, so
+// that no package is compiled twice. Under .ci/run, those are the flags of the released binary.
 var build = sync.OnceValues(func() (string, error) {
 	binary := filepath.Join(workshop, "sojourn")
 	cmd := exec.Command("go", "build", "-o", binary, module+"/cmd/sojourn")
@@ -74,22 +73,22 @@ var build = sync.OnceValues(func() (string, error) {
 	return binary, nil
 })
 
-// Times that bound the tests. None of them is waited for when all is well.
+// Timeouts and the polling interval. A passing test never waits for a timeout to expire.
 const (
 	readyLimit = 30 * time.Second // from exec to the ready line
-	stopLimit  = 30 * time.Second // from SIGTERM to the end: more than a drain
+	stopLimit  = 30 * time.Second // from SIGTERM to exit; longer than a drain
 	tick       = 2 * time.Millisecond
 )
 
-// place is where a member keeps what it knows; it outlives the processes.
+// place is a member's data directory and cluster secret. It outlives the member's processes.
 type place struct {
 	dir, data, secretFile string
 	operator              client.OperatorToken
-	seed                  readyLine // what the first, seeding process said
-	binary                string    // the program; empty is the one that build makes
+	seed                  readyLine // the ready line of the --dev process that seeded the data
+	binary                string    // empty for the binary that build returns
 }
 
-// program is the program that members of the place run.
+// program returns the path of the binary that the place's members run.
 func (p *place) program(t *testing.T) string {
 	t.Helper()
 	if p.binary != "" {
@@ -100,7 +99,7 @@ func (p *place) program(t *testing.T) string {
 	return binary
 }
 
-// newPlace makes a data folder with the journeys of --dev and the user demo.
+// newPlace creates a data directory with the journeys of --dev and the user demo.
 func newPlace(t *testing.T) *place {
 	t.Helper()
 	return newPlaceIn(t, t.TempDir())
@@ -111,7 +110,7 @@ func newPlaceIn(t *testing.T, dir string) *place {
 	return newPlaceOf(t, dir, "")
 }
 
-// newPlaceOf is newPlace for another program.
+// newPlaceOf is like newPlace, with the given directory and binary.
 func newPlaceOf(t *testing.T, dir, binary string) *place {
 	t.Helper()
 	p := &place{dir: dir, data: filepath.Join(dir, "data"), secretFile: filepath.Join(dir, "secret"), binary: binary}
@@ -140,9 +139,9 @@ type member struct {
 	// took is the time from exec to the ready line.
 	took time.Duration
 	log  *transcript
-	// gone is closed when the process has ended and all it said was read.
+	// gone is closed when the process has exited and all its output has been read.
 	gone chan struct{}
-	err  error // of Wait, once gone
+	err  error // the result of Wait, set before gone is closed
 }
 
 // start runs a member on the place and waits until it is ready. It is killed at
@@ -156,7 +155,7 @@ func (p *place) start(t *testing.T, args ...string) *member {
 	return m
 }
 
-// try is start for a member that may refuse.
+// try is like start, but returns an error if the member fails to start.
 func (p *place) try(t *testing.T, args ...string) (*member, error) {
 	t.Helper()
 	begun := time.Now()
@@ -176,8 +175,8 @@ func (p *place) try(t *testing.T, args ...string) (*member, error) {
 	return m, nil
 }
 
-// launch runs a member, ready or not. said gets the end of waiting for its ready
-// line.
+// launch starts a member without waiting for it. said receives nil when the member prints its ready line, or an
+// error if it fails to start.
 func (p *place) launch(t *testing.T, args ...string) (m *member, said <-chan error) {
 	t.Helper()
 	m = &member{place: p, log: &transcript{also: t.Output()}, gone: make(chan struct{})}
@@ -233,7 +232,7 @@ func (m *member) await(lines <-chan string) error {
 	return errors.New("it ended without a ready line")
 }
 
-// environment is ours without what would configure a member.
+// environment returns this process's environment without the SOJOURN_ variables.
 func environment() []string {
 	var env []string
 	for _, line := range os.Environ() {
@@ -270,7 +269,7 @@ func (m *member) signal(t *testing.T, s os.Signal) {
 	must(t, m.cmd.Process.Signal(s))
 }
 
-// terminate asks the process to end in order, and demands that it does.
+// terminate sends SIGTERM, and requires that the process exits with code 0.
 func (m *member) terminate(t *testing.T) {
 	t.Helper()
 	m.signal(t, syscall.SIGTERM)
@@ -285,7 +284,7 @@ func (m *member) wait(t *testing.T, limit time.Duration) {
 	select {
 	case <-m.gone:
 	case <-time.After(limit):
-		_ = m.cmd.Process.Signal(syscall.SIGQUIT) // it says where it is
+		_ = m.cmd.Process.Signal(syscall.SIGQUIT) // prints the goroutine stacks
 		select {
 		case <-m.gone:
 		case <-time.After(limit):
@@ -307,8 +306,8 @@ func (m *member) client(t *testing.T) *client.Client {
 	return c
 }
 
-// run runs another command of the binary and returns what it said on its two
-// streams. It fails the test unless the exit code is the wanted one.
+// run runs a command of the binary, and returns its standard output and standard error. It fails the test unless
+// the command exits with code.
 func (p *place) run(t *testing.T, code int, stdin string, args ...string) (stdout, stderr string) {
 	t.Helper()
 	got, stdout, stderr := p.command(t, stdin, args...)
@@ -318,7 +317,7 @@ func (p *place) run(t *testing.T, code int, stdin string, args ...string) (stdou
 	return stdout, stderr
 }
 
-// command is run for any exit code.
+// command is like run, but accepts and returns any exit code.
 func (p *place) command(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -335,7 +334,7 @@ func (p *place) command(t *testing.T, stdin string, args ...string) (code int, s
 	return cmd.ProcessState.ExitCode(), out.String(), errOut.String()
 }
 
-// transcript keeps what a process says.
+// transcript records a process's output.
 type transcript struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -380,13 +379,13 @@ func eventually(t *testing.T, limit time.Duration, what string, holds func() boo
 		select {
 		case <-look.C:
 		case <-end.C:
-			t.Fatalf("not within %v: %s", limit, what)
+			t.Fatalf("timed out after %v waiting until: %s", limit, what)
 		}
 	}
 }
 
-// importJourneys stores journeys of testdata with the command line: in the top
-// level realm, or in one that flags name.
+// importJourneys imports a file from testdata with the command line, into the top-level realm unless flags specify
+// another.
 func (m *member) importJourneys(t *testing.T, file string, flags ...string) {
 	t.Helper()
 	path, err := filepath.Abs(filepath.Join("testdata", file))

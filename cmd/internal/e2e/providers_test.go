@@ -34,7 +34,7 @@ func newBehind(t *testing.T, flags ...string) *behind {
 	return b
 }
 
-// admin runs a command of an administrator's, and returns what that prints.
+// admin runs an administrative command against the first member, and returns its standard output.
 func (b *behind) admin(t *testing.T, stdin string, args ...string) string {
 	t.Helper()
 	m := b.members[0]
@@ -42,7 +42,7 @@ func (b *behind) admin(t *testing.T, stdin string, args ...string) string {
 	return out
 }
 
-// without does something while a member is killed: the next one each time.
+// without kills a member, runs do, and restarts the member. Each call kills the next member.
 func (b *behind) without(t *testing.T, do func()) {
 	t.Helper()
 	m := b.members[0]
@@ -78,7 +78,7 @@ func hanging(t *testing.T) (issuer string, waiting *atomic.Int32) {
 	return server.URL, waiting
 }
 
-// TestOwnProvider has the people of one realm sign in to another, while members are killed.
+// TestOwnProvider uses one realm as the identity provider of another realm, while members are killed.
 func TestOwnProvider(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	b := newBehind(t)
@@ -100,11 +100,11 @@ func TestOwnProvider(t *testing.T) {
 	slow, waiting := hanging(t)
 	b.admin(t, "", "providers", "add", "slow", "--issuer", slow, "--skip-check", "--client-id", "shop", "--realm", "/shop")
 
-	// leave signs in at a provider, and returns where that sends the browser back to.
+	// leave signs in at an identity provider, and returns the callback URL without opening it.
 	leave := func(who *browser, journey, provider string) string {
 		where, page, err := who.visit(base+"/XUI/?realm=/shop&service="+journey+"&provider="+provider, nil, back)
 		if err != nil || !strings.HasPrefix(where, back) {
-			t.Errorf("on the way to %s: %v at %s: %s", provider, err, where, afterBody(page.body))
+			t.Errorf("signing in at %s: error %v, ended at %s: %s", provider, err, where, afterBody(page.body))
 		}
 		return where
 	}
@@ -112,20 +112,20 @@ func TestOwnProvider(t *testing.T) {
 		t.Helper()
 		where, page, err := who.visit(address, form, "")
 		if err != nil || !strings.Contains(afterBody(page.body), want) {
-			t.Errorf("%q is not at %s: %v: %s", want, where, err, afterBody(page.body))
+			t.Errorf("want %q on the page %s, got error %v: %s", want, where, err, afterBody(page.body))
 		}
 		return page
 	}
 	const signedIn, refused = "You are signed in", "other service failed"
 	ann := func() *browser { return newBrowser(t, "ann", password) }
 
-	t.Log("who has no account is refused, and then makes one")
+	t.Log("a user without an account is rejected, and then registers")
 	who := ann()
 	sees(who, leave(who, "Provider", "office"), nil, "That account is not linked")
 	where := leave(who, "ProviderRegistration", "office")
 	b.without(t, func() { sees(who, where, nil, "ann@example.com") })
 
-	t.Log("the account of an address is linked after its password")
+	t.Log("an account with the same email address is linked after the user enters its password")
 	who = newBrowser(t, "bob", password)
 	answers := func(asks visited, field, value, want string) visited {
 		return sees(who, base+"/XUI/?realm=/shop", url.Values{field: {value}, "authId": {hidden(asks.body, "authId")}, "t": {hidden(asks.body, "t")}}, want)
@@ -135,7 +135,7 @@ func TestOwnProvider(t *testing.T) {
 	who = newBrowser(t, "bob", password)
 	b.without(t, func() { sees(who, leave(who, "Provider", "office"), nil, "robert") })
 
-	t.Log("a state is one browser's, and a code one login's")
+	t.Log("a state is valid only in its own browser, and a code only for its own login")
 	who, other := ann(), ann()
 	mine, theirs := leave(who, "Provider", "office"), leave(other, "Provider", "office")
 	sees(other, mine, nil, "came from another site")
@@ -149,14 +149,14 @@ func TestOwnProvider(t *testing.T) {
 	sees(other, strings.Replace(theirs, code(theirs), code(mine), 1), nil, refused)
 	who, other = ann(), ann()
 	mine, theirs = leave(who, "Provider", "office"), leave(other, "Provider", "office")
-	sees(other, strings.Replace(theirs, code(theirs), code(mine), 1), nil, refused) // one that nobody has used
+	sees(other, strings.Replace(theirs, code(theirs), code(mine), 1), nil, refused) // a code that has not been used yet
 
-	t.Log("a provider opens no account that is disabled")
+	t.Log("a disabled account cannot sign in through an identity provider")
 	b.admin(t, "", "users", "disable", "robert", "--realm", "/shop")
 	who = newBrowser(t, "bob", password)
 	sees(who, leave(who, "Provider", "office"), nil, "This account is locked")
 
-	t.Log("one that hangs stops nobody else")
+	t.Log("an unresponsive identity provider does not block other logins")
 	const many = 150
 	var hung sync.WaitGroup
 	var ended atomic.Int32
@@ -170,8 +170,8 @@ func TestOwnProvider(t *testing.T) {
 	eventually(t, readyLimit, "all wait for the provider", func() bool { return waiting.Load() == many })
 	began, who := time.Now(), ann()
 	sees(who, leave(who, "Provider", "office"), nil, signedIn)
-	if t.Logf("a login at another one took %v while %d waited", time.Since(began), many); ended.Load() == many {
-		t.Error("it has waited for them")
+	if t.Logf("a login through another identity provider took %v while %d logins waited", time.Since(began), many); ended.Load() == many {
+		t.Error("the login finished only after all logins at the unresponsive identity provider had ended")
 	}
 	hung.Wait()
 	for _, m := range b.members {

@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-// The names that the configurations of docs/proxies have.
+// The host names in the configurations of docs/proxies.
 const (
 	loginSite       = "login.example.com"
 	applicationSite = "app.example.com"
@@ -33,8 +33,7 @@ type proxy struct {
 	said    *transcript
 }
 
-// proxies are those that can be had here, each with the command that runs its
-// configuration of docs/proxies in a folder.
+// proxies maps each tested proxy to the command that runs its configuration from docs/proxies in a directory.
 func proxies() map[string]func(dir string) []string {
 	return map[string]func(dir string) []string{
 		"nginx": func(dir string) []string { return []string{"nginx", "-p", dir, "-c", filepath.Join(dir, "main.conf")} },
@@ -48,7 +47,7 @@ func proxies() map[string]func(dir string) []string {
 	}
 }
 
-// mains are what configurations of sites are a part of, where a proxy has such.
+// mains returns the main configuration file for each proxy that needs one to include the site configuration.
 func mains(dir string) map[string]string {
 	return map[string]string{
 		"nginx": "daemon off; pid nginx.pid; error_log stderr; events {}\n" +
@@ -67,7 +66,7 @@ func modules(names ...string) string {
 	return b.String()
 }
 
-// startProxy runs a configuration of docs/proxies, with the addresses of here in it.
+// startProxy runs a configuration from docs/proxies, with the test's addresses substituted.
 func startProxy(t *testing.T, name string, members []*member, application string) *proxy {
 	t.Helper()
 	if _, err := exec.LookPath(name); err != nil {
@@ -93,7 +92,7 @@ func startProxy(t *testing.T, name string, members []*member, application string
 	if text := mains(dir)[name]; text != "" {
 		must(t, os.WriteFile(filepath.Join(dir, "main.conf"), []byte(here.Replace(text)), 0o600))
 	}
-	if name == "caddy" { // it would be an administrator's on a port of its own
+	if name == "caddy" { // turn off the admin API, which would listen on a fixed port
 		text, err := os.ReadFile(filepath.Join(dir, "Caddyfile"))
 		must(t, err)
 		must(t, os.WriteFile(filepath.Join(dir, "Caddyfile"), append([]byte("{\n\tadmin off\n\tauto_https off\n\tstorage file_system "+dir+"\n}\n"), text...), 0o600))
@@ -101,7 +100,7 @@ func startProxy(t *testing.T, name string, members []*member, application string
 	return runProxy(t, dir, address, proxies()[name](dir)...)
 }
 
-// freeAddress is one of this machine where nothing listens.
+// freeAddress returns a loopback address with an unused port.
 func freeAddress(t *testing.T) (address, port string) {
 	t.Helper()
 	free, err := net.Listen("tcp", "127.0.0.1:0")
@@ -113,7 +112,7 @@ func freeAddress(t *testing.T) (address, port string) {
 	return address, port
 }
 
-// runProxy runs a proxy in a folder, and waits until it listens.
+// runProxy runs a proxy in dir, and waits until it listens.
 func runProxy(t *testing.T, dir, address string, args ...string) *proxy {
 	t.Helper()
 	p := &proxy{address: address, said: &transcript{also: t.Output()}, http: &http.Client{
@@ -150,7 +149,7 @@ func (p *proxy) do(method, address, body string, headers ...string) (visited, er
 		return visited{}, err
 	}
 	for i := 0; i < len(headers); i += 2 {
-		in.Header[headers[i]] = append(in.Header[headers[i]], headers[i+1]) // as it is written
+		in.Header[headers[i]] = append(in.Header[headers[i]], headers[i+1]) // without canonicalizing the name
 	}
 	out, err := p.http.Do(in)
 	if err != nil {
@@ -165,8 +164,8 @@ func (p *proxy) do(method, address, body string, headers ...string) (visited, er
 	return a, err
 }
 
-// newApplication is an application that knows nothing of sessions: it tells what it was
-// sent.
+// newApplication starts an application without authentication that echoes each request's headers and body. It
+// returns the application's address.
 func newApplication(t *testing.T) string {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -182,7 +181,7 @@ func newApplication(t *testing.T) string {
 	return s.Listener.Addr().String()
 }
 
-// guarded are three members whose sessions are good for applications of example.com.
+// guarded starts three members whose session cookie is valid for all of example.com.
 func guarded(t *testing.T) []*member {
 	t.Helper()
 	members := founded(t, 3, "--set", "http.publicURL=http://"+loginSite)
@@ -197,8 +196,8 @@ func guarded(t *testing.T) []*member {
 	return members
 }
 
-// signIn logs in by the page, as a browser without script does, and returns the cookie
-// and where the page leads. While the server is busy it tries again, as the page says.
+// signIn logs in on the login page like a browser without JavaScript. It returns the session cookie and the
+// redirect target. It retries while the server is busy, as the error page suggests.
 func (p *proxy) signIn(site, query, user string) (cookie, leads string, err error) {
 	page := "http://" + site + "/am/XUI/" + query
 	shown, err := p.patiently(http.MethodGet, page, "")
@@ -224,10 +223,10 @@ func (p *proxy) signIn(site, query, user string) (cookie, leads string, err erro
 	return cookie, leads, nil
 }
 
-// presses is how often somebody presses "Try again".
+// presses is the maximum number of times that a user presses "Try again".
 const presses = 10
 
-// patiently asks for a page, and again in the page's own words while the server is busy.
+// patiently requests a page. After a 503, it retries with the error page's "Try again" form.
 func (p *proxy) patiently(method, address, form string, headers ...string) (visited, error) {
 	headers = append(headers, "Content-Type", "application/x-www-form-urlencoded", "Accept", "text/html", "Sec-Fetch-Site", "same-origin")
 	for range presses {
@@ -255,8 +254,8 @@ func aliases() []string {
 	return all
 }
 
-// identity is what an application reads of who its visitor is, as CGI has it: all but
-// letters and digits are one.
+// identity returns the REMOTE_ headers as a CGI application sees them. CGI treats all characters other than
+// letters and digits as the same.
 func identity(seen http.Header) map[string]string {
 	said := map[string]string{}
 	for name, values := range seen {
@@ -267,13 +266,13 @@ func identity(seen http.Header) map[string]string {
 	return said
 }
 
-// variable is what CGI makes of a header's name.
+// variable converts a header name to its CGI form.
 func variable(header string) string {
 	return regexp.MustCompile(`[^A-Z0-9]`).ReplaceAllString(strings.ToUpper(header), "_")
 }
 
-// TestProxies runs the configurations of docs/proxies: each lets in who is signed in, tells
-// the application who that is, and nobody can say so in its place.
+// TestProxies tests the forward auth configurations in docs/proxies. Each proxy must admit only signed-in users,
+// pass the user's identity to the application, and remove spoofed identity headers.
 func TestProxies(t *testing.T) {
 	members := guarded(t)
 	application := newApplication(t)
@@ -285,7 +284,7 @@ func TestProxies(t *testing.T) {
 			site, login := "http://"+applicationSite+":"+port, loginSite+":"+port
 			cookie, leads, err := p.signIn(login, "?goto="+url.QueryEscape(site+"/x?a=1&b=%C3%BC"), "jürgen")
 			if err != nil || leads != site+"/x?a=1&b=%C3%BC" {
-				t.Fatalf("signed in, the page leads to %q: %v\n%s", leads, err, p.said)
+				t.Fatalf("after the login, the redirect target is %q (error %v), want the goto URL\n%s", leads, err, p.said)
 			}
 			back := "/am/XUI/?goto=" + url.QueryEscape(site+"/x?a=1&b=%C3%BC") + "&realm=%2F"
 			customer, _, err := p.signIn(login, "?realm=/alpha", "boss")

@@ -12,13 +12,13 @@ import (
 	"time"
 )
 
-// TestProxyFaults has people come through nginx to an application while the members behind
-// are killed and restarted in turn. Each logs in by the page, looks around, logs out and
-// tries again. Nobody who is signed in is sent to log in, nobody who has logged out gets
-// in, and what a visitor says about who he is never reaches the application.
+// TestProxyFaults sends users through nginx to an application while members are killed and restarted in turn. Each
+// user logs in on the login page, makes requests, logs out and makes more requests. A signed-in user must never be
+// redirected to the login page, and a logged-out user must never be admitted. A spoofed identity header must never
+// reach the application.
 func TestProxyFaults(t *testing.T) {
-	visits := pick(1000, 250, 12) // each a login
-	const looks, visitors = 90, 8 // requests of each visit, visits at a time
+	visits := pick(1000, 250, 12) // each visit is one login
+	const looks, visitors = 90, 8 // requests per visit, and concurrent visits
 	members := guarded(t)
 	importUsers(t, members[0].client(t), "visitor", visitors)
 	p := startProxy(t, "nginx", members, newApplication(t))
@@ -60,10 +60,10 @@ func TestProxyFaults(t *testing.T) {
 	people.Wait()
 	close(done)
 	killer.Wait()
-	t.Logf("%d logins, %d requests, %d answered 503, %d kills", visits, requests.Load(), busy.Load(), kills)
+	t.Logf("%d logins, %d requests, %d responses with 503, %d kills", visits, requests.Load(), busy.Load(), kills)
 }
 
-// visit is one login with what follows it.
+// visit logs in, requests the application, logs out, and checks that further requests are redirected.
 func (p *proxy) visit(site, login, user string, looks int, requests, busy *atomic.Int64) error {
 	cookie, leads, err := p.signIn(login, "?goto="+url.QueryEscape(site), user)
 	if err != nil || leads != site {

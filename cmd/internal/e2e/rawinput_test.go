@@ -15,8 +15,8 @@ import (
 	"sojourn/http/client"
 )
 
-// TestNoHeaderInjection puts line ends wherever a client may put text, encoded
-// or bare. No answer may have a header field that a client made up.
+// TestNoHeaderInjection puts encoded and raw line breaks wherever a client can send text. No response may contain
+// a header that the client injected.
 func TestNoHeaderInjection(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t, "--set", "http.trustTransactionID=true")
@@ -56,7 +56,7 @@ func TestNoHeaderInjection(t *testing.T) {
 				t.Errorf("%s: %s", a.Status, a.body)
 			}
 			for name, values := range a.Header {
-				// A value that the client chose may come back as one line.
+				// A value from the client may be echoed, as long as it stays on one line.
 				if name == "Made-Up" || name == "Set-Cookie" && strings.HasPrefix(values[0], "made=") {
 					t.Errorf("%s: header %s: %q", a.Status, name, values)
 				}
@@ -68,8 +68,8 @@ func TestNoHeaderInjection(t *testing.T) {
 	}
 }
 
-// TestSlowClients: who takes too long for header or body is refused or cut in
-// the time that is configured, while others are served.
+// TestSlowClients checks that a client that sends its headers or body too slowly gets 408 or is disconnected after
+// the configured timeout. Other clients must be served in the meantime.
 func TestSlowClients(t *testing.T) {
 	const allowed = 300 * time.Millisecond
 	p := newPlace(t)
@@ -77,7 +77,7 @@ func TestSlowClients(t *testing.T) {
 	const head = "POST /am/json/authenticate HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
 	for _, tt := range []struct {
 		name, sent string
-		status     int // 0: the connection is closed without an answer
+		status     int // 0 if the connection is closed without a response
 	}{
 		{"no body", head + "Content-Length: 100\r\n\r\n", 408},
 		{"half a body", head + "Content-Length: 100\r\n\r\n{\"a\":", 408},
@@ -89,18 +89,18 @@ func TestSlowClients(t *testing.T) {
 			conn := m.pipe(t)
 			begun := time.Now()
 			must(t, conn.send([]byte(tt.sent)))
-			// A client of its own: one that was idle may just be losing its connection.
+			// Use a new client, because the server may be closing an idle connection at this moment.
 			if _, err := m.client(t).Start(t.Context(), client.Journey{Tree: "Login"}); err != nil {
-				t.Errorf("meanwhile a start fails: %v", err)
+				t.Errorf("starting a login while the slow client waits: %v", err)
 			}
 			a, err := conn.receive()
 			took := time.Since(begun)
 			if took < allowed/2 || took > 20*allowed {
-				t.Errorf("took %v, allowed is %v", took, allowed)
+				t.Errorf("the server waited %v, but the timeout is %v", took, allowed)
 			}
 			switch {
 			case tt.status == 0 && !closedByPeer(err):
-				t.Errorf("instead of closing: %v, %v", a.Response, err)
+				t.Errorf("want the connection closed, got %v, %v", a.Response, err)
 			case tt.status != 0 && err != nil:
 				t.Error(err)
 			case tt.status != 0:
@@ -114,8 +114,8 @@ func closedByPeer(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
 }
 
-// TestIdleConnections: ten thousand clients that connect and say nothing keep
-// nobody else from logging in, and their cost is bounded.
+// TestIdleConnections checks that up to ten thousand idle connections do not block logins, and that each uses a
+// bounded amount of memory.
 func TestIdleConnections(t *testing.T) {
 	n := pick(10_000, 4_000, 4_000)
 	files := filesAllowed(t)
@@ -126,7 +126,7 @@ func TestIdleConnections(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t, "--set", "limits.headerTime=1m")
 	c := m.client(t)
-	login(t, c, p.seed.User, p.seed.Password) // argon2 takes memory of its own
+	login(t, c, p.seed.User, p.seed.Password) // allocate Argon2's memory before the baseline is measured
 	before := m.settled(t)
 	for i := range n {
 		conn, err := net.DialTimeout("tcp", m.HTTP, 5*time.Second)
@@ -140,9 +140,9 @@ func TestIdleConnections(t *testing.T) {
 	login(t, c, p.seed.User, p.seed.Password)
 	took := time.Since(begun)
 	after := m.settled(t)
-	t.Logf("%d idle connections: %s more, %d bytes each; a login beside them takes %v", n, inMiB(after-before), (after-before)/int64(n), took.Round(time.Millisecond))
+	t.Logf("%d idle connections: %s more, %d bytes each; a login takes %v while they are open", n, inMiB(after-before), (after-before)/int64(n), took.Round(time.Millisecond))
 	if each := (after - before) / int64(n); each > 32<<10 {
-		t.Errorf("an idle connection costs %d bytes", each)
+		t.Errorf("an idle connection uses %d bytes, want at most 32 KiB", each)
 	}
 }
 

@@ -24,35 +24,35 @@ import (
 	"sojourn/http/wire"
 )
 
-// makeRelease1 has TestMakeRelease1 write what TestFirstReleaseFolder reads.
+// makeRelease1 makes TestMakeRelease1 regenerate the fixtures that TestFirstReleaseFolder reads.
 var makeRelease1 = flag.Bool("make-release1", false, "write the first release's folders anew, with its program")
 
-// release1 is the folder of what the first release has left.
+// release1 is the directory with the fixtures that the first release wrote.
 const release1 = "testdata/release1"
 
-// A left is what the first release told its clients, before it was stopped.
+// left records what the first release returned to its clients before it was stopped.
 type left struct {
-	Password string // of demo and of the users that Hashes names
+	Password string // the password of the users in Hashes
 	Hashes   map[string]string
-	Alive    []wire.TokenID // sessions, the last two kept by their holders
+	Alive    []wire.TokenID // valid sessions; the last two are client-side
 	Gone     []wire.TokenID
-	Property string      // "left" of the first session
-	Cookie   string      // a persistent cookie of demo's
-	Step     wire.Step   // a journey in its middle that the token store keeps
-	Said     [][2]string // commands, and what the first release's program said
+	Property string      // the first session's property "left"
+	Cookie   string      // a persistent cookie of the user bcrypt
+	Step     wire.Step   // a login in progress that is stored in the CTS
+	Said     [][2]string // commands, and their output in the first release
 }
 
-// lasting are settings under which nothing ends for years.
+// lasting holds realm settings under which sessions and logins do not expire for years.
 var lasting = map[string]string{ //nolint:gochecknoglobals // a table
 	"session":        `{"dynamic":{"maxSessionTime":5000000,"maxIdleTime":5000000}}`,
 	"authentication": `{"trees":{"authenticationSessionsStateManagement":"CTS","authenticationSessionsMaxDuration":5000000}}`,
 }
 
-// TestMakeRelease1 fills a member of the first release with what every kind of record
-// holds, kills it, and stops it in order; its folder is kept after both.
+// TestMakeRelease1 stores every kind of record in a member of the first release. It archives the data directory
+// twice: after a kill, and after a graceful shutdown.
 func TestMakeRelease1(t *testing.T) {
 	if !*makeRelease1 {
-		t.Skip("-make-release1 writes the files anew")
+		t.Skip("set -make-release1 to regenerate the fixtures")
 	}
 	old, err := buildFirst()
 	must(t, err)
@@ -119,7 +119,7 @@ func abs(t *testing.T, path string) string {
 	return path
 }
 
-// pack keeps a data folder; its files are mostly holes.
+// pack archives a data directory. Its files are mostly sparse.
 func pack(t *testing.T, data, name string) {
 	t.Helper()
 	file := abs(t, filepath.Join(release1, name+".tar.gz"))
@@ -128,9 +128,9 @@ func pack(t *testing.T, data, name string) {
 	}
 }
 
-// TestFirstReleaseFolder: a folder that the first release has left, killed or stopped,
-// opens with all that is in it, is used, and opens again; and its backup is restored, as is one
-// that is made of the folder alone.
+// TestFirstReleaseFolder opens data directories that the first release left after a kill and after a graceful
+// shutdown. All data must be present and usable, also after another restart. The same must hold after restoring
+// the first release's backup, and after restoring an offline backup of its data directory.
 func TestFirstReleaseFolder(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(release1, "left.json"))
 	must(t, err)
@@ -159,13 +159,14 @@ func TestFirstReleaseFolder(t *testing.T) {
 			m = p.start(t)
 			l.sessions(t, m)
 			if recoveredFromCheckpoint(m.log.String()) {
-				t.Error("the folder is not taken for what was written")
+				t.Error("after the restart, the member discarded its latest state as incomplete")
 			}
 		})
 	}
 }
 
-// openRelease1 is the place of a folder that was packed, or an empty one.
+// openRelease1 returns a place with the first release's secret. Its data directory is unpacked from the fixtures
+// if name is "killed" or "stopped", and is empty otherwise.
 func openRelease1(t *testing.T, name string) *place {
 	t.Helper()
 	dir := t.TempDir()
@@ -192,11 +193,11 @@ func (l *left) sessions(t *testing.T, m *member) {
 		t.Errorf("%d of %d sessions are lost", bad, len(l.Alive))
 	}
 	if bad := invalid(t, c, l.Gone); bad < len(l.Gone) {
-		t.Errorf("%d of %d ended sessions are back", len(l.Gone)-bad, len(l.Gone))
+		t.Errorf("%d of %d ended sessions are valid again", len(l.Gone)-bad, len(l.Gone))
 	}
 }
 
-// whole finds everything that the first release has told of.
+// whole checks that all data that the first release reported is still present.
 func (l *left) whole(t *testing.T, m *member) {
 	t.Helper()
 	l.sessions(t, m)
@@ -204,7 +205,7 @@ func (l *left) whole(t *testing.T, m *member) {
 		out, _ := m.place.run(t, 0, "", append(strings.Fields(said[0]), "--server", m.base(), "--secret", m.place.secretFile)...)
 		for line := range strings.Lines(said[1]) {
 			if line = strings.Join(strings.Fields(line), " "); !strings.Contains(strings.Join(strings.Fields(out), " "), line) {
-				t.Errorf("%s does not say %q any more", said[0], line)
+				t.Errorf("the output of %s no longer contains %q", said[0], line)
 			}
 		}
 	}
@@ -214,16 +215,16 @@ func (l *left) whole(t *testing.T, m *member) {
 	}
 }
 
-// use goes on with what was begun.
+// use continues the stored login, uses the persistent cookie, and logs users in and out.
 func (l *left) use(t *testing.T, m *member) {
 	t.Helper()
 	c := m.client(t)
 	must(t, client.Credentials("", wire.Password(l.Password))(&l.Step))
 	if reply, err := c.Next(t.Context(), "/", l.Step); err != nil || reply.Success == nil {
-		t.Errorf("a journey in its middle: %+v, %v", reply, err)
+		t.Errorf("continuing the stored login: %+v, %v; want success", reply, err)
 	}
 	if a := byCookie(t, m, l.Cookie); !strings.Contains(a, "tokenId") {
-		t.Errorf("the persistent cookie lets nobody in: %s", a)
+		t.Errorf("the persistent cookie was not accepted: %s", a)
 	}
 	for user := range l.Hashes {
 		l.Alive = append(l.Alive, login(t, c, user, l.Password))
@@ -235,12 +236,11 @@ func (l *left) use(t *testing.T, m *member) {
 		l.Gone = append(l.Gone, l.Alive[i])
 		l.Alive = slices.Delete(l.Alive, i, i+1)
 	}
-	// Whoever gets the name of an account of the first release is not let in by what
-	// that has left.
+	// A cookie from the first release must not be valid for a new account with the same username.
 	must(t, c.DeleteUser(t.Context(), "/", "bcrypt"))
 	must(t, c.CreateUser(t.Context(), "/", wire.User{Name: "bcrypt", Password: "Somebody-Else-2"}))
 	if a := byCookie(t, m, l.Cookie); strings.Contains(a, "tokenId") {
-		t.Error("the persistent cookie lets its owner in as somebody else")
+		t.Error("the persistent cookie of a deleted user is accepted for a new user with the same name")
 	}
 	ended := l.Alive[:0]
 	for _, token := range l.Alive {
@@ -276,7 +276,7 @@ func remember(t *testing.T, m *member, headers ...string) (*http.Response, strin
 	return response, string(answer)
 }
 
-// remembered is the persistent cookie that a login leaves.
+// remembered logs in and returns the persistent cookie that the login sets.
 func remembered(t *testing.T, m *member, user, password string) string {
 	t.Helper()
 	response, body := remember(t, m, "X-OpenAM-Username", user, "X-OpenAM-Password", password)
@@ -289,8 +289,8 @@ func remembered(t *testing.T, m *member, user, password string) string {
 	return ""
 }
 
-// publishRemember stores a journey that lets in whom a persistent cookie names, and
-// leaves one for ten years.
+// publishRemember stores the journey Remember. It accepts a persistent cookie, and sets one that is valid for ten
+// years after a password login.
 func publishRemember(t *testing.T, c *client.Client) {
 	t.Helper()
 	const years = 87600 // hours
@@ -316,7 +316,7 @@ func publishRemember(t *testing.T, c *client.Client) {
 	must(t, err)
 }
 
-// hashes are cheap ones of a password, by the name of their kind.
+// hashes returns cheap hashes of a password, by algorithm name.
 func hashes(t *testing.T, password string) map[string]string {
 	t.Helper()
 	salt := []byte("sixteen bytes ..")

@@ -13,8 +13,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// founded is a cluster of so many members, with the user user0, the journey
-// Steps and one that never ends. args are further flags of each.
+// founded starts a cluster of n members with the user user0, the journey Steps and the endless journey BenchLoop.
+// args are additional flags for each member.
 func founded(t *testing.T, n int, args ...string) []*member {
 	t.Helper()
 	members := []*member{newPlace(t).start(t, append([]string{"--cluster", "127.0.0.1:0"}, args...)...)}
@@ -39,8 +39,8 @@ func founded(t *testing.T, n int, args ...string) []*member {
 	return members
 }
 
-// answerAll answers the first callback of each step at some members, a share at
-// each, and returns the replies.
+// answerAll submits value for the first callback of each step, and returns the replies. It divides the steps
+// evenly among the members.
 func answerAll(t *testing.T, members []*member, steps []wire.Step, value any) []wire.Reply {
 	t.Helper()
 	replies := make([]wire.Reply, len(steps))
@@ -70,10 +70,9 @@ func answerAll(t *testing.T, members []*member, steps []wire.Step, value any) []
 	return replies
 }
 
-// TestMemoryOfReplicas: a journey in its middle costs at most 10 KiB on all
-// three members together, and nothing runs for it: the goroutines of a member do
-// not grow with its journeys. That two can do without the third is shown by
-// finishing some of them there.
+// TestMemoryOfReplicas checks that a login in progress uses at most 10 KiB on three members together, and has no
+// goroutine of its own. It then finishes a sample of the logins on two members, to prove that they were
+// replicated.
 func TestMemoryOfReplicas(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	const limit = 10 << 10
@@ -94,20 +93,19 @@ func TestMemoryOfReplicas(t *testing.T) {
 	took := time.Since(begun)
 	after := settled()
 	each := (after - before) / int64(n)
-	t.Logf("%d journeys to their middle in %v: RssAnon of three members %s before, %s after: %d bytes for each",
+	t.Logf("created %d logins in progress in %v: RssAnon of three members %s before, %s after: %d bytes each",
 		n, took.Round(time.Millisecond), inMiB(before), inMiB(after), each)
 	if each > limit {
-		t.Errorf("a journey in its middle costs %d bytes on three members, want at most %d", each, limit)
+		t.Errorf("a login in progress uses %d bytes on three members, want at most %d", each, limit)
 	}
 
-	// The runtime's own account of what runs in a process is the dump that it
-	// prints as it dies of this signal.
+	// Count the goroutines in the stack dump that the Go runtime prints on SIGQUIT.
 	last := members[2]
 	last.signal(t, syscall.SIGQUIT)
 	last.wait(t, stopLimit)
 	const goroutines = 1000
 	if got := strings.Count(last.log.String(), "\ngoroutine "); got == 0 || got > goroutines {
-		t.Errorf("a member of three with %d journeys has %d goroutines, want 1 to %d", n, got, goroutines)
+		t.Errorf("with %d logins in progress, one of three members has %d goroutines, want 1 to %d", n, got, goroutines)
 	}
 	const sample = 600
 	var some []wire.Step
@@ -116,14 +114,14 @@ func TestMemoryOfReplicas(t *testing.T) {
 	}
 	for i, reply := range answerAll(t, members[:2], some, cheapPassword) {
 		if reply.Success == nil {
-			t.Fatalf("journey %d of %d cannot be finished: %+v", i*n/sample, n, reply)
+			t.Fatalf("login %d of %d cannot be finished: %+v", i*n/sample, n, reply)
 		}
 	}
 }
 
-// TestDrain: a member that is told to leave hands over its journeys before it
-// goes, 50,000 of them in less than 10 s, and each goes on at the others. When
-// four were there, three have it then: the loss of one more takes none of them.
+// TestDrain checks that a member hands over its logins in progress before it shuts down, up to 50,000 of them in
+// less than 10 s. Each login must continue on the other members. In a cluster of four, each login has three
+// replicas again afterward, so it also survives the loss of another member.
 func TestDrain(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts four members")
 	const limit = 10 * time.Second
@@ -133,13 +131,13 @@ func TestDrain(t *testing.T) {
 			members := founded(t, count)
 			begun := time.Now()
 			steps := members[1].middles(t, "BenchLoop", "anybody", n)
-			t.Logf("%d journeys to their middle in %v", n, time.Since(begun).Round(time.Millisecond))
+			t.Logf("created %d logins in progress in %v", n, time.Since(begun).Round(time.Millisecond))
 			begun = time.Now()
 			members[1].terminate(t)
 			took := time.Since(begun)
-			t.Logf("%d journeys at the leaving member: %v from SIGTERM to its end", n, took.Round(time.Millisecond))
+			t.Logf("%d logins in progress at the leaving member: %v from SIGTERM to exit", n, took.Round(time.Millisecond))
 			if took > limit {
-				t.Errorf("a member with %d journeys took %v to leave, want at most %v", n, took, limit)
+				t.Errorf("a member with %d logins in progress took %v to shut down, want at most %v", n, took, limit)
 			}
 			if count == 4 {
 				members[3].kill(t)
@@ -147,10 +145,10 @@ func TestDrain(t *testing.T) {
 			begun = time.Now()
 			for i, reply := range answerAll(t, []*member{members[0], members[2]}, steps, 0) {
 				if reply.Step == nil || reply.Step.Callbacks[0].Type != "TextOutputCallback" {
-					t.Fatalf("journey %d does not go on: %+v", i, reply)
+					t.Fatalf("login %d did not continue to its next step: %+v", i, reply)
 				}
 			}
-			t.Logf("all of them went on elsewhere in %v", time.Since(begun).Round(time.Millisecond))
+			t.Logf("all logins continued on other members in %v", time.Since(begun).Round(time.Millisecond))
 		})
 	}
 }

@@ -7,11 +7,10 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestRestartWithManySessions measures how long a member takes from exec to its
-// ready line with many stored sessions, after kill -9 and after an orderly
-// stop, and that each of them is still there. The promise is a second for
-// 100,000 (the long form); the gate has a tenth of the sessions and the same
-// second, or on a slow machine a few times what a member without sessions takes.
+// TestRestartWithManySessions measures the time from exec to the ready line with many stored sessions, after
+// SIGKILL and after a graceful shutdown. No session may be lost. The target is one second for 100,000 sessions
+// (-full). CI uses a tenth of the sessions, and allows one second or, on a slow machine, four times the startup
+// time of a member without sessions.
 func TestRestartWithManySessions(t *testing.T) {
 	testenv.SkipUnlessLong(t, "measures starts with ten thousand sessions")
 	const users, limit = 50, time.Second
@@ -51,7 +50,7 @@ func TestRestartWithManySessions(t *testing.T) {
 			t.Fatalf("after %s: %d of %d acknowledged sessions are lost", end.name, bad, n)
 		}
 	}
-	// One slow start may be the machine's fault, four are not.
+	// A busy machine may cause one slow start, but not four.
 	if fastest > allowed {
 		t.Errorf("ready after %v at best with %d sessions, want at most %v", fastest, n, allowed)
 	}

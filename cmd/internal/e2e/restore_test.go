@@ -16,9 +16,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestRestoreRealmAfterKill: a wrong import has overwritten a realm. While it is restored the member
-// is killed, and the realm restored again: then all is as it was, and the realms beside it have noticed
-// nothing.
+// TestRestoreRealmAfterKill restores a realm that a bad import has overwritten, and kills the member during the
+// restore. A second restore must return the realm to its earlier state. Other realms must be unaffected.
 func TestRestoreRealmAfterKill(t *testing.T) {
 	testenv.SkipUnlessLong(t, "overwrites two thousand users, and restores them")
 	const users = 2000
@@ -50,7 +49,7 @@ func TestRestoreRealmAfterKill(t *testing.T) {
 	run("users", "import", path, "--realm", "/shop", "--overwrite")
 
 	importUsers(t, c, "user", 4)
-	stop := logins(t, c, 4) // people of another realm
+	stop := logins(t, c, 4) // background logins in another realm
 	from, err := os.Open(file)
 	must(t, err)
 	defer func() { _ = from.Close() }()
@@ -68,24 +67,24 @@ func TestRestoreRealmAfterKill(t *testing.T) {
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatal("the restore does not begin")
+			t.Fatal("the restore did not begin within a minute")
 		}
 	}
 	stop()
 	m.kill(t)
 	if ended.Load() {
-		t.Fatal("it was restored before the member was killed")
+		t.Fatal("the restore finished before the member was killed")
 	}
 	m = p.start(t)
 	c = m.client(t)
 	if now := run("users", "export", "--realm", "/shop"); now == before || now == wrong {
-		t.Fatal("the restore was not interrupted in its middle")
+		t.Fatal("the restore was not interrupted partway: the realm has only old or only new users")
 	}
 	if said := run("restore", file, "--realm", "/shop", "--yes"); !strings.Contains(said, "users") {
-		t.Errorf("it says %s", said)
+		t.Errorf("the output of the restore does not mention users: %s", said)
 	}
 	if now := run("users", "export", "--realm", "/shop"); now != before {
-		t.Error("the realm is not what it was")
+		t.Error("after the second restore, the realm's users differ from the backup")
 	}
 	reply, err := c.Start(t.Context(), client.Journey{Tree: "Login", Username: "user1", Password: wire.Password(cheapPassword)})
 	if err != nil || reply.Success == nil {

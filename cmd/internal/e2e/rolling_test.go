@@ -14,8 +14,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// sessions answers the password of journeys in their middle at some members, and
-// wants a session of each.
+// sessions submits the password for each login in progress, spread over the given members, and requires that every
+// login succeeds.
 func sessions(t *testing.T, members []*member, steps []wire.Step) {
 	t.Helper()
 	lost := 0
@@ -25,11 +25,11 @@ func sessions(t *testing.T, members []*member, steps []wire.Step) {
 		}
 	}
 	if lost > 0 {
-		t.Errorf("%d of %d journeys did not end in a session", lost, len(steps))
+		t.Errorf("%d of %d logins did not create a session", lost, len(steps))
 	}
 }
 
-// anew starts a member's process anew on its folder, with other addresses.
+// anew restarts a member with the same data directory and new addresses.
 func (m *member) anew(t *testing.T, others ...*member) *member {
 	t.Helper()
 	args := []string{"--name", m.Name, "--cluster", "127.0.0.1:0"}
@@ -39,9 +39,8 @@ func (m *member) anew(t *testing.T, others ...*member) *member {
 	return m.place.start(t, args...)
 }
 
-// whole waits until every member sees the same processes, all of them alive
-// and none of them gone, and no journey wants replicas: then members may be
-// restarted. gone are ids of processes.
+// whole waits until it is safe to restart a member: all members see the same live processes, and no login lacks
+// replicas. gone holds the IDs of stopped processes, which no member may list any longer.
 func whole(t *testing.T, members []*member, gone map[string]bool) {
 	t.Helper()
 	var seen string
@@ -76,7 +75,7 @@ func whole(t *testing.T, members []*member, gone map[string]bool) {
 	eventually(t, readyLimit, "all members are back and no repairs are left", whole)
 }
 
-// process is the id of the process that a member's folder has.
+// process returns the ID under which the member lists its own process.
 func (m *member) process(t *testing.T) string {
 	t.Helper()
 	all, err := m.client(t).Members(t.Context())
@@ -88,11 +87,9 @@ func (m *member) process(t *testing.T) string {
 	return all[i].Process
 }
 
-// TestEachMemberInTurn: all three members are restarted one after the other,
-// killed or asked to leave, with a wait in between until no repairs are left.
-// Journeys in their middle go on elsewhere, those that were at all members; and
-// a login page that was open before is answered after, though none of the
-// processes that it could know is left.
+// TestEachMemberInTurn performs a rolling restart of three members, by SIGKILL and by SIGTERM, and waits for
+// replica repairs after each restart. Logins that were in progress at any member must continue. A login page that
+// was opened before the restarts must still work, although all processes have been replaced.
 func TestEachMemberInTurn(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members, twice each")
 	for name, stop := range map[string]func(*testing.T, *member){
@@ -118,14 +115,14 @@ func TestEachMemberInTurn(t *testing.T) {
 				members[i] = m.anew(t, members[(i+1)%3], members[(i+2)%3])
 				ready := time.Since(begun)
 				whole(t, members, gone)
-				t.Logf("%s: stopped after %v, ready after %v, whole after %v", m.Name,
+				t.Logf("%s: stopped after %v, ready after %v, fully replicated after %v", m.Name,
 					stopped.Round(time.Millisecond), ready.Round(time.Millisecond), time.Since(begun).Round(time.Millisecond))
 			}
 			sessions(t, members, steps)
 			page.Step.Callbacks[0].Input[0].Value = "user0"
 			reply, err := members[1].client(t).Next(t.Context(), "/", *page.Step)
 			if err != nil || reply.Step == nil {
-				t.Fatalf("a page that was opened before all restarts: %v", err)
+				t.Fatalf("submitting a page that was opened before the restarts: got error %v, want the next step", err)
 			}
 			sessions(t, members[2:], []wire.Step{*reply.Step})
 			for _, m := range members {
@@ -137,9 +134,8 @@ func TestEachMemberInTurn(t *testing.T) {
 	}
 }
 
-// TestAnswersWhileItLeaves: from the signal on a member says that it is not
-// ready, and answers requests for as long as it listens: those journeys too that
-// it has just given away.
+// TestAnswersWhileItLeaves checks that after SIGTERM a member reports that it is not ready, but serves requests
+// until it closes its listener. That includes requests for logins that it has just handed over.
 func TestAnswersWhileItLeaves(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	members := founded(t, 3)
@@ -149,7 +145,7 @@ func TestAnswersWhileItLeaves(t *testing.T) {
 	c := leaving.client(t)
 	must(t, client.Credentials("", cheapPassword)(&steps[0]))
 	if reply, err := c.Next(t.Context(), "/", steps[0]); err != nil || reply.Success == nil {
-		t.Fatalf("before: %v", err)
+		t.Fatalf("finishing a login before the shutdown: got error %v, want success", err)
 	}
 	leaving.signal(t, syscall.SIGTERM)
 	unready, answered := 0, 1
@@ -163,16 +159,16 @@ func TestAnswersWhileItLeaves(t *testing.T) {
 			break // the connection was closed before the request was read
 		}
 		if err != nil || reply.Success == nil {
-			t.Fatalf("journey %d at the leaving member: %v", answered, err)
+			t.Fatalf("finishing login %d at the leaving member: got error %v, want success", answered, err)
 		}
 	}
 	leaving.wait(t, stopLimit)
 	if leaving.code() != 0 {
 		t.Errorf("exit code %d\n%s", leaving.code(), leaving.log)
 	}
-	t.Logf("%d journeys were answered while the member left, %d times it was not ready", answered-1, unready)
+	t.Logf("during the shutdown, %d logins finished and %d readiness checks returned 503", answered-1, unready)
 	if unready == 0 || answered < 2 {
-		t.Errorf("%d journeys answered, %d times not ready", answered-1, unready)
+		t.Errorf("during the shutdown, %d logins finished and %d readiness checks returned 503; want at least one of each", answered-1, unready)
 	}
 	sessions(t, members[1:], steps[answered:])
 }

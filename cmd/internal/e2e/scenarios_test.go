@@ -9,23 +9,22 @@ import (
 	"sojourn/cmd/internal/chaos/fleet"
 )
 
-// Limits of the targets: what clients notice of a lost leader, and of a member
-// that only stands still or is cut off, for which all timers must run out.
+// The longest outages that clients may see. killGap applies when the leader is killed. frozenGap applies when a
+// member is frozen or partitioned, which only timeouts can detect.
 const (
 	killGap   = 1500 * time.Millisecond
 	frozenGap = 5 * time.Second
 )
 
-// scenarios are the faults that a cluster must survive. long gives frozen and
-// cut off members the time that an operator would need; without it they have
-// what it takes for all timers to run out.
+// scenarios returns the faults that a cluster must survive. With long, freezes and partitions last as long as an
+// operator would need to react. Otherwise, they last just long enough for all timeouts to expire.
 func scenarios(long bool) []chaos.Scenario {
 	freeze, apart := 6*time.Second, 6*time.Second
 	if long {
 		freeze, apart = 30*time.Second, 20*time.Second
 	}
 	const (
-		after = 4 * time.Second // a kill: an election and what follows
+		after = 4 * time.Second // after a kill: time for an election and recovery
 		rest  = 2 * time.Second // between a recovery and the next fault
 	)
 	partition := func(name string, members int, act chaos.Action, who chaos.Target) chaos.Scenario {
@@ -81,7 +80,7 @@ func scenarios(long bool) []chaos.Scenario {
 		}},
 		{Name: "disk full", Members: 3, Mount: inMemory, Rounds: 2, Steps: []chaos.Step{
 			{Action: "fill disk", Do: eachOf(filled), Target: chaos.Leader, Hold: time.Second},
-			// What the member gave up to go on a little is taken as well.
+			// Also use up the space that the member freed by deleting its ballast file.
 			{Action: "fill disk", Do: eachOf(filled), Target: chaos.SameMembers, Hold: 2 * after, MaxGap: frozenGap},
 			{Action: "drain disk", Do: eachOf(drained), Target: chaos.SameMembers, Hold: after, MaxGap: frozenGap},
 		}},
@@ -104,7 +103,7 @@ func scenarios(long bool) []chaos.Scenario {
 	}
 }
 
-// killLeader kills the leader so many times.
+// killLeader returns a scenario that kills and restarts the leader rounds times.
 func killLeader(rounds int) chaos.Scenario {
 	return chaos.Scenario{Name: "kill leader", Members: 3, Rounds: rounds, Steps: []chaos.Step{
 		{Action: chaos.Kill, Target: chaos.Leader, Hold: 3 * time.Second, MaxGap: killGap},
@@ -112,8 +111,8 @@ func killLeader(rounds int) chaos.Scenario {
 	}}
 }
 
-// TestScenarios: every scenario begins with somebody when it means the same as
-// before, and ends members before it starts them.
+// TestScenarios validates the scenario definitions. SameMembers must follow a step that selects members, and
+// members must be stopped before they are restarted.
 func TestScenarios(t *testing.T) {
 	seen := map[string]bool{}
 	for _, s := range append(scenarios(false), killLeader(20)) {
@@ -124,7 +123,7 @@ func TestScenarios(t *testing.T) {
 		named, down := false, false
 		for _, step := range s.Steps {
 			if step.Target == chaos.SameMembers && !named {
-				t.Errorf("%s: %q means nobody", s.Name, step)
+				t.Errorf("%s: step %q uses SameMembers, but no earlier step selects a member", s.Name, step)
 			}
 			named = named || step.Target != chaos.NoMembers
 			switch step.Action {
@@ -132,7 +131,7 @@ func TestScenarios(t *testing.T) {
 				down = true
 			case chaos.Restart, "restart elsewhere", "replace", "restart or replace", "damage":
 				if !down {
-					t.Errorf("%s: %q of members that run", s.Name, step)
+					t.Errorf("%s: step %q needs stopped members, but no earlier step stops one", s.Name, step)
 				}
 			default:
 			}

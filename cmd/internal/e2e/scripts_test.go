@@ -14,8 +14,7 @@ import (
 	"sojourn/http/client"
 )
 
-// called is a server that scripts call. It counts the calls that it has answered, by the
-// visit that they name and their place in it.
+// called is an HTTP server that scripts call. It counts its successful responses by path and visit ID.
 type called struct {
 	mu       sync.Mutex
 	answered map[string]int
@@ -28,7 +27,7 @@ func (c *called) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "no JSON", http.StatusBadRequest)
 		return
 	}
-	time.Sleep(10 * time.Millisecond) // as others take, so that members end meanwhile
+	time.Sleep(10 * time.Millisecond) // simulate latency, so that members are killed during calls
 	if after := r.URL.Query().Get("after"); r.URL.Path == "/second" && after != body.Visit {
 		http.Error(w, "the first call's answer was lost", http.StatusBadRequest)
 		return
@@ -39,9 +38,8 @@ func (c *called) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, `{"ticket":%q}`, body.Visit)
 }
 
-// TestScriptFaults has members end by signal 9 while scripts of journeys call another
-// server twice, and the second call needs the first's answer. No answered call is made
-// again, and whoever is let in has both.
+// TestScriptFaults kills members with SIGKILL while journey scripts make two HTTP calls, the second of which needs
+// the response to the first. No completed call may be repeated, and every successful login must have made both.
 func TestScriptFaults(t *testing.T) {
 	logins := pick(3000, 400, 40)
 	const people = 8
@@ -83,7 +81,7 @@ func TestScriptFaults(t *testing.T) {
 				case err == nil && reply.Success != nil:
 					in.Add(1)
 				case client.IsStatus(err, http.StatusUnauthorized):
-					out.Add(1) // nobody knows what came of one of its calls
+					out.Add(1) // the outcome of one of the login's calls is unknown
 				default:
 					t.Errorf("a login: %+v, %v", reply, err)
 				}
@@ -96,14 +94,14 @@ func TestScriptFaults(t *testing.T) {
 	both := 0
 	for call, n := range server.answered {
 		if n > 1 {
-			t.Errorf("%s was answered %d times", call, n)
+			t.Errorf("the call %s was made %d times, want once", call, n)
 		}
 		if call[:2] == "/s" {
 			both++
 		}
 	}
 	if both < int(in.Load()) {
-		t.Errorf("%d were let in, and %d had both calls answered", in.Load(), both)
+		t.Errorf("%d logins succeeded, but only %d completed both calls", in.Load(), both)
 	}
-	t.Logf("%d logins, %d of them failed since a call's answer was lost, %d kills, %d calls answered", logins, out.Load(), kills, len(server.answered))
+	t.Logf("%d logins, %d of which failed because a call's response was lost; %d kills, %d completed calls", logins, out.Load(), kills, len(server.answered))
 }

@@ -13,9 +13,8 @@ import (
 	"sojourn/http/wire"
 )
 
-// TestNoSecretInLogs drives a member at log level debug through logins, good
-// and bad, session calls, administration, and requests that make no sense, and
-// then looks for everything that was secret in all that the process said.
+// TestNoSecretInLogs runs a member at log level debug through successful and failed logins, session calls,
+// administration and malformed requests. It then searches the process's output for every secret that was involved.
 func TestNoSecretInLogs(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t, "--set", "log.level=debug")
@@ -24,7 +23,7 @@ func TestNoSecretInLogs(t *testing.T) {
 	keep := func(what, value string) {
 		t.Helper()
 		if len(value) < 8 {
-			t.Fatalf("%s is no secret: %q", what, value)
+			t.Fatalf("%s is too short to search for in the log: %q", what, value)
 		}
 		secrets[what] = value
 	}
@@ -52,7 +51,7 @@ func TestNoSecretInLogs(t *testing.T) {
 	keep("a wrong password", wrong)
 	must(t, client.Credentials(p.seed.User, wrong)(&step))
 	if _, err := c.Next(t.Context(), "/", step); err == nil {
-		t.Error("another answer to an old step was taken")
+		t.Error("a different answer to an old step was accepted")
 	}
 	for _, user := range []string{p.seed.User, "nobody"} {
 		if _, err := c.Start(t.Context(), client.Journey{Tree: "Login", Username: user, Password: wrong}); !client.IsStatus(err, 401) {
@@ -66,7 +65,7 @@ func TestNoSecretInLogs(t *testing.T) {
 	must(t, err)
 	keep("the authId of a journey in its middle", string(reply.Step.AuthID))
 
-	// Administration, with and without the right.
+	// Administration, with and without authorization.
 	const made = "password-of-a-new-user"
 	keep("a new user's password", made)
 	must(t, c.CreateUser(t.Context(), "/", wire.User{Name: "ann", Password: made}))
@@ -86,14 +85,13 @@ func TestNoSecretInLogs(t *testing.T) {
 	must(t, err)
 	defer thief.Close()
 	if _, err := thief.Realms(t.Context()); err == nil {
-		t.Error("a forged operator token opened the administration")
+		t.Error("a forged operator token was accepted")
 	}
 	if _, err := c.SessionsOf(t.Context(), "/", "amadmin"); err != nil {
 		t.Error(err)
 	}
 
-	// Tokens where they belong and where they do not; bodies that are broken
-	// around a password.
+	// Tokens in expected and unexpected places, and malformed bodies that contain a password.
 	const body = `{"authId":"eyJsecret.claims-that-are-secret.sig","callbacks":[{"type":"PasswordCallback","input":[{"value":"password-in-a-broken-body`
 	keep("claims of a forged authId", "claims-that-are-secret")
 	keep("a password in a broken body", "password-in-a-broken-body")
@@ -127,7 +125,7 @@ func TestNoSecretInLogs(t *testing.T) {
 
 	said := m.log.String()
 	if !strings.Contains(said, "level=DEBUG") {
-		t.Errorf("nothing was said at level debug: %q", said)
+		t.Errorf("the log has no lines at level debug: %q", said)
 	}
 	for what, value := range secrets {
 		if at := strings.Index(said, value); at >= 0 {

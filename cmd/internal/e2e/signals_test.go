@@ -14,8 +14,8 @@ import (
 	"sojourn/http/wire"
 )
 
-// halfLogin begins a login's last step and returns the body, which is not sent
-// yet. The member has asked for it ("100 Continue"), so the request is running.
+// halfLogin sends the headers of a login's last step, and returns the connection and the unsent body. The member
+// has responded with "100 Continue", so the request is in flight.
 func halfLogin(t *testing.T, m *member, user, password string) (*pipe, []byte) {
 	t.Helper()
 	reply, err := m.client(t).Start(t.Context(), client.Journey{Tree: "Login"})
@@ -26,12 +26,12 @@ func halfLogin(t *testing.T, m *member, user, password string) (*pipe, []byte) {
 	must(t, p.send(fmt.Appendf(nil, "POST /am/json/authenticate HTTP/1.1\r\nHost: localhost\r\n"+
 		"Content-Type: application/json\r\nContent-Length: %d\r\nExpect: 100-continue\r\n\r\n", len(body))))
 	if a, err := p.receive(); err != nil || a.StatusCode != http.StatusContinue {
-		t.Fatalf("instead of asking for the body: %v, %v", a.Response, err)
+		t.Fatalf("want 100 Continue, got %v, %v", a.Response, err)
 	}
 	return p, body
 }
 
-// closed reports whether nobody listens any more.
+// closed reports whether the member's HTTP port refuses connections.
 func (m *member) closed() bool {
 	conn, err := net.DialTimeout("tcp", m.HTTP, time.Second)
 	if err == nil {
@@ -40,8 +40,8 @@ func (m *member) closed() bool {
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// TestSignalDrains: a member that is asked to end takes no new connections,
-// brings running requests to their end, and ends with exit code 0.
+// TestSignalDrains checks that after SIGTERM a member stops accepting connections, completes in-flight requests,
+// and exits with code 0.
 func TestSignalDrains(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t)
@@ -49,25 +49,25 @@ func TestSignalDrains(t *testing.T) {
 	m.signal(t, syscall.SIGTERM)
 	eventually(t, stopLimit, "the listener is closed", m.closed)
 	if m.ended() {
-		t.Fatalf("ended with a request running\n%s", m.log)
+		t.Fatalf("the member exited with a request in flight\n%s", m.log)
 	}
 	must(t, slow.send(rest))
 	a, err := slow.receive()
 	must(t, err)
 	reply, err := wire.DecodeReply(a.body)
 	if err != nil || a.StatusCode != http.StatusOK || reply.Success == nil {
-		t.Fatalf("the running login was answered %s %s (%v)", a.Status, a.body, err)
+		t.Fatalf("the in-flight login got %s %s (error %v), want success", a.Status, a.body, err)
 	}
 	m.wait(t, stopLimit)
 	if m.code() != 0 {
 		t.Errorf("exit code %d\n%s", m.code(), m.log)
 	}
 	if m = p.start(t); !valid(t, m.client(t), reply.Success.TokenID) {
-		t.Error("the session that was made while draining is lost")
+		t.Error("the session that was created during the drain is lost")
 	}
 }
 
-// TestSecondSignal: who asks a second time does not wait for running requests.
+// TestSecondSignal checks that a second SIGTERM stops a member without waiting for in-flight requests.
 func TestSecondSignal(t *testing.T) {
 	p := newPlace(t)
 	m := p.start(t)
@@ -76,25 +76,24 @@ func TestSecondSignal(t *testing.T) {
 	m.signal(t, syscall.SIGTERM)
 	eventually(t, stopLimit, "the listener is closed", m.closed)
 	if m.ended() {
-		t.Fatal("ended with a request running: nothing to ask for a second time")
+		t.Fatal("the member exited after the first signal, with a request in flight")
 	}
 	begun := time.Now()
 	m.signal(t, syscall.SIGTERM)
 	m.wait(t, stopLimit)
 	if took := time.Since(begun); took > time.Second {
-		t.Errorf("the second signal took %v", took)
+		t.Errorf("the member exited %v after the second signal, want at most 1s", took)
 	}
 	if m.code() == 0 {
-		t.Error("exit code 0 though a request was cut")
+		t.Error("the exit code is 0, want nonzero because a request was aborted")
 	}
 	if m = p.start(t); !valid(t, m.client(t), token) {
 		t.Error("an acknowledged session is lost")
 	}
 }
 
-// TestSignalUnderLoad: no login is refused because the member ends, and every
-// session that was answered is there afterwards. The logins hash with argon2, so
-// that some run at any time.
+// TestSignalUnderLoad checks that a graceful shutdown rejects no login and loses no acknowledged session. The
+// logins use Argon2, so some are always in flight.
 func TestSignalUnderLoad(t *testing.T) {
 	const workers = 8
 	p := newPlace(t)

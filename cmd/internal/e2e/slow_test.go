@@ -13,15 +13,14 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestSlowMember: a member that stands still for a moment, again and again, is not
-// taken for dead, and journeys of clients that ask the others end as they should,
-// none of them lost, with most steps in well under a second.
+// TestSlowMember freezes one member briefly and repeatedly. The other members must not declare it dead. Logins
+// through them must all succeed, and most must take well under a second.
 func TestSlowMember(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	const (
-		still   = 400 * time.Millisecond // of standing still, and of running
-		limit   = time.Second            // of the 99th percentile of journeys of three steps
-		usual   = still / 4              // of the median: whoever waits for the slow one takes longer
+		still   = 400 * time.Millisecond // how long the member is frozen, and then runs
+		limit   = time.Second            // for the 99th percentile of three-step logins
+		usual   = still / 4              // for the median; a login that waits for the frozen member takes longer
 		workers = 4
 	)
 	hold := time.Duration(pick(30, 5, 0)) * time.Second
@@ -42,7 +41,7 @@ func TestSlowMember(t *testing.T) {
 			for ctx.Err() == nil {
 				begun := time.Now()
 				if token, err := books[i].journey(t.Context(), cheapPassword); err != nil || token == "" {
-					t.Errorf("journey %d: %v", len(took[i]), err)
+					t.Errorf("login %d failed: %v", len(took[i]), err)
 					return
 				}
 				took[i] = append(took[i], time.Since(begun))
@@ -64,17 +63,17 @@ func TestSlowMember(t *testing.T) {
 
 	all := slices.Sorted(slices.Values(slices.Concat(took...)))
 	if len(all) == 0 {
-		t.Fatal("no journey came to its end")
+		t.Fatal("no login completed")
 	}
 	p50, p99 := all[len(all)/2], all[len(all)*99/100]
-	t.Logf("%d journeys in %v beside a member that stands still half of the time: p50 %v, p99 %v, worst %v; %d requests sent again",
+	t.Logf("%d logins in %v with one member frozen half of the time: p50 %v, p99 %v, worst %v; %d requests retried",
 		len(all), hold, p50.Round(time.Microsecond), p99.Round(time.Microsecond), all[len(all)-1].Round(time.Microsecond), lb.refused.Load())
 	if p50 > usual || p99 > limit {
-		t.Errorf("the median of a journey is %v and the 99th percentile %v, want at most %v and %v", p50, p99, usual, limit)
+		t.Errorf("the median login takes %v and the 99th percentile %v, want at most %v and %v", p50, p99, usual, limit)
 	}
 	for _, m := range others {
 		if strings.Contains(m.log.String(), "member dead") {
-			t.Errorf("member %s took the slow one for dead", m.Name)
+			t.Errorf("member %s declared the slow member dead", m.Name)
 		}
 	}
 }

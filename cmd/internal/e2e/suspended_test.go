@@ -16,8 +16,7 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// Nodes of the tree Mailed: a name, a mail with a link, and after that the
-// password.
+// Nodes of the journey Mailed, which asks for a username, emails a link, and then asks for the password.
 const (
 	mailedName  = "e2e00000-0000-4000-8000-000000000021"
 	mailedMail  = "e2e00000-0000-4000-8000-000000000022"
@@ -51,7 +50,7 @@ func publishMailed(t *testing.T, c *client.Client) {
 	must(t, err)
 }
 
-// suspendedID is that of the link in the next mail.
+// suspendedID waits for the next email, and returns the suspendedId of its link.
 func (b *postbox) suspendedID(t *testing.T) string {
 	t.Helper()
 	mail := b.mail(t)
@@ -60,20 +59,19 @@ func (b *postbox) suspendedID(t *testing.T) string {
 	if id := at.Query().Get("suspendedId"); len(id) == 27 {
 		return id
 	}
-	t.Fatalf("no link was mailed: %s", mail)
+	t.Fatalf("the email has no link with a valid suspendedId: %s", mail)
 	return ""
 }
 
-// begunInStores is what TestKillOfAll begins in one store of journeys.
+// begunInStores holds the logins that TestKillOfAll starts in one journey store.
 type begunInStores struct {
 	setting string
-	id      string     // of a suspended journey
-	waiting *wire.Step // in its middle, where the store outlives the members
+	id      string     // the ID of a suspended login
+	waiting *wire.Step // a login in progress; nil for the in-memory store
 }
 
-// TestKillOfAll: after kill -9 of every member, suspended journeys of all stores
-// go on at any member, once each, and so do journeys that waited in the store or
-// with their clients.
+// TestKillOfAll kills all members with SIGKILL and restarts them. With every journey store, a suspended login must
+// resume at any member, exactly once. Logins in progress in the CTS or in a JWT must also continue.
 func TestKillOfAll(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	post := openPostbox(t)
@@ -114,29 +112,29 @@ func TestKillOfAll(t *testing.T) {
 			reply, err := lb.resume(t, b.id)
 			must(t, err)
 			if reply.Step == nil || reply.Step.Callbacks[0].Type != "PasswordCallback" {
-				t.Fatalf("back: %+v", reply)
+				t.Fatalf("resuming the login returned %+v, want a PasswordCallback", reply)
 			}
 			for range members {
 				var said *client.Error
 				if _, err := lb.resume(t, b.id); !errors.As(err, &said) || said.Status != http.StatusUnauthorized ||
 					!strings.Contains(said.Message, "SuspendedAuthSessionException") {
-					t.Errorf("and once more: %v", err)
+					t.Errorf("reusing the link: got %v, want 401 with SuspendedAuthSessionException", err)
 				}
 			}
 			done, err := lb.next(t.Context(), *reply.Step, p.seed.Password)
 			if err != nil || done.Success == nil {
-				t.Errorf("the password: %+v, %v", done, err)
+				t.Errorf("submitting the password: %+v, %v; want success", done, err)
 			}
 			if b.waiting != nil {
 				if next, err := lb.next(t.Context(), *b.waiting, p.seed.Password); err != nil || next.Step == nil && next.Success == nil {
-					t.Errorf("a journey in its middle: %+v, %v", next, err)
+					t.Errorf("continuing a login in progress failed: %+v, %v", next, err)
 				}
 			}
 		})
 	}
 }
 
-// begin starts a journey that asks a name first, and gives it.
+// begin starts a journey, submits the username in its first step, and returns the next step.
 func begin(t *testing.T, c *client.Client, tree, user string) *wire.Step {
 	t.Helper()
 	reply, err := c.Start(t.Context(), client.Journey{Tree: tree})

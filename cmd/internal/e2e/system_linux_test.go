@@ -8,13 +8,13 @@ import (
 	"testing"
 )
 
-// attributes give a member a group of its own, so that a signal to the tests is
-// none to it; and no member outlives the tests, however they end.
+// attributes puts a member in its own process group, so that signals to the tests do not reach it. It also makes
+// the kernel kill the member when the test process exits.
 func attributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// freeze stops a member where it stands; thaw lets it go on.
+// freeze suspends a member with SIGSTOP, and thaw resumes it.
 func (m *member) freeze(t *testing.T) { m.signal(t, syscall.SIGSTOP) }
 func (m *member) thaw(t *testing.T)   { m.signal(t, syscall.SIGCONT) }
 
@@ -26,13 +26,13 @@ func filesAllowed(t *testing.T) uint64 {
 	return files.Cur
 }
 
-// smallDisk mounts a file system of its own for a test.
+// smallDisk mounts a tmpfs of the given size until the test ends, and returns its path.
 func smallDisk(t *testing.T, size string) string {
 	t.Helper()
 	dir := t.TempDir()
 	must(t, syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size))
 	t.Cleanup(func() {
-		// Members end in cleanups that were registered later and ran before.
+		// Cleanups run in reverse order, so the members have already exited.
 		if err := syscall.Unmount(dir, 0); err != nil {
 			t.Errorf("unmount %s: %v", dir, err)
 		}
@@ -40,12 +40,12 @@ func smallDisk(t *testing.T, size string) string {
 	return dir
 }
 
-// leave fills a file system until so many bytes are free; for 0 to the last one.
+// leave fills a file system until only free bytes remain.
 func leave(t *testing.T, dir string, free int64) {
 	t.Helper()
 	filler := filepath.Join(dir, "filler")
 	if free == 0 {
-		// It fails by design: the disk is full then.
+		// dd is expected to fail when the disk is full.
 		_ = exec.CommandContext(t.Context(), "dd", "if=/dev/zero", "of="+filler, "oflag=append", "conv=notrunc", "bs=64k", "status=none").Run()
 		return
 	}

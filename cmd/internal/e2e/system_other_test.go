@@ -20,5 +20,5 @@ func leave(t *testing.T, _ string, _ int64) { onLinux(t) }
 
 func onLinux(t *testing.T) {
 	t.Helper()
-	t.Skip("only Linux can do that")
+	t.Skip("requires Linux")
 }

@@ -29,7 +29,7 @@ func checkLockoutLimit(t *testing.T, c *testCluster, realm string) {
 		guess(spared, upgradeLockoutLimit-1)
 		c.newAgent(spared).logIn(t, "Login", promptCredentials)
 		stored, err := c.newOperatorClient(t).User(t.Context(), realm, spared.name)
-		if err != nil || stored.LockedUntil != "" { // a login alone does not tell: a lock spares a known IP address
+		if err != nil || stored.LockedUntil != "" { // a successful login proves nothing: known IP addresses bypass a lock
 			t.Fatalf("below the limit, the account is locked until %q (error %v)", stored.LockedUntil, err)
 		}
 	}

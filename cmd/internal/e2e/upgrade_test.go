@@ -194,7 +194,7 @@ func TestUpgradeWithMemberDown(t *testing.T) {
 	waiting.moveTo(absent).requireSuccess(t, promptTOTP)
 
 	u.awaitReplicas(t)
-	u.members[absent].kill(t) // the others go on listing its process for some seconds
+	u.members[absent].kill(t) // the others still list its process for some seconds
 	u.startMember(t, absent, "")
 	runChecks(t, "last member killed and upgraded", afterKill)
 

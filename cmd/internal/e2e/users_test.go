@@ -19,9 +19,9 @@ import (
 // cheapPassword is the password of imported users.
 const cheapPassword = "correct horse battery staple"
 
-// importUsers stores users name0, name1, ... whose hash costs about a
-// millisecond, so that logins are many. They come as an operator brings them:
-// as lines of JSON with a hash that another system made.
+// importUsers imports the users name0, name1 and so on, with a password hash that takes about a millisecond, so
+// that tests can run many logins. It uses the operator's import format: JSON lines with a hash from another
+// system.
 func importUsers(t *testing.T, c *client.Client, name string, n int) {
 	t.Helper()
 	importUsersTo(t, c, "/", name, n)
@@ -58,7 +58,7 @@ func login(t *testing.T, c *client.Client, user, password string) wire.TokenID {
 	return s.TokenID
 }
 
-// valid reports whether a token opens a session, without touching it.
+// valid reports whether a session is valid, without resetting its idle timeout.
 func valid(t *testing.T, c *client.Client, token wire.TokenID) bool {
 	t.Helper()
 	v, err := c.Peek(t.Context(), token)
@@ -89,8 +89,8 @@ func makeSessions(t *testing.T, c *client.Client, user string, users, n int) []w
 	return tokens
 }
 
-// patiently asks again when a member has too much to do, as it tells clients to: how
-// many logins at once are too many for it depends on the machine.
+// patiently retries a request after a 503, as Retry-After specifies. How many concurrent logins overload a member
+// depends on the machine.
 func patiently(t *testing.T, ask func() (wire.Reply, error)) (wire.Reply, error) {
 	t.Helper()
 	limit := time.After(time.Minute)
@@ -108,7 +108,7 @@ func patiently(t *testing.T, ask func() (wire.Reply, error)) (wire.Reply, error)
 	}
 }
 
-// invalid counts the tokens that open no session.
+// invalid returns how many of the sessions are not valid.
 func invalid(t *testing.T, c *client.Client, tokens []wire.TokenID) int {
 	t.Helper()
 	var count atomic.Int64

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// buildRaised makes a program whose records all have the next version.
+// buildRaised builds a binary in which the format version of every record type is one higher.
 func buildRaised(t *testing.T) string {
 	t.Helper()
 	source, err := filepath.Abs("../../../cts/record/values.go")
@@ -23,7 +23,7 @@ func buildRaised(t *testing.T) string {
 	must(t, err)
 	versions := regexp.MustCompile(`(?m)^\t(\w+Version +)= 1$`)
 	if n := len(versions.FindAll(text, -1)); n != 9 {
-		t.Fatalf("%d kinds of records have version 1 in %s, want 9", n, source)
+		t.Fatalf("%d record types have version 1 in %s, want 9", n, source)
 	}
 	dir := t.TempDir()
 	raised, overlay, binary := filepath.Join(dir, "values.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, "sojourn")
@@ -38,11 +38,10 @@ func buildRaised(t *testing.T) string {
 	return binary
 }
 
-// TestRaisedRecordVersions: a release that counts every kind of record one version
-// further opens the folder of this one, changes and removes what is in it, and
-// opens it again.
+// TestRaisedRecordVersions simulates a future release that raises the format version of every record type. That
+// release must open the current data directory, update and delete records, and restart without data loss.
 func TestRaisedRecordVersions(t *testing.T) {
-	testenv.SkipUnlessLong(t, "builds another program")
+	testenv.SkipUnlessLong(t, "builds another binary")
 	p := newPlace(t)
 	m := p.start(t)
 	c := m.client(t)
@@ -66,7 +65,7 @@ func TestRaisedRecordVersions(t *testing.T) {
 		must(t, err)
 		m.terminate(t)
 		if recoveredFromCheckpoint(m.log.String()) {
-			t.Fatalf("start %d: the folder is not taken for what was written", round+1)
+			t.Fatalf("start %d: the member discarded its latest state as incomplete", round+1)
 		}
 	}
 }

@@ -22,10 +22,10 @@ import (
 	"time"
 )
 
-// TestWalks has people live with an account, in a browser and by the ready journeys: register,
-// forget the password, use a passkey and an authenticator app, lose the phone, and look after the
-// account on its page. They come from an application, and get back to it. Meanwhile one member after the other is killed and comes back.
-// BROWSER names a folder with the packages of .ci/pages.
+// TestWalks follows an account's life cycle in a browser, with the built-in journeys. Users register, reset a
+// forgotten password, use a passkey and an authenticator app, lose their phone, and use the account page. They
+// start at an application and return to it. Meanwhile, members are killed and restarted in turn. BROWSER names a
+// directory with the packages of .ci/pages.
 func TestWalks(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {
@@ -79,7 +79,7 @@ func TestWalks(t *testing.T) {
 	}
 }
 
-// read is a mail as a line for the walk: whom it is to, and where its link leads.
+// read converts an email to a JSON line for walk.mjs, with the recipient, the link and the text.
 func read(t *testing.T, mail, site string) []byte {
 	t.Helper()
 	plain := strings.NewReplacer("=\r\n", "", "=\n", "", "=3D", "=").Replace(mail)
@@ -89,7 +89,7 @@ func read(t *testing.T, mail, site string) []byte {
 	return append(line, '\n')
 }
 
-// front is a proxy before a cluster, which asks another member when one does not answer.
+// front is a load balancer for a cluster. It retries at the next member after a network error or a 503.
 type front struct {
 	site  string
 	hosts []string
@@ -121,8 +121,8 @@ func newFront(t *testing.T) *front {
 	return f
 }
 
-// RoundTrip implements http.RoundTripper. The same answers again get the same reply, so a request
-// may be sent again whatever it is.
+// RoundTrip implements http.RoundTripper. It retries requests with any method, because repeating a login step
+// returns the same response.
 func (f *front) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/XUI/account/password") {
 		f.passwordChange.RLock()
