@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// forms writes every form of a release whose program is a small text.
+// forms writes every artifact of a release, with a short text file as the binary. It returns their paths by kind.
 func forms(t *testing.T) map[string]string {
 	t.Helper()
 	r := release{repoDir: "../..", version: "1.2.0+7.gabc1234", arch: "amd64", modTime: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
@@ -40,11 +40,11 @@ func forms(t *testing.T) map[string]string {
 	return paths
 }
 
-// TestReproducible: the same source and the same program have the same bytes, whenever
-// and wherever they are packed.
+// TestReproducible checks that packaging the same source and binary gives identical bytes, regardless of the time
+// and the output directory.
 func TestReproducible(t *testing.T) {
 	first := forms(t)
-	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second))) // archives have whole seconds
+	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second))) // archive timestamps have a resolution of one second
 	second := forms(t)
 	for name := range first {
 		a, err := os.ReadFile(first[name])
@@ -61,7 +61,7 @@ func TestReproducible(t *testing.T) {
 	}
 }
 
-// list is what an archive has: mode, owner and path of each entry.
+// list returns the mode, owner and path of each entry in a tar archive.
 func list(t *testing.T, r io.Reader) string {
 	t.Helper()
 	var all strings.Builder
@@ -163,7 +163,7 @@ func TestContents(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := list(t, tc.content()); got != tc.want {
-				t.Errorf("it has\n%s\nwant\n%s", got, tc.want)
+				t.Errorf("the artifact contains\n%s\nwant\n%s", got, tc.want)
 			}
 		})
 	}
@@ -179,11 +179,11 @@ func TestImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if about.Config.User != "65532" || about.OS != "linux" || about.Architecture != "amd64" {
-		t.Errorf("it runs as %q on %s/%s", about.Config.User, about.OS, about.Architecture)
+		t.Errorf("the image runs as %q on %s/%s, want 65532 on linux/amd64", about.Config.User, about.OS, about.Architecture)
 	}
 	layers, err := image.Layers()
 	if err != nil || len(layers) != 1 {
-		t.Fatalf("%d layers, %v", len(layers), err)
+		t.Fatalf("the image has %d layers (error %v), want 1", len(layers), err)
 	}
 	content, err := layers[0].Uncompressed()
 	if err != nil {
@@ -195,9 +195,9 @@ func TestImage(t *testing.T) {
 0755 0:0 usr/bin/sojourn
 `
 	if got := list(t, content); got != want {
-		t.Errorf("it has\n%s\nwant\n%s", got, want)
+		t.Errorf("the image contains\n%s\nwant\n%s", got, want)
 	}
 	if n := strings.Count(string(rootCertificatesPEM()), "BEGIN CERTIFICATE"); n < 100 {
-		t.Errorf("%d authorities", n)
+		t.Errorf("the CA bundle has %d certificates, want at least 100", n)
 	}
 }

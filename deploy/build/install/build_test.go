@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// TestBuildTwice: who builds a release again gets the same bytes.
+// TestBuildTwice checks that rebuilding a release produces identical artifacts.
 func TestBuildTwice(t *testing.T) {
 	again := t.TempDir()
 	must(t, build(now, again))
 	all, err := os.ReadDir(again)
 	must(t, err)
 	if len(all) != 5 {
-		t.Errorf("%d files", len(all))
+		t.Errorf("the build wrote %d files, want 5", len(all))
 	}
 	for _, form := range all {
 		first, err := os.ReadFile(filepath.Join(os.Getenv(workshopVariable), "dist", form.Name()))
@@ -22,7 +22,7 @@ func TestBuildTwice(t *testing.T) {
 		second, err := os.ReadFile(filepath.Join(again, form.Name()))
 		must(t, err)
 		if !bytes.Equal(first, second) {
-			t.Errorf("%s has other bytes", form.Name())
+			t.Errorf("%s differs between two builds", form.Name())
 		}
 	}
 }

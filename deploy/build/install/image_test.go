@@ -14,10 +14,10 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// stranger is a user of whom the image knows nothing.
+// stranger is a user ID that the image does not define.
 const stranger = 123456
 
-// container is an image, unpacked, that can be written in its volume alone.
+// container is an unpacked image that is read-only except for its volume.
 type container struct {
 	root string
 	v1.Config
@@ -33,7 +33,7 @@ func newContainer(t *testing.T) container {
 	packed, err := os.Stat(path)
 	must(t, err)
 	if packed.Size() > 40<<20 {
-		t.Errorf("the image has %d bytes", packed.Size())
+		t.Errorf("the image has %d bytes, want at most 40 MiB", packed.Size())
 	}
 	root := t.TempDir()
 	content := mutate.Extract(image)
@@ -41,7 +41,7 @@ func newContainer(t *testing.T) container {
 	unpack := exec.Command("tar", "--extract", "--preserve-permissions", "--directory", root)
 	unpack.Stdin = content
 	must(t, unpack.Run())
-	must(t, os.Mkdir(filepath.Join(root, "proc"), 0o755)) // as every platform does
+	must(t, os.Mkdir(filepath.Join(root, "proc"), 0o755)) // as every container runtime does
 	mount(t, root, root, "", syscall.MS_BIND, "")
 	mount(t, "", root, "", syscall.MS_REMOUNT|syscall.MS_BIND|syscall.MS_RDONLY, "")
 	mount(t, "proc", filepath.Join(root, "proc"), "proc", 0, "")
@@ -51,7 +51,7 @@ func newContainer(t *testing.T) container {
 	return container{root, about.Config}
 }
 
-// command is what "docker run" does with these arguments.
+// command returns the equivalent of "docker run" with these arguments.
 func (c container) command(args ...string) *exec.Cmd {
 	all := slices.Concat(c.Entrypoint, args)
 	return &exec.Cmd{
@@ -67,7 +67,7 @@ func (c container) run(t *testing.T, args ...string) {
 	}
 }
 
-// TestImage: whoever it runs as, with nothing to write but its volume, people log in.
+// TestImage checks that the image serves logins under an arbitrary user ID, with only its volume writable.
 func TestImage(t *testing.T) {
 	c := newContainer(t)
 	c.run(t, "keys", "new", "/data/secret")

@@ -21,7 +21,7 @@ const (
 // server is the URL of the member at a port. All systems share one loopback network.
 func server(port int) string { return fmt.Sprintf("http://127.0.0.1:%d/am", port) }
 
-// administer runs a command of the program as the system's root, for the member at a port.
+// administer runs a sojourn command as root in the system, against the member at a port.
 func (s *system) administer(t *testing.T, port int, args ...string) string {
 	t.Helper()
 	return s.run(t, "sojourn", append(args, "--secret", secret, "--server", server(port))...)
@@ -34,7 +34,7 @@ func (s *system) addUser(t *testing.T, port int) {
 	s.run(t, "sh", "-c", "sojourn users add alice --password-stdin --secret "+secret+" --server "+server(port)+" </root/password")
 }
 
-// post asks the member at a port for what the answer is read into.
+// post sends a POST request to the member at a port, and decodes the JSON response into answer.
 func post(t *testing.T, port int, path string, header map[string]string, answer any) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, server(port)+path, http.NoBody)
@@ -48,28 +48,29 @@ func post(t *testing.T, port int, path string, header map[string]string, answer 
 	must(t, json.NewDecoder(got.Body).Decode(answer))
 }
 
-// login is the token that alice gets.
+// login logs alice in and returns her session token.
 func login(t *testing.T, port int) string {
 	t.Helper()
 	var said struct{ TokenID, Message string }
 	post(t, port, "/json/authenticate", map[string]string{"X-OpenAM-Username": "alice", "X-OpenAM-Password": password}, &said)
 	if said.TokenID == "" {
-		t.Fatalf("alice does not get in: %s", said.Message)
+		t.Fatalf("alice cannot log in: %s", said.Message)
 	}
 	return said.TokenID
 }
 
-// stillIn: the session of the token goes on.
+// stillIn requires that the token's session is still valid.
 func stillIn(t *testing.T, port int, token string) {
 	t.Helper()
 	var said struct{ Valid bool }
 	post(t, port, "/json/sessions?_action=validate", map[string]string{"iPlanetDirectoryPro": token}, &said)
 	if !said.Valid {
-		t.Error("a session is over after an upgrade")
+		t.Error("the session is no longer valid after the upgrade")
 	}
 }
 
-// TestPackage: installed, started, logged in, upgraded, removed, purged.
+// TestPackage installs the Debian package, starts the service and logs in. It then upgrades, removes and purges
+// the package.
 func TestPackage(t *testing.T) {
 	s := newSystem(t)
 	rests := func() string {
@@ -77,7 +78,7 @@ func TestPackage(t *testing.T) {
 	}
 	s.install(t, before)
 	if _, err := os.Stat(filepath.Join(s.root, secret)); err == nil {
-		t.Error("there is a secret before the first start: machines made from one image would share it")
+		t.Error("a secret exists before the first start: machines created from one image would share it")
 	}
 	s.run(t, "systemctl", "enable", "--now", "sojourn")
 	made := s.read(t, secret)
@@ -90,7 +91,7 @@ func TestPackage(t *testing.T) {
 	s.install(t, now)
 	stillIn(t, 8080, token)
 	if s.read(t, secret) != made {
-		t.Error("an upgrade made another secret")
+		t.Error("the upgrade replaced the cluster secret")
 	}
 	if !strings.Contains(s.run(t, "journalctl", "--unit=sojourn", "--lines=10", "--output=cat"), `"level":"INFO"`) {
 		t.Error("an upgrade undid a change of the configuration, or did not restart the member")
@@ -101,16 +102,16 @@ func TestPackage(t *testing.T) {
 		t.Errorf("the member runs after its removal: %s", state)
 	}
 	if s.read(t, secret) != made {
-		t.Error("a removal took the secret along")
+		t.Error("removing the package changed the cluster secret")
 	}
 	s.run(t, "dpkg", "--purge", "sojourn")
 	if left := rests(); left != "" {
-		t.Errorf("after a purge there are\n%s", left)
+		t.Errorf("files or accounts remain after the purge:\n%s", left)
 	}
 }
 
-// TestRPM: the other package does the same. No system of its kind is here, so rpm installs
-// it from outside, and systemd is told.
+// TestRPM installs, upgrades and removes the RPM package. No RPM-based system is available, so rpm installs into
+// the Debian system from outside, and the test reloads systemd.
 func TestRPM(t *testing.T) {
 	s := newSystem(t)
 	rpm := func(args ...string) {
@@ -129,15 +130,15 @@ func TestRPM(t *testing.T) {
 	s.run(t, "systemctl", "disable", "--now", "sojourn")
 	rpm("--erase", "sojourn")
 	if s.read(t, secret) != made {
-		t.Error("a removal took the secret along")
+		t.Error("removing the package changed the cluster secret")
 	}
 	if left := s.run(t, "find", "/usr", "-name", "*sojourn*"); left != "" {
-		t.Errorf("after the removal there are\n%s", left)
+		t.Errorf("files remain after the removal:\n%s", left)
 	}
 }
 
-// TestUpgradeUnderLoad: the packages of three members are replaced one after the other
-// while people log in, by the rule of docs/guides/cluster.md. No login is lost.
+// TestUpgradeUnderLoad upgrades the packages of three members one at a time, as docs/guides/cluster.md describes,
+// while users log in. No login may be lost.
 func TestUpgradeUnderLoad(t *testing.T) {
 	var members []*system
 	var servers []string
@@ -182,12 +183,12 @@ limits: {minFreeDisk: 64MiB}
 	}
 	members[0].administer(t, 8081, "members", "--wait")
 	if time.Since(begun) > length {
-		t.Error("the load was over before the upgrade")
+		t.Error("the load ended before the upgrade finished")
 	}
 	err := load.Wait()
 	t.Logf("%s", &verdict)
 	if err != nil {
-		t.Errorf("promises were broken: %v", err)
+		t.Errorf("sojourn chaos reported violated guarantees: %v", err)
 	}
 	stillIn(t, 8083, token)
 }

@@ -1,6 +1,5 @@
-// Package install tests the packages where people install them: in a Debian of their own
-// that systemd runs. It needs root, debootstrap, systemd-nspawn and minutes: LONG=1 asks
-// for it.
+// Package install tests the packages in a fresh Debian container that runs systemd. The tests need root,
+// debootstrap and systemd-nspawn, and take minutes, so they run only with LONG=1.
 package install
 
 import (
@@ -22,11 +21,11 @@ const (
 	now    = "1.0.1"
 )
 
-// workshopVariable tells the process inside where the packages and the Debian are.
+// workshopVariable passes the directory with the packages and the Debian root file system to the child process.
 const workshopVariable = "INSTALL_WORKSHOP"
 
-// TestMain prepares what the tests need from outside, and runs them in a process with
-// mounts, a loopback network and process ids of its own: with it all that they start ends.
+// TestMain builds the packages and the Debian system, and then runs the tests in a child process with its own
+// mount, network and PID namespaces. When the child exits, so does every process that the tests started.
 func TestMain(m *testing.M) {
 	if os.Getenv("LONG") == "" {
 		fmt.Println("skipped: installs packages into a system of its own; LONG=1 asks for it")
@@ -43,7 +42,7 @@ func TestMain(m *testing.M) {
 }
 
 func outside() (err error) {
-	signal.Ignore(os.Interrupt) // the process inside hears it as well; who waits cleans up
+	signal.Ignore(os.Interrupt) // the child gets the interrupt too; this process stays to clean up
 	workshop, err := os.MkdirTemp("", "sojourn-install-")
 	if err != nil {
 		return err
@@ -63,11 +62,11 @@ func outside() (err error) {
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET | syscall.CLONE_NEWPID,
 		Pdeathsig:  syscall.SIGKILL,
 	}
-	runtime.LockOSThread() // Pdeathsig is about the thread
+	runtime.LockOSThread() // Pdeathsig fires when the parent thread exits
 	return child.Run()
 }
 
-// prepare builds the packages of two versions, and a Debian with what every Debian has.
+// prepare builds the packages of two versions, and a minimal Debian root file system.
 func prepare(workshop string) error {
 	var both errgroup.Group
 	both.Go(func() error {
@@ -84,7 +83,7 @@ func prepare(workshop string) error {
 	return both.Wait()
 }
 
-// build makes every form of the source as it is.
+// build builds all release artifacts from the current source.
 func build(version, folder string) error {
 	return quietly("go", "run", "..", "--clone", "../../..", "--version", version, "--out", folder)
 }

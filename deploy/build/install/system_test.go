@@ -12,8 +12,7 @@ import (
 	"time"
 )
 
-// system is a new Debian that systemd has started. All systems of a test share one
-// loopback network.
+// system is a fresh Debian container that runs systemd. All systems of a test share one loopback network.
 type system struct {
 	root   string
 	leader string // process id of its systemd
@@ -28,7 +27,7 @@ func newSystem(t *testing.T) *system {
 	}
 	mount(t, "overlay", root, "overlay", 0, fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", filepath.Join(os.Getenv(workshopVariable), "debian"), changes, work))
 
-	// Each has control groups of its own, in whichever hierarchies there are.
+	// Each system gets its own cgroup in every available hierarchy.
 	var groups []string
 	for _, hierarchy := range []string{"/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup"} {
 		if _, err := os.Stat(filepath.Join(hierarchy, "cgroup.procs")); err == nil {
@@ -91,7 +90,7 @@ func mount(t *testing.T, source, target, kind string, flags uintptr, data string
 	}
 }
 
-// run is what a command prints that the system's root gives.
+// run runs a command as root in the system, requires success, and returns the output.
 func (s *system) run(t *testing.T, command string, args ...string) string {
 	t.Helper()
 	out, err := s.try(command, args...)
@@ -108,18 +107,18 @@ func (s *system) try(command string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// built is the path of the one form of a release whose name is like pattern.
+// built returns the path of the only release artifact whose name matches pattern.
 func built(t *testing.T, pattern string) string {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(os.Getenv(workshopVariable), "dist", pattern))
 	must(t, err)
 	if len(found) != 1 {
-		t.Fatalf("%s: %v", pattern, found)
+		t.Fatalf("want exactly one artifact that matches %s, got %v", pattern, found)
 	}
 	return found[0]
 }
 
-// install gives the system the package of a version.
+// install installs the Debian package of a version.
 func (s *system) install(t *testing.T, version string) {
 	t.Helper()
 	text, err := os.ReadFile(built(t, "sojourn_"+version+"_*.deb"))
@@ -141,7 +140,7 @@ func (s *system) read(t *testing.T, path string) string {
 	return string(text)
 }
 
-// eventually waits until done says so; what it says else is shown when it never does.
+// eventually waits until done returns true. On a timeout, it reports the last state that done returned.
 func eventually(t *testing.T, what string, done func() (string, bool)) {
 	t.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
@@ -150,7 +149,7 @@ func eventually(t *testing.T, what string, done func() (string, bool)) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("never came true: %s\n%s", what, state)
+			t.Fatalf("timed out waiting until: %s\n%s", what, state)
 		}
 	}
 }

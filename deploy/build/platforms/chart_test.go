@@ -1,4 +1,4 @@
-// Package platforms tests what others start members by: the Helm chart and the compose file.
+// Package platforms tests the deployment files for container platforms: the Helm chart and the Compose file.
 package platforms
 
 import (
@@ -27,7 +27,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// objects are what the chart makes, decoded by Kubernetes' own types.
+// objects holds the chart's rendered resources, decoded into Kubernetes API types.
 type objects struct {
 	members    apps.StatefulSet
 	budget     policy.PodDisruptionBudget
@@ -37,7 +37,7 @@ type objects struct {
 	configMaps []core.ConfigMap
 }
 
-// kubernetes is a cluster that has this secret already, or none.
+// kubernetes is a fake Kubernetes cluster for Helm's lookup function. It contains at most one Secret.
 type kubernetes struct {
 	dynamic.NamespaceableResourceInterface
 	there *core.Secret
@@ -60,7 +60,7 @@ func (k kubernetes) Get(_ context.Context, name string, _ meta.GetOptions, _ ...
 	return &unstructured.Unstructured{Object: content}, err
 }
 
-// render makes the chart's objects. A member that Kubernetes does not know is an error.
+// render renders the chart. A field that Kubernetes does not define is an error.
 func render(t *testing.T, k kubernetes, values map[string]any) objects {
 	t.Helper()
 	chart, err := loader.Load("../../chart")
@@ -116,9 +116,9 @@ func (o *objects) read(t *testing.T, name, document string) {
 	case "rbac.authorization.k8s.io/v1 ClusterRoleBinding":
 		into = &rbac.ClusterRoleBinding{}
 	case " ":
-		return // a template that has nothing to say
+		return // the template rendered nothing
 	default:
-		t.Fatalf("%s has a %s %s", name, head.APIVersion, head.Kind)
+		t.Fatalf("%s has an unexpected resource: %s %s", name, head.APIVersion, head.Kind)
 	}
 	if err := yaml.UnmarshalStrict([]byte(document), into); err != nil {
 		t.Errorf("%s: %v\n%s", name, err, document)
@@ -139,7 +139,7 @@ func TestChart(t *testing.T) {
 	made := render(t, kubernetes{}, nil)
 	pod := made.members.Spec.Template
 	if *made.members.Spec.Replicas != 3 || made.budget.Spec.MaxUnavailable.IntValue() != 1 || len(made.services) != 2 {
-		t.Errorf("%d members, budget %v, %d services", *made.members.Spec.Replicas, made.budget.Spec.MaxUnavailable, len(made.services))
+		t.Errorf("%d replicas, maxUnavailable %v, %d services; want 3, 1 and 2", *made.members.Spec.Replicas, made.budget.Spec.MaxUnavailable, len(made.services))
 	}
 	for what, selector := range map[string]map[string]string{
 		"members":          made.members.Spec.Selector.MatchLabels,
@@ -156,7 +156,7 @@ func TestChart(t *testing.T) {
 	}
 	governs := func(s core.Service) bool { return s.Name == made.members.Spec.ServiceName }
 	if i := slices.IndexFunc(made.services, governs); i < 0 || made.services[i].Spec.ClusterIP != core.ClusterIPNone || !made.services[i].Spec.PublishNotReadyAddresses {
-		t.Errorf("members find each other by %q, which is no service for that", made.members.Spec.ServiceName)
+		t.Errorf("the StatefulSet's service %q must be headless and publish not-ready addresses", made.members.Spec.ServiceName)
 	}
 	container := pod.Spec.Containers[0]
 	mounts := map[string]bool{}
@@ -172,11 +172,11 @@ func TestChart(t *testing.T) {
 		}
 	}
 	if s := container.SecurityContext; !*s.ReadOnlyRootFilesystem || *s.AllowPrivilegeEscalation || !*pod.Spec.SecurityContext.RunAsNonRoot {
-		t.Error("members may do more than they need")
+		t.Error("want a read-only root file system, no privilege escalation and a non-root user")
 	}
 }
 
-// environment is what a member's container has, with $(SOJOURN_NAME) filled in.
+// environment returns the environment of a member's container, with $(SOJOURN_NAME) expanded.
 func environment(o objects, name string) map[string]string {
 	all := map[string]string{}
 	for _, e := range o.members.Spec.Template.Spec.Containers[0].Env {
@@ -197,13 +197,13 @@ func TestChartMembers(t *testing.T) {
 			t.Errorf("%d members: %v", replicas, made)
 		}
 		if want := "login-1.login-members.apps.svc.cluster.local:7946"; made["SOJOURN_CLUSTER_ADVERTISE"] != want {
-			t.Errorf("others reach a member at %q, want %q", made["SOJOURN_CLUSTER_ADVERTISE"], want)
+			t.Errorf("the advertised address is %q, want %q", made["SOJOURN_CLUSTER_ADVERTISE"], want)
 		}
 		accepted(t, made)
 	}
 }
 
-// TestChartSecret: it is made once, and an upgrade keeps it.
+// TestChartSecret checks that each installation generates its own cluster secret, and that an upgrade keeps it.
 func TestChartSecret(t *testing.T) {
 	first := render(t, kubernetes{}, nil).secret
 	raw, err := base64.StdEncoding.DecodeString(string(first.Data["secret"]))
@@ -215,18 +215,18 @@ func TestChartSecret(t *testing.T) {
 	}
 	upgraded := render(t, kubernetes{there: &first}, nil).secret
 	if string(upgraded.Data["secret"]) != string(first.Data["secret"]) {
-		t.Error("an upgrade makes another secret")
+		t.Error("an upgrade replaces the cluster secret")
 	}
 	own := render(t, kubernetes{}, map[string]any{"existingSecret": "mine"})
 	if own.secret.Name != "" || own.members.Spec.Template.Spec.Volumes[0].Secret.SecretName != "mine" {
-		t.Error("an operator's own secret is not taken")
+		t.Error("existingSecret is not used instead of a generated secret")
 	}
 }
 
-// TestChartAuthorities: members find those that an operator names.
+// TestChartAuthorities checks that custom CA certificates are mounted at the path in SOJOURN_CA.
 func TestChartAuthorities(t *testing.T) {
 	if made := environment(render(t, kubernetes{}, nil), "login-0"); made["SOJOURN_CA"] != "" {
-		t.Errorf("without any: %s", made["SOJOURN_CA"])
+		t.Errorf("without custom CA certificates, SOJOURN_CA is %s, want it unset", made["SOJOURN_CA"])
 	}
 	own := render(t, kubernetes{}, map[string]any{"authorities": "company"})
 	pod := own.members.Spec.Template.Spec
@@ -234,12 +234,11 @@ func TestChartAuthorities(t *testing.T) {
 	if volume < 0 || !slices.ContainsFunc(pod.Containers[0].VolumeMounts, func(m core.VolumeMount) bool {
 		return m.Name == pod.Volumes[volume].Name && m.MountPath+"/ca.crt" == environment(own, "login-0")["SOJOURN_CA"]
 	}) {
-		t.Errorf("the members look at %q, with %+v", environment(own, "login-0")["SOJOURN_CA"], pod.Containers[0].VolumeMounts)
+		t.Errorf("SOJOURN_CA is %q, but the ConfigMap is not mounted there: %+v", environment(own, "login-0")["SOJOURN_CA"], pod.Containers[0].VolumeMounts)
 	}
 }
 
-// TestChartLeave: what Kubernetes runs before it stops a member succeeds when no other is
-// missing.
+// TestChartLeave checks that the preStop hook succeeds when no other member is down.
 func TestChartLeave(t *testing.T) {
 	hook := render(t, kubernetes{}, nil).members.Spec.Template.Spec.Containers[0].Lifecycle.PreStop.Exec.Command
 	address, secret := serve(t)

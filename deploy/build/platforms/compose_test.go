@@ -17,7 +17,7 @@ func TestCompose(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(project.Services) != 3 {
-		t.Errorf("%d members", len(project.Services))
+		t.Errorf("the Compose file has %d services, want 3", len(project.Services))
 	}
 	for name, member := range project.Services {
 		environment := map[string]string{}
@@ -25,7 +25,7 @@ func TestCompose(t *testing.T) {
 			environment[key] = *value
 		}
 		if environment["SOJOURN_CLUSTER_ADVERTISE"] != name+":7946" || member.Hostname != name || !member.ReadOnly {
-			t.Errorf("%s is called %s, and others reach it at %s", name, member.Hostname, environment["SOJOURN_CLUSTER_ADVERTISE"])
+			t.Errorf("service %s has the host name %s and advertises %s; want its own name for both, and a read-only file system", name, member.Hostname, environment["SOJOURN_CLUSTER_ADVERTISE"])
 		}
 		accepted(t, environment)
 	}

@@ -12,11 +12,11 @@ import (
 	"testing"
 )
 
-// TestPods: members with the chart's environment find each other as pods do, by names whose
-// addresses change whenever one is replaced. An upgrade is done as Kubernetes does it.
+// TestPods runs members with the chart's environment. Like pods, they find each other by DNS names whose IP
+// addresses change whenever a pod is replaced. The test performs a rolling update as Kubernetes does.
 func TestPods(t *testing.T) {
 	if os.Getenv("LONG") == "" {
-		t.Skip("makes a network of hosts, which needs root; LONG=1 asks for it")
+		t.Skip("needs root to create network namespaces; set LONG=1 to run it")
 	}
 	if os.Getpid() == 1 {
 		testPods(t)
@@ -47,7 +47,7 @@ func testPods(t *testing.T) {
 		n.start(t, i)
 	}
 	n.leave(t, 0)
-	for _, pod := range n.pods { // a cluster without power
+	for _, pod := range n.pods { // simulate a power failure
 		must(t, pod.Process.Kill())
 		_ = pod.Wait()
 	}
@@ -97,13 +97,13 @@ func (n *network) stop(t *testing.T, pods ...int) {
 	}
 }
 
-// network has a host for each pod, and the names that Kubernetes would give them.
+// network has a network namespace for each pod, and the DNS names that Kubernetes would assign.
 type network struct {
 	dir       string
 	made      objects
 	pods      []*exec.Cmd
 	addresses []string
-	given     int // addresses so far
+	given     int // the number of IP addresses assigned so far
 }
 
 func newNetwork(t *testing.T) *network {
@@ -123,7 +123,7 @@ func newNetwork(t *testing.T) *network {
 
 func (n *network) file(name string) string { return filepath.Join(n.dir, name) }
 
-// place gives a pod a new host, at an address that nobody had.
+// place gives a pod a new network namespace, with an IP address that has not been used before.
 func (n *network) place(t *testing.T, i int) {
 	t.Helper()
 	n.given++
@@ -146,7 +146,7 @@ func (n *network) place(t *testing.T, i int) {
 	must(t, os.WriteFile(n.file("hosts"), []byte(names.String()), 0o644))
 }
 
-// command runs the program in a pod, with the environment of its container.
+// command returns a command that runs the binary in a pod, with the environment of its container.
 func (n *network) command(i int, args ...string) *exec.Cmd {
 	host := "host" + strings.TrimPrefix(n.addresses[i], "10.77.0.")
 	cmd := exec.Command("ip", append([]string{"netns", "exec", host, os.Getenv(programVariable)}, args...)...)
@@ -166,7 +166,7 @@ func (n *network) start(t *testing.T, i int) {
 	must(t, n.pods[i].Start())
 }
 
-// leave runs what Kubernetes runs in a pod before it stops it.
+// leave runs the preStop hook in a pod, and requires that it lists all members as alive.
 func (n *network) leave(t *testing.T, i int) {
 	t.Helper()
 	hook := n.made.members.Spec.Template.Spec.Containers[0].Lifecycle.PreStop.Exec.Command

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// workshop is where the program is built.
+// workshop is the temporary directory in which the binary is built.
 var workshop string
 
 func TestMain(m *testing.M) {
@@ -71,7 +71,7 @@ func serve(t *testing.T) (address, secret string) {
 	}
 }
 
-// accepted: a member starts with this environment, and whatever the image says.
+// accepted requires that "config check" accepts this environment, plus a data directory as the image sets one.
 func accepted(t *testing.T, environment map[string]string) {
 	t.Helper()
 	program, err := program()
