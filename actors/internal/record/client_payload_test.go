@@ -8,8 +8,7 @@ import (
 	"sojourn/actors/journey"
 )
 
-// TestDecodeCarried: what a reference holds is read as it was written, and
-// nothing else is.
+// TestDecodeCarried: a client payload survives a round trip, and malformed payloads are rejected.
 func TestDecodeCarried(t *testing.T) {
 	want := ClientPayload{register.ReplicaSet{"a", "b"}, []byte("state")}
 	raw := want.Encode()

@@ -30,14 +30,14 @@ func FuzzDecode(f *testing.F) {
 		}
 		again, err := Encode(m)
 		if err != nil {
-			t.Fatalf("what was read cannot be written: %v", err)
+			t.Fatalf("cannot encode a decoded message: %v", err)
 		}
 		same, err := Decode(again)
 		if err != nil {
-			t.Fatalf("what was written cannot be read: %v", err)
+			t.Fatalf("cannot decode an encoded message: %v", err)
 		}
 		if twice, err := Encode(same); err != nil || !bytes.Equal(twice, again) {
-			t.Fatalf("two encodings: %x and %x, %v", again, twice, err)
+			t.Fatalf("a round trip changed the encoding from %x to %x, %v", again, twice, err)
 		}
 	})
 }
@@ -65,15 +65,15 @@ func FuzzDecodeAnswer(f *testing.F) {
 			return
 		}
 		if a.Err == nil && a.Promised == nil && a.Accepted == nil && a.Stats == nil && a.LoginFilter == nil && a.CanSubstitute == nil && a.Reply.Ref.Step == 0 && len(raw) < 10 {
-			t.Fatalf("a reply of %d bytes", len(raw))
+			t.Fatalf("only %d bytes were decoded as a reply, want at least 10", len(raw))
 		}
 		again := a.Encode()
 		same, err := DecodeResponse(again)
 		if err != nil {
-			t.Fatalf("what was written cannot be read: %v", err)
+			t.Fatalf("cannot decode an encoded response: %v", err)
 		}
 		if twice := same.Encode(); !bytes.Equal(twice, again) {
-			t.Fatalf("two encodings: %x and %x", again, twice)
+			t.Fatalf("a round trip changed the encoding from %x to %x", again, twice)
 		}
 	})
 }

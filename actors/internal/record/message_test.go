@@ -24,14 +24,13 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// filled is a value of T in which every field has a value of its own; paths
-// names them all.
+// filled returns a T in which every field has a distinct value, and the paths of those fields.
 func filled[T any](t *testing.T) (v T, paths []string) {
 	t.Helper()
 	n := 0
 	var fill func(v reflect.Value, path string)
 	fill = func(v reflect.Value, path string) {
-		if !v.CanSet() { // a type's own
+		if !v.CanSet() { // unexported field
 			return
 		}
 		n++
@@ -91,13 +90,12 @@ func filled[T any](t *testing.T) (v T, paths []string) {
 	return v, paths
 }
 
-// TestEveryFieldCrosses: a message in which every field is set comes back the
-// same. A field that is added to a request or reply and forgotten here would
-// make members answer differently.
+// TestEveryFieldCrosses: a message with every field set survives a round trip. If a new field of a request or
+// reply were not encoded, forwarded requests would behave differently from local ones.
 func TestEveryFieldCrosses(t *testing.T) {
 	start, paths := filled[ForwardedStart](t)
-	start.Request.Username, start.Request.Password, start.Request.Answers = nil, nil, nil // stay where they arrived
-	start.Request.Goal = nil                                                              // has become a tree there
+	start.Request.Username, start.Request.Password, start.Request.Answers = nil, nil, nil // never forwarded
+	start.Request.Goal = nil                                                              // resolved to a tree before forwarding
 	crosses(t, &start)
 	advance, more := filled[ForwardedStep](t)
 	advance.Request.RepeatPrompt = false // such a request is never forwarded
@@ -116,8 +114,8 @@ func TestEveryFieldCrosses(t *testing.T) {
 	}
 }
 
-// TestEveryFieldIsKept: a journey waits with all that outlasts a reply, in either form. Later
-// releases read what this one writes: the sum is of bytes that may not change.
+// TestEveryFieldIsKept: every field of a login's state that is needed between requests survives a round trip, in
+// each format. The checksums must not change, because later releases read what this one writes.
 func TestEveryFieldIsKept(t *testing.T) {
 	want, _ := filled[journey.State](t)
 	want.Values.Transient, want.Transaction.Data = nil, nil
@@ -137,12 +135,12 @@ func TestEveryFieldIsKept(t *testing.T) {
 			t.Errorf("a state of format %d came back as\n%+v, %v\nwant\n%+v", format, got, err, kept)
 		}
 		if sum := fmt.Sprintf("%x", sha256.Sum256(raw))[:16]; wantSum != "" && sum != wantSum {
-			t.Errorf("a state of format %d is written otherwise: %s", format, sum)
+			t.Errorf("the encoding of state format %d has changed: its checksum is %s", format, sum)
 		}
 	}
 }
 
-// TestRecordsCross: what replicas say to each other comes back the same.
+// TestRecordsCross: replication messages survive a round trip, and malformed ones are rejected.
 func TestRecordsCross(t *testing.T) {
 	epoch := register.Epoch{Counter: 7, Member: "0123456789abcdef0123456789abcdef"}
 	for _, m := range []Message{
@@ -194,7 +192,7 @@ func TestRecordsCross(t *testing.T) {
 	}
 }
 
-// TestNothingIsSomething: nil and empty are told apart, as nodes do.
+// TestNothingIsSomething: the encoding distinguishes nil from empty, because nodes do.
 func TestNothingIsSomething(t *testing.T) {
 	crosses(t, &ForwardedStart{})
 	crosses(t, &ForwardedStep{})
@@ -226,8 +224,7 @@ func crosses(t *testing.T, m Message) {
 	}
 }
 
-// TestValues: the types of values stay what they are, so that a client reads
-// the same from every member.
+// TestValues: values keep their types in a round trip, so that a client gets the same response from every member.
 func TestValues(t *testing.T) {
 	all := []any{
 		nil, true, false, "", "text", 0.5, -1.0, 7, -7,
@@ -278,8 +275,8 @@ func TestTooDeepOrTooLarge(t *testing.T) {
 	}
 }
 
-// TestErrorsCross: every error of package journey's list is itself again at the
-// member that asked, with its text and data; what is added to it stays.
+// TestErrorsCross: each known error keeps its identity, text and data when it is sent to another member, even if
+// it is wrapped.
 func TestErrorsCross(t *testing.T) {
 	for name, err := range map[string]error{
 		"ErrGone":        journey.ErrGone,
@@ -304,7 +301,7 @@ func TestErrorsCross(t *testing.T) {
 			}
 			for _, s := range sentinelErrors() {
 				if got := crossing(t, err); !errors.Is(err, s.err) && errors.Is(got, s.err) {
-					t.Errorf("became %v as well", s.err)
+					t.Errorf("the decoded error also matches %v", s.err)
 				}
 			}
 		})
@@ -342,7 +339,7 @@ func TestErrorsCross(t *testing.T) {
 			t.Errorf("came back as %v", err)
 		}
 		if got := crossing(t, errors.New(strings.Repeat("é", maxErrorBytes))); len(got.Error()) > maxErrorBytes {
-			t.Errorf("a text of %d bytes crossed", len(got.Error()))
+			t.Errorf("the decoded error text has %d bytes, want at most maxErrorBytes", len(got.Error()))
 		}
 	})
 }
@@ -374,7 +371,7 @@ func TestDecodeRefuses(t *testing.T) {
 		}
 	}
 	if _, err := DecodeResponse(good); !errors.Is(err, ErrMalformed) {
-		t.Errorf("a message as answer: %v", err)
+		t.Errorf("decoding a request as a response: got %v, want ErrMalformed", err)
 	}
 	if _, err := Decode([]byte{2, kindStep}); !errors.As(err, &version) || version.Version != 2 {
 		t.Errorf("version 2: %v", err)
@@ -384,7 +381,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-// TestGolden holds the formats as other versions of this program know them.
+// TestGolden pins the wire formats, which other releases depend on.
 func TestGolden(t *testing.T) {
 	at := time.Unix(1_700_000_000, 5).UTC()
 	id := journey.ID{0: 0xaa, 15: 0xbb}
@@ -470,7 +467,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestMessagesRedact: no way of printing shows what a client sent.
+// TestMessagesRedact: formatting or logging a message never reveals client input.
 func TestMessagesRedact(t *testing.T) {
 	const secret = "pass word"
 	resume := &ForwardedStep{Request: journey.ResumeRequest{Answers: []callback.Answer{{Type: callback.Password, Values: []any{secret}}}}}
@@ -484,6 +481,6 @@ func TestMessagesRedact(t *testing.T) {
 		log.Info("said", "message", v)
 	}
 	if strings.Contains(out.String(), secret) || !strings.Contains(out.String(), redact.Mark) {
-		t.Errorf("printed: %s", out.String())
+		t.Errorf("the output is not redacted: %s", out.String())
 	}
 }

@@ -13,12 +13,11 @@ import (
 	"sojourn/actors/journey"
 )
 
-// rewrite makes testdata/release1.txt anew. It is for the first release's own tree:
+// rewrite regenerates testdata/release1.txt. Use it only in a checkout of the first release:
 // cmd/internal/e2e/testdata/release1/README.md has the commands.
 var rewrite = flag.Bool("rewrite", false, "write the first release's messages into testdata")
 
-// TestFirstRelease: what members of the first release say to each other about
-// journeys is read, and what is read is written as the same bytes.
+// TestFirstRelease: the first release's messages can be decoded, and encode to the same bytes again.
 func TestFirstRelease(t *testing.T) {
 	const file = "testdata/release1.txt"
 	if *rewrite {
@@ -41,7 +40,7 @@ func TestFirstRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 		if again, err := rewritten(name, data); err != nil || string(again) != string(data) {
-			t.Errorf("%s is written as\n%x, %v, and was\n%x", name, again, err, data)
+			t.Errorf("%s is encoded again as\n%x, %v; want\n%x", name, again, err, data)
 		}
 	}
 	if n < 12 {
@@ -49,8 +48,8 @@ func TestFirstRelease(t *testing.T) {
 	}
 }
 
-// said is one message and one answer of each kind, with a value in each field. What
-// that release says to members before it alone is not among them.
+// said returns one encoded request and response of each kind, with every field set. It omits the messages that the
+// first release sends only to older members.
 func said(t *testing.T) []byte {
 	t.Helper()
 	var b strings.Builder
@@ -89,7 +88,7 @@ func said(t *testing.T) []byte {
 	return []byte(b.String())
 }
 
-// rewritten is a message as it is written after it was read.
+// rewritten decodes a message and encodes it again.
 func rewritten(name string, data []byte) ([]byte, error) {
 	if strings.HasPrefix(name, "answer") {
 		a, err := DecodeResponse(data)

@@ -36,7 +36,7 @@ func TestBodyRoundTrip(t *testing.T) {
 				t.Errorf("kind %v", KindOf(raw))
 			}
 			if !b.Kind.IsFinal() {
-				return // the state is the rest
+				return // the state is the rest of the body, so any length is valid
 			}
 			for _, bad := range [][]byte{raw[:len(raw)-1], append(bytes.Clone(raw), 0)} {
 				if got, err := DecodeStatus(bad); err == nil {
@@ -47,8 +47,7 @@ func TestBodyRoundTrip(t *testing.T) {
 	}
 }
 
-// TestGoldenGuard holds the body of a journey that its client carries, as members
-// of other releases know it.
+// TestGoldenGuard pins the encoding of a client-side login's guard record, which other releases depend on.
 func TestGoldenGuard(t *testing.T) {
 	b := Status{
 		Kind: Waiting, Step: 300, Digest: Digest{1}, Expires: time.Unix(0, 5), ReplicaCount: 3,

@@ -45,7 +45,7 @@ func TestSets(t *testing.T) {
 		"none and absent": {nil, ReplicaSet{}, true},
 	} {
 		if c.a.SameMembers(c.b) != c.same || c.b.SameMembers(c.a) != c.same {
-			t.Errorf("%s: not %v", name, c.same)
+			t.Errorf("%s: SameMembers does not return %v in both directions", name, c.same)
 		}
 	}
 }
@@ -108,45 +108,45 @@ func max2(a, b Epoch) Epoch {
 	return a
 }
 
-// TestOneWriter: a record that a member writes follows the one it has, so two
-// goroutines that drew up the next one at a time cannot both write it.
+// TestOneWriter: a member can propose only the successor of its current record, so of two goroutines that build
+// the next record concurrently, only one can write it.
 func TestOneWriter(t *testing.T) {
 	s, e, ok := Acceptor{}.PromiseInitialEpoch("a")
 	if !ok || e != InitialEpoch("a") {
 		t.Fatalf("begin: %v, %v", e, ok)
 	}
 	if _, _, ok := s.PromiseInitialEpoch("a"); ok {
-		t.Error("a journey was begun twice")
+		t.Error("the initial epoch was promised twice")
 	}
 	first, twin := FirstRecord(e, ReplicaSet{"a"}, ReplicaSet{"a", "b"}), FirstRecord(e, ReplicaSet{"a"}, ReplicaSet{"a"})
 	first.Body, twin.Body = []byte("first"), []byte("twin")
 	if s.IsLeader("a") {
-		t.Error("leads before anything is written")
+		t.Error("the member is the leader before it has written a record")
 	}
 	s, a := s.Propose(first)
 	if !a.OK || !s.IsLeader("a") || s.IsLeader("b") {
 		t.Fatalf("the first record: %v, %v", a, s)
 	}
 	if got, a := s.Propose(twin); a.OK || got != s {
-		t.Error("two first records")
+		t.Error("two different first records were accepted")
 	}
 	two, other := first.Next(e), first.Next(e)
 	s, a = s.Propose(two)
 	if _, b := s.Propose(other); !a.OK || b.OK {
-		t.Errorf("the next: %v and %v", a, b)
+		t.Errorf("two proposals for the next record got %v and %v, want only the first accepted", a, b)
 	}
-	// Adopted: what was found may be of any number.
+	// After a takeover, the adopted record may have any sequence number.
 	s, e = s.PromiseNextEpoch("a", Epoch{7, "b"})
 	if e != (Epoch{8, "a"}) || s.IsLeader("a") {
-		t.Fatalf("campaign: %v, %v", e, s)
+		t.Fatalf("PromiseNextEpoch: got %v, %v; want epoch 8 and no leadership yet", e, s)
 	}
 	if _, a := s.Propose(two.Next(two.Epoch)); a.OK {
-		t.Error("a record under the epoch before")
+		t.Error("a record with the previous epoch was accepted")
 	}
 	found := &Record{Epoch: Epoch{7, "b"}, Seq: 40, Body: []byte("found")}
 	s, a = s.Propose(found.Next(e))
 	if !a.OK || !s.IsLeader("a") || s.Record.Seq != 41 {
-		t.Errorf("adopted: %v, %v", a, s)
+		t.Errorf("proposing after the adopted record: got %v, %v; want leadership at sequence number 41", a, s)
 	}
 }
 
@@ -178,11 +178,11 @@ func TestChangesOfASet(t *testing.T) {
 		t.Errorf("members %v and %v", amid.Members(), r.Members())
 	}
 	if r.Seq != 4 || r.PrevReplicas != nil || r.IsStub() {
-		t.Errorf("the record before was changed: %v", r)
+		t.Errorf("the original record was modified: %v", r)
 	}
 }
 
-// TestNoBodyIsPrinted: it holds what a user has answered.
+// TestNoBodyIsPrinted: formatting or logging a record never reveals its body, which contains the user's answers.
 func TestNoBodyIsPrinted(t *testing.T) {
 	r := &Record{Epoch: Epoch{3, "a"}, Replicas: ReplicaSet{"a"}, Body: []byte("hunter2")}
 	var log strings.Builder
@@ -197,7 +197,7 @@ func TestNoBodyIsPrinted(t *testing.T) {
 	}
 }
 
-// TestQuorums compares with counting, for sets of every size.
+// TestQuorums compares the quorum logic with simple counting, for replica sets of every size.
 func TestQuorums(t *testing.T) {
 	names := ReplicaSet{"a", "b", "c", "d", "e", "f"}
 	rapid.Check(t, func(t *rapid.T) {
@@ -213,7 +213,7 @@ func TestQuorums(t *testing.T) {
 					n++
 				}
 			}
-			return slices.ContainsFunc(set, have) && 2*n > len(set) // not of the dead alone
+			return slices.ContainsFunc(set, have) && 2*n > len(set) // exited members alone are no quorum
 		}
 		both := func(have func(placement.MemberID) bool) bool {
 			return count(r.Replicas, have) && (len(r.PrevReplicas) == 0 || count(r.PrevReplicas, have))
@@ -233,10 +233,10 @@ func TestQuorums(t *testing.T) {
 		}
 		possible := func(m placement.MemberID) bool { return yes.Has(m) || !no.Has(m) }
 		if got, want := n.CannotCommit(), !both(possible); got != want {
-			t.Fatalf("hopeless %v, want %v", got, want)
+			t.Fatalf("CannotCommit is %v, want %v", got, want)
 		}
 		if _, fenced := n.Fenced(); fenced {
-			t.Fatal("fenced by nobody")
+			t.Fatal("the round is fenced although no member reported a higher epoch")
 		}
 	})
 }
@@ -247,10 +247,10 @@ func TestFencedRound(t *testing.T) {
 	n.AddResponse("a", AcceptResponse{OK: true, Epoch: r.Epoch})
 	n.AddResponse("b", AcceptResponse{Epoch: Epoch{5, "x"}})
 	if e, fenced := n.Fenced(); !fenced || e != (Epoch{5, "x"}) || n.Committed() || n.CannotCommit() {
-		t.Errorf("after one refusal: %v, %v, committed %v, hopeless %v", e, fenced, n.Committed(), n.CannotCommit())
+		t.Errorf("after one rejection: epoch %v, fenced %v, Committed %v, CannotCommit %v; want fenced by epoch 5 and undecided", e, fenced, n.Committed(), n.CannotCommit())
 	}
 	n.AddResponse("c", AcceptResponse{Epoch: Epoch{4, "x"}})
 	if e, _ := n.Fenced(); e != (Epoch{5, "x"}) || !n.CannotCommit() {
-		t.Errorf("after two: %v, hopeless %v", e, n.CannotCommit())
+		t.Errorf("after two rejections: epoch %v, CannotCommit %v; want epoch 5 and true", e, n.CannotCommit())
 	}
 }

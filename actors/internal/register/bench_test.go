@@ -40,12 +40,12 @@ func BenchmarkQuorum(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if !IsQuorum(r, func(m placement.MemberID) bool { return m != alpha }, nil) {
-			b.Fatal("none")
+			b.Fatal("no quorum")
 		}
 	}
 }
 
-// BenchmarkRound is what a leader counts for one step.
+// BenchmarkRound measures a leader's vote counting for one step.
 func BenchmarkRound(b *testing.B) {
 	r := benchRecord()
 	yes := AcceptResponse{OK: true, Epoch: r.Epoch}
@@ -67,7 +67,7 @@ func BenchmarkEncode(b *testing.B) {
 	}
 }
 
-// BenchmarkReadRecord is what a replica does with a step's record.
+// BenchmarkReadRecord measures how long a replica takes to decode a step's record.
 func BenchmarkReadRecord(b *testing.B) {
 	raw := benchRecord().Encode()
 	known := map[string]placement.MemberID{}

@@ -19,7 +19,7 @@ const (
 	beta  = placement.MemberID("f0f1f2f3f4f5f6f7f8f9fafbfcfdfeff")
 )
 
-// TestGolden fixes the format: members of other versions read it.
+// TestGolden pins the record format, which other releases depend on.
 func TestGolden(t *testing.T) {
 	for name, c := range map[string]struct {
 		record *Record
@@ -34,7 +34,7 @@ func TestGolden(t *testing.T) {
 				"ac02" + "01" + string(alpha) + // epoch
 				"07" + // seq
 				"03" + "01" + string(alpha) + "01" + string(beta) + "03" + "63" + // replicas
-				"01" + "01" + string(beta) + // before
+				"01" + "01" + string(beta) + // previous replicas
 				"80c49fd50c" + // expires
 				"05" + "73746570", // body
 		},
@@ -101,7 +101,7 @@ func TestRefused(t *testing.T) {
 	var back ReplicaSet
 	many = many[:MaxSetSize]
 	if err := read(written(passed(&many)), passed(&back)); err != nil || len(back) != MaxSetSize {
-		t.Errorf("a set of the greatest size: %d, %v", len(back), err)
+		t.Errorf("a set of the maximum size was decoded with %d members, %v", len(back), err)
 	}
 }
 
@@ -158,8 +158,7 @@ func TestEveryRecordComesBack(t *testing.T) {
 	})
 }
 
-// TestReadWithoutCopies: bodies are the bytes that were read, and all records
-// share the ids of their members.
+// TestReadWithoutCopies: a decoded body aliases the input, and records share interned member IDs.
 func TestReadWithoutCopies(t *testing.T) {
 	r := &Record{Epoch: Epoch{3, alpha}, Seq: 7, Replicas: ReplicaSet{alpha, beta, "c"}, PrevReplicas: ReplicaSet{"c"}, Body: []byte("step")}
 	raw := r.Encode()
@@ -184,10 +183,10 @@ func TestReadWithoutCopies(t *testing.T) {
 		}
 	}
 	if asked != 3 {
-		t.Errorf("%d ids were made for three members", asked)
+		t.Errorf("%d IDs were allocated for three members, want 3", asked)
 	}
 	if _, err := DecodeRecord(append(raw, 0), names); !errors.Is(err, ErrMalformed) {
-		t.Errorf("with a byte behind it: %v", err)
+		t.Errorf("with a trailing byte: got %v, want ErrMalformed", err)
 	}
 	for name, encoded := range map[string]string{"nothing": "", "no member": "\x00", "cut": "\x01abc", "too long": "\x03abc"} {
 		if id := DecodeMemberID([]byte(encoded)); id != "" {
@@ -196,7 +195,7 @@ func TestReadWithoutCopies(t *testing.T) {
 	}
 }
 
-// FuzzReadRecord: no bytes do harm, and a record has one form.
+// FuzzReadRecord: decoding never panics, and each record has only one encoding.
 func FuzzReadRecord(f *testing.F) {
 	f.Add((&Record{Epoch: Epoch{300, alpha}, Seq: 7, Replicas: ReplicaSet{alpha, beta, "c"}, PrevReplicas: ReplicaSet{beta}, Expires: -5, Body: []byte("step")}).Encode())
 	f.Add((&Record{Epoch: Epoch{1, beta}, Seq: 1, Replicas: ReplicaSet{beta}}).Encode())
@@ -206,12 +205,12 @@ func FuzzReadRecord(f *testing.F) {
 			return
 		}
 		if again := r.Encode(); !bytes.Equal(again, raw) {
-			t.Errorf("%x was read as %v, which is %x", raw, r, again)
+			t.Errorf("%x was decoded as %v, which encodes as %x", raw, r, again)
 		}
 		for _, set := range []ReplicaSet{r.Replicas, r.PrevReplicas} {
 			for i, m := range set {
 				if m == "" || set[:i].Has(m) {
-					t.Errorf("%q stands in %q", m, set)
+					t.Errorf("member %q is empty or duplicated in %q", m, set)
 				}
 			}
 		}

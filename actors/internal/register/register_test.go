@@ -9,7 +9,7 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// history walks once, and then lets the members come to rest.
+// history runs one random simulation, then lets it settle without faults, and returns the first violation.
 func history(pick func(n int) int, r rules) error {
 	w := newWalk(pick, r)
 	for range 400 {
@@ -25,9 +25,8 @@ func seeded(seed uint64) func(n int) int {
 	return rand.New(rand.NewPCG(seed, 0)).IntN
 }
 
-// TestOneHistory: whatever the network does to the messages, whoever ends,
-// suspects others, takes over or moves the journey, what is decided is one
-// history, and in calm the journey goes on if enough of it is left.
+// TestOneHistory: the committed records form a single history, despite network faults, exits, false suspicions,
+// takeovers and replica set changes. Once the faults stop, the login continues if a quorum survives.
 func TestOneHistory(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		pick := func(n int) int { return rapid.IntRange(0, n-1).Draw(rt, "pick") }
@@ -37,12 +36,12 @@ func TestOneHistory(t *testing.T) {
 	})
 }
 
-// runs is how many seeded walks the sound rules must stand; a mutant has to be
-// caught in as many.
+// runs is the number of seeded simulations that the correct rules must pass, and within which each mutant must be
+// caught.
 const runs = 5_000
 
-// TestManyHistories is TestOneHistory with evenly drawn choices, which go
-// deeper than those that are drawn to be shrunk.
+// TestManyHistories is TestOneHistory with uniformly random choices, which reach deeper states than rapid's
+// choices, which are biased for shrinking.
 func TestManyHistories(t *testing.T) {
 	for seed := range uint64(runs) {
 		if err := history(seeded(seed), sound()); err != nil {
@@ -51,7 +50,7 @@ func TestManyHistories(t *testing.T) {
 	}
 }
 
-// TestMutants breaks one rule at a time and expects the same walks to tell.
+// TestMutants breaks one protocol rule at a time, and checks that the same simulations detect it.
 func TestMutants(t *testing.T) {
 	for name, mutate := range map[string]func(*rules){
 		"no epoch check in accept": func(r *rules) {
@@ -117,24 +116,24 @@ func TestMutants(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("not caught in %d walks", runs)
+			t.Errorf("the mutant was not caught in %d simulations", runs)
 		})
 	}
 }
 
-// TestWhyAChangeIsSettled: one member is replaced, then another ends. With the
-// second write the journey is still there.
+// TestWhyAChangeIsSettled: one replica is replaced, and then another exits. The login keeps its quorum only
+// because of the second write of the replica set change.
 func TestWhyAChangeIsSettled(t *testing.T) {
 	joint := BeginChange(&Record{Epoch: InitialEpoch("a"), Seq: 1, Replicas: ReplicaSet{"a", "b", "c"}, Body: []byte("x")}, ReplicaSet{"a", "b", "d"})
-	living := ReplicaSet{"a", "b", "d"} // c has ended
+	living := ReplicaSet{"a", "b", "d"} // c has exited
 	if !IsQuorum(joint, living.Has, nil) {
 		t.Fatal("the change cannot be committed")
 	}
-	living = ReplicaSet{"a", "d"} // and now b
+	living = ReplicaSet{"a", "d"} // b has exited too
 	if IsQuorum(joint, living.Has, nil) {
-		t.Error("before the second write it would be available: the write is not needed")
+		t.Error("the joint record still has a quorum, so the second write would be unnecessary")
 	}
 	if !IsQuorum(SettleChange(joint), living.Has, nil) {
-		t.Error("after the second write it is not available")
+		t.Error("the settled record has no quorum")
 	}
 }

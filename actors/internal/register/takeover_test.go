@@ -8,8 +8,8 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// script is a take-over by "s" under epoch 9 in words: what is heard, and after
-// each the members that are asked and the state.
+// script describes a takeover by member "s" with epoch 9. Each line has a response and, after ">", the members
+// that must be contacted next and the expected state.
 type script struct {
 	first, candidates, dead ReplicaSet
 	lines                   []string
@@ -173,7 +173,7 @@ func TestRepair(t *testing.T) {
 	for name, c := range map[string]struct {
 		replicas, prev, want   ReplicaSet
 		absent, dead, draining ReplicaSet
-		by                     placement.MemberID // who acts; empty: nobody
+		by                     placement.MemberID // the expected repairer, or empty for none
 	}{
 		"all is well":                                {replicas, nil, replicas, nil, nil, nil, ""},
 		"a newcomer ranks before all":                {replicas, nil, ReplicaSet{"d", "a", "b"}, nil, nil, nil, ""},
@@ -208,18 +208,18 @@ func TestRepair(t *testing.T) {
 			r := &Record{Epoch: Epoch{3, "a"}, Seq: 2, Replicas: c.replicas, PrevReplicas: c.prev, Body: []byte("x")}
 			for _, m := range (ReplicaSet{"a", "b", "c", "d", "e"}) {
 				if got, want := NeedsRepair(r, standing, c.want) && ChooseRepairer(r, standing) == m, m == c.by; got != want {
-					t.Errorf("%s acts: %v, want %v", m, got, want)
+					t.Errorf("%s repairs the login: got %v, want %v", m, got, want)
 				}
 				if NeedsRepair(r.WithoutBody(), standing, c.want) || NeedsRepair(nil, standing, c.want) {
-					t.Errorf("%s acts on a stub, or on nothing", m)
+					t.Errorf("%s would repair a stub or a nil record", m)
 				}
 			}
 		})
 	}
 }
 
-// NewSearch asks for a journey that was begun, of which self knows nothing:
-// candidates are all that may have heard of it.
+// NewSearch starts a takeover of an existing login for which self has no record. The candidates are all members
+// that may have one.
 func NewSearch(self placement.MemberID, epoch Epoch, candidates ReplicaSet, dead func(placement.MemberID) bool) *Takeover {
 	t := NewTakeover(self, epoch, nil, dead)
 	t.SetCandidates(candidates)

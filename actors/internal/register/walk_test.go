@@ -9,19 +9,19 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// rules are what the members of a walk go by. A mutant has one of them broken.
+// rules are the protocol rules that the simulated members follow. A mutant breaks one of them.
 type rules struct {
 	campaign func(Acceptor, placement.MemberID) (Acceptor, Epoch)
 	accept   func(Acceptor, *Record) (Acceptor, AcceptResponse)
 	change   func(*Record, ReplicaSet) *Record
-	settle   func(*Record, bool) *Record      // nil: not now
-	leave    func(Acceptor, *Record) Acceptor // a stub has come
+	settle   func(*Record, bool) *Record      // returns nil if the change cannot be settled now
+	leave    func(Acceptor, *Record) Acceptor // handles a received stub
 	adopt    func(Outcome, []*Record) *Record
-	// nothing says whether a search that ended so says that there is none.
+	// nothing reports whether a search that ends in this state concludes that the login does not exist.
 	nothing   func(TakeoverState) bool
-	early     bool // stubs are told before the settled record is committed
-	suspicion bool // who is suspected counts as dead
-	late      bool // a death that is learnt counts for what was asked before
+	early     bool // stubs are sent before the settled record is committed
+	suspicion bool // a suspected member counts as exited
+	late      bool // a newly learned exit also counts for a round that began earlier
 }
 
 func sound() rules {
@@ -44,39 +44,39 @@ func sound() rules {
 	}
 }
 
-// process is one member: its slot, and what it is about.
+// process is one simulated member: its acceptor state and its current operation.
 type process struct {
 	id    placement.MemberID
 	slot  Acceptor
 	ended bool
-	// knows and suspects are the members that it takes for dead.
+	// knows lists the members that it knows to have exited, and suspects those that it suspects.
 	knows, suspects ReplicaSet
 
 	take  *Takeover
-	heard []*Record // of take, with bodies, as they came
-	// holders had a record when take began to ask them all.
+	heard []*Record // the records with bodies that take received, in order of arrival
+	// holders are the members that had a record when take began.
 	holders  []placement.MemberID
 	search   bool
 	round    *AcceptRound
-	accepted ReplicaSet // those that round has heard
+	accepted ReplicaSet // the members whose accepts round has counted
 }
 
-// message is a call on its way or the answer to one.
+// message is a request or a response in flight.
 type message struct {
 	from, to *process
-	// The call: a promise for take, or a record for round; round is nil for a
-	// stub, which nobody waits for.
+	// The request is a prepare for take, or an accept of record for round. For a stub, round is nil, because no
+	// member waits for the response.
 	take   *Takeover
 	round  *AcceptRound
 	record *Record
-	// The answer, if answer is set.
+	// The response, if answer is set.
 	answer   bool
 	promised PromiseResponse
 	accepted AcceptResponse
 }
 
-// walk is one history of a journey among members. Everything that is not fixed
-// by the rules is chosen by pick: a number from 0 to n-1.
+// walk is one simulation of a login among several members. All random choices come from pick, which returns a
+// number from 0 to n-1.
 type walk struct {
 	pick  func(n int) int
 	rules rules
@@ -84,25 +84,25 @@ type walk struct {
 	trace ReplicaSet
 	net   []*message
 	nonce int
-	quiet bool // nothing ends any more
+	quiet bool // no more members exit
 	err   error
 
-	// written are the records that were accepted anywhere, and by whom.
+	// written lists the records that any member has accepted.
 	written   []*acceptances
 	adoptions []adoption
-	// committed is the longest body that was decided: the steps so far.
+	// committed is the longest committed body, which lists the steps so far.
 	committed []byte
-	log       []func() string // written out only if it is read
+	log       []func() string // formatted only after a failure
 }
 
-// acceptances of a record: by each member, and who had ended by then.
+// acceptances maps each member that accepted a record to the members that had exited by then.
 type acceptances struct {
 	record *Record
 	by     map[placement.MemberID]ReplicaSet
 	chosen bool
 }
 
-// decided is the rule of majorities and pairs, in the plainest words.
+// decided is a simple reference implementation of the quorum rule: a majority, or the survivor of a pair.
 func (a *acceptances) decided(set ReplicaSet) bool {
 	n := 0
 	for _, m := range set {
@@ -113,7 +113,7 @@ func (a *acceptances) decided(set ReplicaSet) bool {
 	return n > len(set)/2 || len(set) == 2 && (a.by[set[0]].Has(set[1]) || a.by[set[1]].Has(set[0]))
 }
 
-// adoption is what somebody went on from, and under which epoch.
+// adoption is the body from which a new leader continued, and that leader's epoch.
 type adoption struct {
 	epoch Epoch
 	body  []byte
@@ -151,7 +151,7 @@ func (w *walk) fail(format string, args ...any) {
 	}
 }
 
-// step lets one thing happen.
+// step simulates one random event.
 func (w *walk) step() {
 	p := w.all[w.pick(len(w.all))]
 	switch action := w.pick(64); {
@@ -167,7 +167,7 @@ func (w *walk) step() {
 	case action < 60:
 		w.change(p)
 	case action < 61:
-		p.take, p.round = nil, nil // its time is over
+		p.take, p.round = nil, nil // its operation times out
 	case action < 62:
 		w.learn(p)
 	case action < 63 && w.pick(2) == 0:
@@ -178,7 +178,7 @@ func (w *walk) step() {
 }
 
 func (w *walk) deliver() {
-	// Near the front, as a rule: a network in disorder, but no heap of letters.
+	// Pick one of the oldest messages, so that delivery is reordered but messages do not pile up.
 	i := w.pick(min(len(w.net), 6))
 	m := w.net[i]
 	switch fate := w.pick(12); {
@@ -186,8 +186,8 @@ func (w *walk) deliver() {
 		w.net = slices.Delete(w.net, i, i+1)
 		w.lost(m)
 		return
-	case fate == 1: // comes again
-	case fate == 2 && w.pick(2) == 0: // late
+	case fate == 1: // duplicated
+	case fate == 2 && w.pick(2) == 0: // delayed
 		w.net = append(slices.Delete(w.net, i, i+1), m)
 		return
 	default:
@@ -196,8 +196,8 @@ func (w *walk) deliver() {
 	w.receive(m)
 }
 
-// lost: whoever waits for the answer may be told that it does not come. The
-// call may have been heard all the same, and its answer come once more.
+// lost drops a message, and may report the failure to the caller. The request may still have been processed, and a
+// duplicate of its response may still arrive.
 func (w *walk) lost(m *message) {
 	caller, callee := m.from, m.to
 	if m.answer {
@@ -252,7 +252,7 @@ func (w *walk) accept(p *process, r *Record) AcceptResponse {
 	return back
 }
 
-// wrote remembers who has accepted what, and judges what is decided by it.
+// wrote records that p has accepted r, and checks the invariants.
 func (w *walk) wrote(p *process, r *Record) {
 	at := slices.IndexFunc(w.written, func(a *acceptances) bool { return a.record.Compare(r) == 0 })
 	if at < 0 {
@@ -272,9 +272,9 @@ func (w *walk) wrote(p *process, r *Record) {
 	w.judge()
 }
 
-// judge is the check: what is decided, by any majority and whether or not its
-// leader knows, is one history that only grows, and whoever leads under a
-// later epoch has gone on from it.
+// judge checks the safety invariants. The records that a quorum has accepted must form one growing history,
+// whether or not their leader knows of the quorum. Every leader with a later epoch must continue from that
+// history.
 func (w *walk) judge() {
 	for _, a := range w.written {
 		if a.chosen || !a.decided(a.record.Replicas) || len(a.record.PrevReplicas) > 0 && !a.decided(a.record.PrevReplicas) {
@@ -294,7 +294,7 @@ func (w *walk) judge() {
 	}
 }
 
-// compare fails if an adoption has rolled back r, which is decided.
+// compare fails if an adoption has rolled back the committed record r.
 func (w *walk) compare(r *Record, n adoption) {
 	if r.Epoch.Compare(n.epoch) < 0 && !bytes.HasPrefix(n.body, r.Body) {
 		w.fail("%v goes on from %q, but %q is decided", n.epoch, n.body, r.Body)
@@ -315,15 +315,15 @@ func (w *walk) find(m placement.MemberID) *process {
 	panic("no member " + m)
 }
 
-// dead is what p knows, or believes.
+// dead returns a function that reports whether p treats a member as exited.
 func (w *walk) dead(p *process) func(placement.MemberID) bool {
 	return func(m placement.MemberID) bool {
 		return p.knows.Has(m) || w.rules.suspicion && p.suspects.Has(m)
 	}
 }
 
-// calm ends the walk in peace: all that is on its way arrives, and whoever
-// lives can talk. If enough of the journey is left, anybody can go on with it.
+// calm ends the simulation without faults: all messages in flight arrive, and all running members can communicate.
+// If a quorum survives, any member must be able to continue the login.
 func (w *walk) calm() {
 	for n := 0; len(w.net) > 0 && n < 10_000; n++ {
 		m := w.net[0]
@@ -379,7 +379,7 @@ func (w *walk) calm() {
 	}
 }
 
-// inPeace takes over by calls that succeed at once, or fail for the dead.
+// inPeace runs a takeover in which calls succeed immediately, except those to exited members.
 func (w *walk) inPeace(p *process) (*Takeover, Outcome) {
 	var seen Epoch
 	for {

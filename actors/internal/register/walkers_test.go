@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// campaign: anybody may suspect anything, and take over at any time.
+// campaign starts a takeover by p, which any member may do at any time.
 func (w *walk) campaign(p *process) {
 	var e Epoch
 	p.slot, e = w.rules.campaign(p.slot, p.id)
@@ -42,7 +42,7 @@ func (w *walk) promised(p, from *process, got PromiseResponse) {
 	w.proceed(p)
 }
 
-// proceed asks whom p's take-over wants asked, and ends it if it is at its end.
+// proceed sends the prepare requests that p's takeover needs, and finishes the takeover once it has an outcome.
 func (w *walk) proceed(p *process) {
 	for _, m := range p.take.NextTargets() {
 		w.net = append(w.net, &message{from: p, to: w.find(m), take: p.take})
@@ -95,13 +95,13 @@ func (w *walk) adopted(p *process, o Outcome) {
 	w.propose(p, r)
 }
 
-// more is a body with one step more, like no other.
+// more returns body with one more unique step appended.
 func (w *walk) more(p *process, body []byte) []byte {
 	w.nonce++
 	return fmt.Appendf(slices.Clone(body), "%s.%d ", p.id, w.nonce)
 }
 
-// want is a set for the journey: of any one, two or three, or five.
+// want returns a random replica set of one, two, three or five members.
 func (w *walk) want() ReplicaSet {
 	from, all := ReplicaSet{}, !w.quiet && w.pick(8) == 0
 	for _, p := range w.all {
@@ -135,7 +135,7 @@ func (w *walk) begin(p *process) {
 	w.propose(p, r)
 }
 
-// propose writes a record of p's.
+// propose makes p accept its own record r and send it to the replicas.
 func (w *walk) propose(p *process, r *Record) {
 	slot, own := p.slot.Propose(r)
 	if !own.OK {
@@ -158,7 +158,7 @@ func (w *walk) send(p *process, r *Record, own AcceptResponse) {
 	w.observe(p)
 }
 
-// observe compares what a leader believes to be decided with what is.
+// observe checks that a record is really committed if its leader believes so.
 func (w *walk) observe(p *process) {
 	if !p.round.Committed() {
 		return
@@ -170,8 +170,8 @@ func (w *walk) observe(p *process) {
 	}
 }
 
-// lead has a leader write its record again, if it is not sure of it, or the
-// next, or what ends a change.
+// lead makes a leader resend an uncommitted record, propose the next record, settle a replica set change, or send
+// stubs.
 func (w *walk) lead(p *process) {
 	if !p.slot.IsLeader(p.id) || p.take != nil {
 		return
@@ -191,7 +191,7 @@ func (w *walk) lead(p *process) {
 		w.send(p, r, w.accept(p, r))
 	case choice < 4 && sure && len(r.PrevReplicas) == 0:
 		w.tell(p, r)
-	case sure || choice == 1: // a leader may go on before it is sure
+	case sure || choice == 1: // a leader may continue before it knows that its record is committed
 		next := r.Next(r.Epoch)
 		next.Body = w.more(p, r.Body)
 		w.note("%s proposes %s", p.id, next.Body)
@@ -199,7 +199,7 @@ func (w *walk) lead(p *process) {
 	}
 }
 
-// tell has all that do not hold r, which is settled, keep its stub.
+// tell sends a stub of the settled record r to all members outside its replica set.
 func (w *walk) tell(p *process, r *Record) {
 	for _, x := range w.all {
 		if x != p && !r.Replicas.Has(x.id) {
@@ -220,13 +220,13 @@ func (w *walk) change(p *process) {
 	w.propose(p, next)
 }
 
-// learn tells p of a death, or of one that is none.
+// learn makes p suspect a random member. If that member has really exited, p also learns that.
 func (w *walk) learn(p *process) {
 	x := w.all[w.pick(len(w.all))]
 	if p.suspects = append(p.suspects, x.id); x.ended {
 		p.knows = append(p.knows, x.id)
 	}
-	if w.rules.late && p.round != nil { // counts again, with the answers that it has
+	if w.rules.late && p.round != nil { // recount the responses received so far
 		n := NewAcceptRound(p.round.record, w.dead(p))
 		for _, m := range p.accepted {
 			n.AddResponse(m, AcceptResponse{OK: true, Epoch: n.record.Epoch})

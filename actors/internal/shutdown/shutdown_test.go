@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// A step is cut within a grain of its deadline, by one context for all that end
-// together, and none is remembered when it has ended.
+// A context is canceled within Granularity of its deadline. Steps with the same deadline share a context, and the
+// pool forgets a context once it is done.
 func TestDeadlines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		base, cancel := context.WithCancel(t.Context())
@@ -25,10 +25,10 @@ func TestDeadlines(t *testing.T) {
 		later := d.contextFor(begun.Add(2 * time.Second))
 		<-first.Done()
 		if took := time.Since(begun); took < time.Second || took > time.Second+Granularity {
-			t.Errorf("cut after %s, want 1s to 1.1s", took)
+			t.Errorf("canceled after %s, want 1s to 1.1s", took)
 		}
 		if !errors.Is(context.Cause(first), context.DeadlineExceeded) {
-			t.Errorf("cut because of %v", context.Cause(first))
+			t.Errorf("the cause is %v, want DeadlineExceeded", context.Cause(first))
 		}
 		synctest.Wait()
 		if later.Err() != nil || len(d.active) != 1 {
@@ -37,13 +37,13 @@ func TestDeadlines(t *testing.T) {
 		cancel()
 		synctest.Wait()
 		if later.Err() == nil || len(d.active) != 0 {
-			t.Errorf("after the end of all: %v, %d contexts open", later.Err(), len(d.active))
+			t.Errorf("after the base context was canceled: got %v and %d open contexts, want an error and 0", later.Err(), len(d.active))
 		}
 	})
 }
 
-// What is open ends for a reason that comes up meanwhile, what comes later has its own time,
-// and nobody asks for reasons while nothing is open.
+// An error from the watchdog cancels the open contexts, but not those that are created later. The watchdog is not
+// called while no context is open.
 func TestGuard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := New()
@@ -63,18 +63,18 @@ func TestGuard(t *testing.T) {
 			away.Store(true)
 			time.Sleep(Granularity)
 			if !errors.Is(context.Cause(ctx), why) {
-				t.Errorf("ended because of %v", context.Cause(ctx))
+				t.Errorf("the cause is %v, want the watchdog's error", context.Cause(ctx))
 			}
 			away.Store(false)
 			later := g.ContextUntil(time.Now().Add(time.Second))
 			time.Sleep(time.Second - Granularity)
 			if later.Err() != nil {
-				t.Errorf("a later one has ended: %v", context.Cause(later))
+				t.Errorf("a later context was canceled early: %v", context.Cause(later))
 			}
 			time.Sleep(3 * Granularity)
 			before := asked.Load()
 			if time.Sleep(time.Minute); asked.Load() != before {
-				t.Errorf("asked %d times while nothing was open", asked.Load()-before)
+				t.Errorf("the watchdog was called %d times while no context was open", asked.Load()-before)
 			}
 		}
 	})
