@@ -9,7 +9,7 @@ import (
 	"sojourn/actors/nodes"
 )
 
-// A tree that goes round is stopped, also when it has something done on each round.
+// A tree that loops without a prompt is stopped, even if it runs an effect in each iteration.
 func TestCircle(t *testing.T) {
 	p := newPlayer()
 	for _, line := range []string{"tree Main", "node a MeterNode outcome>b", `config a {"metricKey":"rounds"}`, "node b AnonymousUserNode outcome>a"} {
@@ -32,7 +32,7 @@ func TestCircle(t *testing.T) {
 	if done, ok := step.(journey.Done); !ok || done.Success || !strings.Contains(done.Err.Error(), "without a prompt") {
 		t.Errorf("after %d rounds: %v, %v", rounds, step, err)
 	}
-	if n := len(state.Ending.NodeTypes); n != 1 { // what each round adds to would be copied in each
-		t.Errorf("after %d rounds the session is of %d nodes' types", rounds, n)
+	if n := len(state.Ending.NodeTypes); n != 1 { // a growing list would be copied in every iteration
+		t.Errorf("after %d rounds, the login lists %d node types, want 1", rounds, n)
 	}
 }

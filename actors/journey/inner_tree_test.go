@@ -12,7 +12,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// keepNode notes the transient values that it finds, and sets one. It asks when it is told to.
+// keepNode records the keys of the transient and secure values that it sees, and sets a transient value. If asks
+// is true, it first prompts for a name.
 type keepNode struct {
 	sets string
 	asks bool
@@ -35,8 +36,8 @@ func keeping(seen *[]string) *node.Registry {
 	}})...)
 }
 
-// An inner tree finds no transient values of its caller but those that its nodes name among
-// their inputs, and leaves none but those that the caller's name.
+// An inner tree sees only those transient values of its caller that its nodes declare as inputs. It returns only
+// those that the caller's nodes declare.
 func TestInnerValues(t *testing.T) {
 	for _, tc := range []struct {
 		name, asks string // which node asks

@@ -15,7 +15,7 @@ func TestMaxLevel(t *testing.T) {
 	tests := []struct {
 		name  string
 		lines []string
-		want  int // more than at the start
+		want  int // increase over the starting level
 	}{
 		{"nothing adds", []string{"tree Main", "node a UsernameCollectorNode outcome>success"}, 0},
 		{"adds", []string{"tree Main", "node a ModifyAuthLevelNode outcome>success", `config a {"authLevelIncrement": 5}`}, 5},
@@ -86,8 +86,8 @@ func TestMaxLevel(t *testing.T) {
 	}
 }
 
-// A slow twin walks all ways of a few steps through a random graph. Nobody finds
-// more than MaxLevel says, and what MaxLevel says is found, or is UnboundedLevel.
+// MaxLevel must agree with a brute-force search of bounded paths through a random graph. If it returns
+// UnboundedLevel, longer paths must reach higher levels.
 func TestMaxLevelAgainstWalks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const many = 5
@@ -115,7 +115,7 @@ func TestMaxLevelAgainstWalks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// best[name] after k rounds: the most with which k steps lead there.
+		// best returns the highest level with which a path of at most steps nodes reaches success.
 		best := func(steps int) (int, bool) {
 			at, most, found := map[string]int{"n0": 0}, 0, false
 			for range steps {
@@ -143,11 +143,11 @@ func TestMaxLevelAgainstWalks(t *testing.T) {
 		long, _ := best(many * 20)
 		switch {
 		case ok != found:
-			t.Fatalf("ok %v, a walk says %v", ok, found)
+			t.Fatalf("MaxLevel can reach success: %v, but the search says %v", ok, found)
 		case ok && level == journey.UnboundedLevel && long <= short:
-			t.Fatalf("any level, but longer walks gain no more than %d", short)
+			t.Fatalf("MaxLevel is unbounded, but longer paths reach no more than %d", short)
 		case ok && level != journey.UnboundedLevel && (level != long || level != short):
-			t.Fatalf("level %d, walks say %d and %d", level, short, long)
+			t.Fatalf("MaxLevel is %d, but short paths reach %d and long paths %d", level, short, long)
 		}
 	})
 }

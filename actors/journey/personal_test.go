@@ -20,7 +20,7 @@ func TestUserLimits(t *testing.T) {
 			t.Errorf("%q is %v, want %v", text, got, want)
 		}
 		if got := positiveIntAttribute(who, attributeSessionQuota); got != 0 {
-			t.Errorf("another attribute counts: %d", got)
+			t.Errorf("an attribute that is not set has the value %d, want 0", got)
 		}
 	}
 }
