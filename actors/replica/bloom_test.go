@@ -7,7 +7,7 @@ import (
 	"sojourn/actors/journey"
 )
 
-// TestHoldings: nothing that was added is missed, and little else is named.
+// TestHoldings: the Bloom filter has no false negatives and few false positives.
 func TestHoldings(t *testing.T) {
 	draw := rand.New(rand.NewPCG(1, 1))
 	id := func() (id journey.ID) {
@@ -21,7 +21,7 @@ func TestHoldings(t *testing.T) {
 		for range n {
 			one := id()
 			if h.add(one); !h.mayContain(one) {
-				t.Fatalf("%v is missed among %d", one, n)
+				t.Fatalf("%v is missing from a filter of %d IDs", one, n)
 			}
 		}
 		wrong := 0
@@ -31,7 +31,7 @@ func TestHoldings(t *testing.T) {
 			}
 		}
 		if wrong > 20 {
-			t.Errorf("of 10,000 others %d are named beside %d", wrong, n)
+			t.Errorf("%d false positives in 10,000 lookups with %d IDs, want at most 20", wrong, n)
 		}
 	}
 }

@@ -8,8 +8,7 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// Of a journey whose time is over one member says so: the one that led it last, if nobody
-// has ended it.
+// Only the last leader of a login counts its timeout, and only if the login did not finish.
 func TestTimedOutIsCountedOnce(t *testing.T) {
 	now := time.Unix(1000, 0)
 	end := now.Add(time.Minute)
@@ -29,7 +28,7 @@ func TestTimedOutIsCountedOnce(t *testing.T) {
 		s.take1(idOf(5), carried, now)
 		s.expireDue(end)
 		if s.timedOut.Load() != 0 {
-			t.Errorf("%s: counted while it may be asked for", tc.self)
+			t.Errorf("%s: a timeout was counted during the grace period", tc.self)
 		}
 		s.expireDue(end.Add(2 * time.Minute))
 		if s.timedOut.Load() != tc.timedOut || s.timedOutClientSide.Load() != tc.carried {

@@ -21,7 +21,7 @@ func idOf(n uint64) (id journey.ID) {
 	return id
 }
 
-// recordOf is a record under the first epoch of a member.
+// recordOf returns a record with the initial epoch of writer.
 func recordOf(writer placement.MemberID, seq uint64, kind record.Kind, expires time.Time) *register.Record {
 	b := record.Status{Kind: kind, Step: uint32(seq), Expires: expires, ReplicaCount: 3} //nolint:gosec // small
 	if kind > record.Waiting {
@@ -44,7 +44,7 @@ func TestSlotsKeepWhatRegisterSays(t *testing.T) {
 		t.Error("records of the promised epoch were refused")
 	}
 	if got := s.Lookup(id); got.Record.Compare(two) != 0 || got.Record.String() != two.String() || got.Committed {
-		t.Errorf("kept %v, certain %v", got.Record, got.Committed)
+		t.Errorf("got record %v, committed %v; want the newer record, uncommitted", got.Record, got.Committed)
 	}
 	later := register.Epoch{Counter: 5, Member: "b"}
 	if said, err := s.promise(id, later, end.Unix()); err != nil || !said.OK || said.Record == nil {
@@ -52,17 +52,17 @@ func TestSlotsKeepWhatRegisterSays(t *testing.T) {
 	}
 	said := s.accept(id, recordOf("a", 3, record.Waiting, end), nil, false, now)
 	if said.OK || said.Epoch != later {
-		t.Errorf("a record of a fenced epoch: %+v", said)
+		t.Errorf("a record with a fenced epoch: got %+v, want a rejection with the higher epoch", said)
 	}
 	if said := s.accept(id, recordOf(s.config.Self, 3, record.Waiting, end), nil, false, now); said.OK {
-		t.Error("a fenced leader went on")
+		t.Error("a fenced leader's own record was accepted")
 	}
 	if e, h, err := s.promiseNextEpoch(id, "a", end.Unix()); err != nil || e.Compare(later) <= 0 || h.Record.Compare(two) != 0 {
-		t.Errorf("campaign: %+v with %v, %v", e, h.Record, err)
+		t.Errorf("promiseNextEpoch: got %+v with record %v, %v; want a higher epoch and the newest record", e, h.Record, err)
 	}
 	s.markCommitted(id, one)
 	if s.Lookup(id).Committed {
-		t.Error("a record is certain because an older one is")
+		t.Error("committing an older record marked the newer one as committed")
 	}
 	s.markCommitted(id, two)
 	if !s.Lookup(id).Committed || s.waiting.Load() != 1 || s.ended.Load() != 0 {
@@ -70,8 +70,8 @@ func TestSlotsKeepWhatRegisterSays(t *testing.T) {
 	}
 }
 
-// TestSlotsForgetTheOldestEnds: beyond the limit, and never a journey that
-// waits or what was promised.
+// TestSlotsForgetTheOldestEnds: above the limit, the table evicts the oldest finished logins, but never a waiting
+// login or a promise.
 func TestSlotsForgetTheOldestEnds(t *testing.T) {
 	s, start := tableOf(100, 5), time.Unix(1000, 0)
 	waiting, promised := idOf(99), idOf(98)
@@ -97,9 +97,8 @@ func TestSlotsForgetTheOldestEnds(t *testing.T) {
 	}
 }
 
-// TestPromisesAreBounded: a promise cannot be forgotten, so that too many are not
-// given. What is known of a journey is not pushed out by them, and may be promised
-// all the same; nor do stubs of journeys come in that were never here.
+// TestPromisesAreBounded: promises cannot be evicted, so the table refuses new ones at its limit, as well as stubs
+// of unknown logins. Promises do not displace known logins, and a known login can still get a promise.
 func TestPromisesAreBounded(t *testing.T) {
 	s, now := tableOf(100, 10), time.Unix(1000, 0)
 	end, next := now.Add(5*time.Minute), register.Epoch{Counter: 2, Member: "b"}
@@ -126,25 +125,25 @@ func TestPromisesAreBounded(t *testing.T) {
 	}
 	s.expireDue(now.Add(time.Second))
 	if given != 5 || s.ended.Load() != 6 {
-		t.Errorf("%d promises and stubs, %d kept in all, the limit is 10", given, s.ended.Load())
+		t.Errorf("got %d promises and stubs and %d entries in total, want 5 and 6 with a limit of 10", given, s.ended.Load())
 	}
 	if !s.Contains(idOf(1)) {
 		t.Error("a journey that ended a second ago is forgotten")
 	}
 	if said, err := s.promise(idOf(1), next, end.Unix()); err != nil || !said.OK {
-		t.Errorf("nothing can be promised of a journey that is here: %+v, %v", said, err)
+		t.Errorf("a promise for a known login was refused: %+v, %v", said, err)
 	}
 	s.expireDue(end.Add(2 * time.Minute))
 	if s.ended.Load() != 0 || s.bare.Load() != 0 {
-		t.Errorf("when all are over %d are kept, %d of them promises", s.ended.Load(), s.bare.Load())
+		t.Errorf("after all entries expired, %d remain, of which %d are promises; want 0", s.ended.Load(), s.bare.Load())
 	}
 	if _, err := s.promise(idOf(2), next, end.Unix()); err != nil {
 		t.Errorf("a promise when there is room again: %v", err)
 	}
 }
 
-// TestUnreadBodiesAreKept: what a later release says of a journey stays as it is
-// until the journey is over, and counts as one that waits.
+// TestUnreadBodiesAreKept: a body from a later release is retained unchanged until the login expires. If its
+// version or kind is unknown, it counts as a waiting login.
 func TestUnreadBodiesAreKept(t *testing.T) {
 	now := time.Unix(1000, 0)
 	end := now.Add(5 * time.Minute)
@@ -159,11 +158,11 @@ func TestUnreadBodiesAreKept(t *testing.T) {
 			r := recordOf("a", 1, record.Ended, end)
 			r.Body = change(r.Body)
 			if !s.take1(idOf(1), r, now) {
-				t.Fatal("refused")
+				t.Fatal("the record was rejected")
 			}
 			s.expireDue(now.Add(ReplyRetention + 2*time.Second))
 			if got := s.Lookup(idOf(1)); got.Finished || got.Record == nil || !bytes.Equal(got.Record.Body, r.Body) {
-				t.Errorf("a minute later: %+v", got)
+				t.Errorf("after ReplyRetention: got %+v, want the unchanged record", got)
 			}
 			want := int64(1)
 			if name == "more than there was" {
@@ -174,7 +173,7 @@ func TestUnreadBodiesAreKept(t *testing.T) {
 			}
 			s.expireDue(end.Add(2 * time.Minute))
 			if s.Contains(idOf(1)) || s.waiting.Load()+s.ended.Load() != 0 {
-				t.Error("it is kept for good")
+				t.Error("the record is retained after it expired")
 			}
 		})
 	}
@@ -189,15 +188,14 @@ func TestSlotsAreBounded(t *testing.T) {
 		}
 	}
 	if s.waiting.Load() < s.config.MaxWaiting {
-		t.Error("a journey could begin")
+		t.Error("the table still has room for a new login, want it full")
 	}
 	if !s.take1(idOf(1), recordOf("a", 2, record.Waiting, now.Add(time.Minute)), now) {
-		t.Error("a journey that is here cannot go on")
+		t.Error("a full table rejected the next record of a login that it holds")
 	}
 }
 
-// TestSlotsAgainstModel compares replicas, through records and the passing of time,
-// with a plain map of what must be known.
+// TestSlotsAgainstModel compares the table with a simple map, as records are accepted and time passes.
 func TestSlotsAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := tableOf(1<<20, 1<<20)
@@ -215,7 +213,7 @@ func TestSlotsAgainstModel(t *testing.T) {
 			case 0, 1:
 				old, known := model[id]
 				if known && old.kind > record.Waiting || past[id] {
-					continue // nothing follows an end, and no id is used twice
+					continue // a final record has no successor, and IDs are never reused
 				}
 				kind := rapid.SampledFrom([]record.Kind{record.Waiting, record.Waiting, record.SessionCreated, record.Ended}).Draw(t, "kind")
 				seq, expires := uint64(1), now.Add(time.Duration(rapid.IntRange(1, 300).Draw(t, "life"))*time.Second)
@@ -253,12 +251,12 @@ func TestSlotsAgainstModel(t *testing.T) {
 				case f.kind == record.Waiting:
 					waiting++
 					if h.Record.Compare(f.r) != 0 || h.Finished {
-						t.Fatalf("journey %d: %v, over %v", n, h.Record, h.Finished)
+						t.Fatalf("login %d: got record %v, finished %v; want the waiting record", n, h.Record, h.Finished)
 					}
 				default:
 					ended++
 					if h.Finished && f.kind == record.Ended && !f.certain {
-						t.Fatalf("journey %d is over for good, and nobody knows of a majority", n)
+						t.Fatalf("login %d is marked as finished although its final record is not committed", n)
 					}
 					if h.Finished && now.Sub(f.since) < ReplyRetention {
 						t.Fatalf("the reply of journey %d was forgotten after %v", n, now.Sub(f.since))
@@ -282,7 +280,7 @@ func decodeBodyOf(h LocalState) (record.Status, error) {
 	return record.DecodeStatus(h.Record.Body)
 }
 
-// dueBy reports whether everything due by now was looked at.
+// dueBy reports whether all entries that are due by now have been processed.
 func (s *table) dueBy(now time.Time) bool {
 	for at := range s.due {
 		if at <= now.Unix() {
@@ -292,7 +290,7 @@ func (s *table) dueBy(now time.Time) bool {
 	return true
 }
 
-// tableOf is that of a member who knows of nobody that is over.
+// tableOf returns the table of a member that knows of no exited members.
 func tableOf(maxWaiting, maxEnded int64) *table {
 	return newTable(Config{Self: "self", MaxWaiting: maxWaiting, MaxEnded: maxEnded}, func(placement.MemberID) bool { return false })
 }
