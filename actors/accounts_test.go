@@ -16,13 +16,13 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// accounts are testUsers whose accounts are deleted and made anew.
+// accounts wraps testUsers with an account that a test can delete and recreate.
 type accounts struct {
 	*testUsers
-	now atomic.Pointer[identity.Identity] // nil: there is none
+	now atomic.Pointer[identity.Identity] // nil if the account does not exist
 }
 
-// anew gives everybody's name to somebody else.
+// anew replaces the account with a new one that has the same name but another ID.
 func (a *accounts) anew(t *testing.T, at time.Time) {
 	t.Helper()
 	made, err := identity.Identity{}.WithNewID(rand.Reader, at)
@@ -66,7 +66,7 @@ func (a *accounts) Authenticate(ctx context.Context, r realm.Name, name string, 
 	return verdict, who, err
 }
 
-// accounting is a cluster whose users are accounts.
+// accounting returns a cluster whose user store is an accounts.
 func accounting(t *testing.T, change func(*Config)) (*testCluster, *accounts) {
 	t.Helper()
 	users := &accounts{testUsers: &testUsers{password: "secret"}}
@@ -90,8 +90,9 @@ func accounting(t *testing.T, change func(*Config)) (*testCluster, *accounts) {
 	return c, users
 }
 
-// Whoever gets the name of an account that is gone gets nothing of what its owner
-// had begun or keeps. Who is only closed and opened again does.
+// A persistent cookie, a login in progress and an emailed link work only for the account that they were issued
+// for. They stop working after a revocation, after the account is deleted, and after its name goes to a new
+// account.
 func TestNamesGivenAnew(t *testing.T) {
 	t.Parallel()
 	sent := &mails{}
@@ -115,7 +116,7 @@ func TestNamesGivenAnew(t *testing.T) {
 				next, err = c.members[1].answer(t, next.Ref, "secret")
 			}
 			if err != nil || next.Ask == nil {
-				t.Fatalf("no second factor: %+v, %v", next, err)
+				t.Fatalf("got %+v, %v; want the prompt for the second factor", next, err)
 			}
 			return func() (journey.Reply, error) { return press(next.Ref) }
 		},
@@ -130,29 +131,29 @@ func TestNamesGivenAnew(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			goOn := begin(t)
 			if reply, err := goOn(); err != nil || reply.Done == nil || !reply.Done.Success {
-				t.Fatalf("of the same account: %+v, %v", reply, err)
+				t.Fatalf("with the account unchanged: got %+v, %v; want success", reply, err)
 			}
 			goOn = begin(t)
 			users.revoke()
 			if reply, err := goOn(); err == nil && reply.Done != nil && reply.Done.Success {
-				t.Error("it succeeds after a revocation")
+				t.Error("the login succeeded after a revocation")
 			}
 			goOn = begin(t)
 			users.anew(t, time.Now())
 			if reply, err := goOn(); err == nil && reply.Done != nil && reply.Done.Success {
-				t.Error("of another account it lets in")
+				t.Error("the login succeeded for a new account with the same name")
 			}
 			goOn = begin(t)
 			users.now.Store(nil)
 			if reply, err := goOn(); err == nil && reply.Done != nil && reply.Done.Success {
-				t.Error("of no account it lets in")
+				t.Error("the login succeeded after the account was deleted")
 			}
 			users.anew(t, time.Now())
 		})
 	}
 }
 
-// departing deletes the account while its session is being made.
+// departing calls depart after it creates a session, so that a test can change the account at that moment.
 type departing struct {
 	*memorySessions
 	depart func()
@@ -182,15 +183,15 @@ func TestAccountGoesWhileItLogsIn(t *testing.T) {
 		depart.Store(&leave)
 		reply, err := c.members[1].answer(t, c.members[0].start(t, "Login").Ref, "demo", "secret")
 		if err == nil {
-			t.Errorf("%s: logged in: %+v", name, reply.Done)
+			t.Errorf("%s: the login returned %+v, want an error", name, reply.Done)
 		}
 		if n := len(sessions.byJourney); n > 0 {
-			t.Errorf("%s: %d sessions are left", name, n)
+			t.Errorf("%s: %d sessions remain, want 0", name, n)
 		}
 	}
 }
 
-// A transaction is for an account, not for whoever has its name.
+// A transaction is bound to an account, so a new account with the same name cannot approve it.
 func TestTransactionOfAnotherAccount(t *testing.T) {
 	t.Parallel()
 	users := &accounts{testUsers: &testUsers{password: "secret"}}
@@ -222,7 +223,7 @@ func TestTransactionOfAnotherAccount(t *testing.T) {
 		}
 		done, err := p.members[1].answer(t, next.Ref, "secret")
 		if err != nil || done.Done == nil || done.Done.Success == another {
-			t.Errorf("approved by another account (%t): %+v, %v", another, done.Done, err)
+			t.Errorf("account recreated: %t; got %+v, %v; want approval only by the original account", another, done.Done, err)
 		}
 	}
 }

@@ -17,17 +17,15 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// allowlisted has journeys that begin from now on wait there, with AM's
-// allowlisting or without.
+// allowlisted makes new logins use this store, with AM's allowlisting turned on or off.
 func (in where) allowlisted(m *testMember, on bool) {
 	m.docs.Put(realm.KindSettings, realm.DocumentAuthentication, fmt.Sprintf(
 		`{"trees":{"authenticationSessionsStateManagement":%q,"authenticationSessionsWhitelist":%t}}`, in.setting, on))
 	m.catalog.Invalidate(realm.KindSettings, realm.Root)
 }
 
-// TestAllowlists: every step has a value of its own, which is the same at all
-// members. The same request again gets its reply, as always; one that presents
-// another value, or other answers, is refused.
+// TestAllowlists: each step has a unique allowlist value, which is the same on all members. An identical retry
+// gets the original reply. A request with another value or with different answers is rejected.
 func TestAllowlists(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		c := newCluster(t, 3)
@@ -37,7 +35,7 @@ func TestAllowlists(t *testing.T) {
 		fresh := func(ref journey.Ref) {
 			t.Helper()
 			if v := ref.Allowlist; seen[v] || v == [16]byte{} || v[6]>>4 != 4 || v[8]>>6 != 2 {
-				t.Errorf("step %d has the value %x", ref.Step, v)
+				t.Errorf("step %d has the allowlist value %x, want an unused version 4 UUID", ref.Step, v)
 			}
 			seen[ref.Allowlist] = true
 		}
@@ -52,7 +50,7 @@ func TestAllowlists(t *testing.T) {
 		fresh(second.Ref)
 		again, err := c.members[2].answer(t, first.Ref, "demo")
 		if err != nil || again.Ref.Allowlist != second.Ref.Allowlist {
-			t.Errorf("the same request again: %x, %v", again.Ref.Allowlist, err)
+			t.Errorf("an identical retry got the allowlist value %x, %v; want the original value", again.Ref.Allowlist, err)
 		}
 		_, err = c.members[0].answer(t, first.Ref, "other")
 		wantGone(t, err)
@@ -60,7 +58,7 @@ func TestAllowlists(t *testing.T) {
 			ref := second.Ref
 			ref.Allowlist = value
 			if _, err := c.members[1].answer(t, ref, "secret"); err == nil {
-				t.Errorf("the value of %s is taken", name)
+				t.Errorf("the allowlist value of %s was accepted", name)
 			}
 		}
 		in.allowlisted(c.members[0], false)
@@ -73,16 +71,15 @@ func TestAllowlists(t *testing.T) {
 			t.Errorf("end: %+v, %v", done, err)
 		}
 		if _, err := c.members[0].answer(t, third.Ref, "yes"); err != nil {
-			t.Errorf("the last request again: %v", err)
+			t.Errorf("retrying the last request: %v", err)
 		}
 		if plain := c.members[0].start(t, "Steps"); plain.Ref.Allowlist != [16]byte{} {
-			t.Error("a journey is allowlisted after that was switched off")
+			t.Error("a new login has an allowlist value after allowlisting was turned off")
 		}
 	})
 }
 
-// TestAllowlistedComesBack: a suspended journey is allowlisted as before when
-// somebody comes back to it.
+// TestAllowlistedComesBack: a suspended login keeps its allowlisting setting when it is resumed.
 func TestAllowlistedComesBack(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		for _, on := range []bool{true, false} {
@@ -105,8 +102,7 @@ func TestAllowlistedComesBack(t *testing.T) {
 	})
 }
 
-// TestAllowlistLost: a journey that the store has forgotten, as after a restore,
-// has ended.
+// TestAllowlistLost: a login is gone if the store has lost its allowlist entry, as after restoring a backup.
 func TestAllowlistLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := withClient().member(t, time.Now)
@@ -122,9 +118,8 @@ func TestAllowlistLost(t *testing.T) {
 	})
 }
 
-// TestAllowlistedOutlivesEverybody: when every member has been replaced, only the
-// newest authId of an allowlisted journey is good, and a request that was answered
-// before gets what it got.
+// TestAllowlistedOutlivesEverybody: after every member is replaced, only the newest authId of an allowlisted login
+// is valid, and a retry of the last request gets the original reply.
 func TestAllowlistedOutlivesEverybody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 3)
@@ -145,25 +140,24 @@ func TestAllowlistedOutlivesEverybody(t *testing.T) {
 			"the second step": resumeWith(second.Ref, "wrong"),
 		} {
 			if reply, err := c.members[3].Resume(t.Context(), old); err == nil {
-				t.Errorf("%s goes on: %+v", name, reply.Ref)
+				t.Errorf("replaying %s returned %+v, want an error", name, reply.Ref)
 			}
 		}
 		again, err := c.members[4].answer(t, second.Ref, "secret")
 		if err != nil || again.Ref.Allowlist != third.Ref.Allowlist {
-			t.Errorf("the last request again: %+v, %v", again.Ref, err)
+			t.Errorf("retrying the last request: got %+v, %v; want the original reply", again.Ref, err)
 		}
 		if done, err := c.members[5].answer(t, third.Ref, "yes"); err != nil || !done.Done.Success {
-			t.Errorf("the newest: %+v, %v", done, err)
+			t.Errorf("with the newest authId: got %+v, %v; want success", done, err)
 		}
 		_, err = c.members[5].answer(t, third.Ref, "secret")
 		if err == nil {
-			t.Error("other answers to the last step")
+			t.Error("different answers to the last step were accepted")
 		}
 	})
 }
 
-// TestAllowlistedEndIsFinal: a journey that has failed is not tried again when
-// all who knew of it are gone.
+// TestAllowlistedEndIsFinal: a failed login accepts no new answers, even after all its replicas are lost.
 func TestAllowlistedEndIsFinal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 3)
@@ -185,8 +179,8 @@ func TestAllowlistedEndIsFinal(t *testing.T) {
 	})
 }
 
-// TestAllowlistedWaitsForTheStore: without the store no step is made, and the
-// same answers make it later.
+// TestAllowlistedWaitsForTheStore: a step cannot run while the store is unavailable, and a later retry with the
+// same answers succeeds.
 func TestAllowlistedWaitsForTheStore(t *testing.T) {
 	m := withClient().member(t, time.Now)
 	withClient().allowlisted(m, true)
@@ -198,19 +192,18 @@ func TestAllowlistedWaitsForTheStore(t *testing.T) {
 	_, err = m.answer(t, first.Ref, "demo")
 	wantUnavailable(t, err)
 	m.tokens.inject(nil)
-	_, err = m.answer(t, first.Ref, "other") // the store has the first ones
+	_, err = m.answer(t, first.Ref, "other") // the store has recorded the first answers
 	wantGone(t, err)
 	if second, err := m.answer(t, first.Ref, "demo"); err != nil || second.Ref.Step != 2 {
 		t.Errorf("%+v, %v", second.Ref, err)
 	}
-	if got := m.Metrics(); got.Stored != 2 { // the try that is not known to have failed counts
+	if got := m.Metrics(); got.Stored != 2 { // the write with an unknown outcome counts too
 		t.Errorf("%+v", got)
 	}
 }
 
-// TestChainsThroughLosses: with allowlisting no step of a journey that its client
-// carries is lost or answered twice, though all members are replaced at once,
-// again and again.
+// TestChainsThroughLosses: with allowlisting, no step of a client-side login is lost or has two outcomes, even if
+// all members are repeatedly replaced at once.
 func TestChainsThroughLosses(t *testing.T) {
 	seeds := uint64(40)
 	if !testenv.Long() {
@@ -235,7 +228,7 @@ func chainsThroughLosses(t *testing.T, seed uint64) {
 		c.net.random(seed, 0.1, 8*time.Millisecond, refused, loseRequest, loseAnswer, twice)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		random := rand.New(rand.NewPCG(seed, 4)) //nolint:gosec // a seed decides
+		random := rand.New(rand.NewPCG(seed, 4)) //nolint:gosec // seeded for reproducibility
 		var weather sync.WaitGroup
 		weather.Go(func() {
 			for range 12 {
@@ -253,7 +246,7 @@ func chainsThroughLosses(t *testing.T, seed uint64) {
 		const journeys = 4
 		results := make(chan error, journeys)
 		for i := range journeys {
-			x := &chain{c: c, random: rand.New(rand.NewPCG(seed, uint64(100+i))), name: fmt.Sprintf("journey %d", i)} //nolint:gosec // a seed decides
+			x := &chain{c: c, random: rand.New(rand.NewPCG(seed, uint64(100+i))), name: fmt.Sprintf("journey %d", i)} //nolint:gosec // seeded for reproducibility
 			go func() { results <- x.run(ctx) }()
 		}
 		for range journeys {
@@ -264,7 +257,7 @@ func chainsThroughLosses(t *testing.T, seed uint64) {
 		cancel()
 		weather.Wait()
 		if n := len(c.sessions.byJourney); n > journeys {
-			t.Errorf("seed %d: %d sessions of %d journeys", seed, n, journeys)
+			t.Errorf("seed %d: %d sessions for %d logins", seed, n, journeys)
 		}
 	})
 }

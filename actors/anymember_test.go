@@ -19,21 +19,20 @@ import (
 	"sojourn/internal/realm"
 )
 
-// script is a journey and what a client does in it.
+// script describes a login: its tree and the client's requests.
 type script struct {
 	tree    string
 	request journey.StartRequest
 	turns   []said
 }
 
-// said is one request: answers to the step that was asked last, or to one
-// before it.
+// said is one request, which answers the latest step or an earlier one.
 type said struct {
 	answers []callback.Answer
 	request node.Request
 	session *session.Session
-	back    int           // answers the step so many before the last
-	wait    time.Duration // before it
+	back    int           // how many steps before the latest one the request answers
+	wait    time.Duration // delay before the request
 }
 
 func say(t callback.Type, values ...any) callback.Answer {
@@ -92,8 +91,8 @@ func scripts() map[string]script {
 	}
 }
 
-// play runs a script, each request at the member that turn gives, and writes
-// down what was answered, without what is random.
+// play runs a script and returns a transcript of the replies, without random values. The function at chooses the
+// member for each request.
 func play(t *testing.T, s script, at func(turn int) *testMember) string {
 	t.Helper()
 	var out strings.Builder
@@ -146,8 +145,7 @@ func write(out *strings.Builder, reply journey.Reply, err error) {
 	fmt.Fprintf(out, "ask %d %s %s %s %v\n", reply.Ref.Step, reply.Realm, reply.Ref.Expires.Sub(reply.Ref.Started), asked, err)
 }
 
-// TestAnyMember (P1): a journey whose every request goes to another member gets
-// the answers that it gets from one.
+// TestAnyMember (P1): a login gets the same replies whether its requests go to different members or to one.
 func TestAnyMember(t *testing.T) { overStores(t, testAnyMember) }
 
 func testAnyMember(t *testing.T, in where) {
@@ -160,22 +158,22 @@ func testAnyMember(t *testing.T, in where) {
 				defer three.close()
 				want := play(t, s, func(int) *testMember { return one.members[0] })
 				if !strings.Contains(want, "done") && !strings.Contains(want, "error") {
-					t.Fatalf("the script ends nowhere:\n%s", want)
+					t.Fatalf("the script ends with neither a result nor an error:\n%s", want)
 				}
 				for _, next := range []func(turn int) int{
 					func(i int) int { return i },
 					func(i int) int { return 2 * i },
-					func(i int) int { return min(i, 1) }, // all but the first at another
+					func(i int) int { return min(i, 1) }, // all requests after the first go to a second member
 				} {
 					for offset := range three.members {
 						got := play(t, s, func(i int) *testMember { return three.members[(offset+next(i))%3] })
 						if got != want {
-							t.Errorf("three members answered\n%s\none answers\n%s", got, want)
+							t.Errorf("three members replied\n%s\nbut a single member replied\n%s", got, want)
 						}
 					}
 				}
 				if in != inStore() && three.net.total() < 3 {
-					t.Errorf("%d requests went from member to member", three.net.total())
+					t.Errorf("%d requests were forwarded, want at least 3", three.net.total())
 				}
 			})
 		})

@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// codeOf is what an app shows at a time that has scanned an address "otpauth://…". One that counts
-// shows the code of its counter.
+// codeOf returns the code that an authenticator app shows at the given time after scanning an otpauth:// URI. For
+// HOTP, it returns the code for the URI's counter.
 func codeOf(address string, at time.Time) string {
 	scanned, err := url.Parse(address)
 	if err != nil {
@@ -37,7 +37,7 @@ func codeOf(address string, at time.Time) string {
 	}
 	sum := map[string]func() hash.Hash{"": sha1.New, "SHA256": sha256.New, "SHA512": sha512.New}[about.Get("algorithm")]
 	mac := hmac.New(sum, secret)
-	fmt.Fprintf(mac, "%s%s", strings.Repeat("\x00", 4), binary.BigEndian.AppendUint32(nil, uint32(counter))) //nolint:gosec // until 2106, and later
+	fmt.Fprintf(mac, "%s%s", strings.Repeat("\x00", 4), binary.BigEndian.AppendUint32(nil, uint32(counter))) //nolint:gosec // the counter fits in 32 bits until at least 2106
 	all := mac.Sum(nil)
 	shown := fmt.Sprintf("%08d", binary.BigEndian.Uint32(all[all[len(all)-1]&0xf:])&0x7fffffff%100_000_000)
 	return shown[len(shown)-int(number("digits")):]

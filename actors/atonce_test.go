@@ -9,8 +9,8 @@ import (
 	"sojourn/actors/journey"
 )
 
-// TestServedAtOnce: a step that the asker commits is served without blocking the link; one
-// that has to wait for anything leaves no trace until Serve does it.
+// TestServedAtOnce: a step that the forwarding member commits is served inline, without blocking the connection. A
+// step that would block changes nothing, and is left to Serve.
 func TestServedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -41,12 +41,12 @@ func TestServedAtOnce(t *testing.T) {
 		id := first.Ref.Journey
 		unblock := leader.blockJourney(t, id)
 		if _, done := advance(first.Ref, "demo"); done {
-			t.Error("answered beside somebody who is at the journey")
+			t.Error("a step was served inline while the login's actor was busy")
 		}
 		unblock()
 		a, done := advance(first.Ref, "demo")
 		if !done || a.Err != nil || a.DelegatedRecord == nil || a.Reply.Ask == nil || a.Reply.Ask.Callbacks[0].Type != callback.Password {
-			t.Fatalf("a step that only asks: %v, %+v", done, a)
+			t.Fatalf("a step that only prompts: served inline %v, response %+v; want the password prompt and a delegated record", done, a)
 		}
 		if err := c.members[1].replicas.AcceptDelegated(id, a.DelegatedRecord); err != nil {
 			t.Fatal(err)
@@ -54,7 +54,7 @@ func TestServedAtOnce(t *testing.T) {
 		c.told()
 		again, done := advance(first.Ref, "demo")
 		if !done || again.Err != nil || again.DelegatedRecord != nil || again.Reply.Ref.Step != a.Reply.Ref.Step {
-			t.Errorf("the same answers again: %v, %+v", done, again)
+			t.Errorf("a retry: served inline %v, response %+v; want the same step and no delegated record", done, again)
 		}
 		third, err := c.members[1].answer(t, a.Reply.Ref, "secret")
 		if err != nil {
@@ -63,10 +63,10 @@ func TestServedAtOnce(t *testing.T) {
 		c.told()
 		before := leader.replicas.Lookup(id).Record
 		if _, done := advance(third.Ref, "yes"); done || leader.replicas.Lookup(id).Record.Compare(before) != 0 {
-			t.Errorf("a password was checked at once: %v", done)
+			t.Errorf("a step that checks a password changed the record or was served inline (served inline: %v)", done)
 		}
 		if reply, err := c.members[1].answer(t, third.Ref, "yes"); err != nil || reply.Done == nil || !reply.Done.Success {
-			t.Errorf("and then by Serve: %+v, %v", reply, err)
+			t.Errorf("the same step through Serve: got %+v, %v; want success", reply, err)
 		}
 		if n := leader.activations.Active(); n != 0 {
 			t.Errorf("%d journeys are still active", n)

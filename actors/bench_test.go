@@ -9,7 +9,7 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// BenchmarkLogin is a whole login of two requests, with stores in memory.
+// BenchmarkLogin measures a complete login of two requests, with in-memory stores.
 func BenchmarkLogin(b *testing.B) {
 	m := newMember(b, time.Now)
 	b.ReportAllocs()
@@ -23,7 +23,7 @@ func BenchmarkLogin(b *testing.B) {
 	})
 }
 
-// BenchmarkStart is a start that leaves no trace.
+// BenchmarkStart measures the start of a login, which stores nothing.
 func BenchmarkStart(b *testing.B) {
 	m := newMember(b, time.Now)
 	b.ReportAllocs()
@@ -32,12 +32,12 @@ func BenchmarkStart(b *testing.B) {
 	}
 }
 
-// BenchmarkWaitingStep is a step that waits again: the journey is activated,
-// advanced, and its record replaced.
+// BenchmarkWaitingStep measures a step that ends in another prompt: the login is activated and advanced, and its
+// record is replaced.
 func BenchmarkWaitingStep(b *testing.B) { benchmarkStep(b, inMemory()) }
 
-// BenchmarkCarriedStep is the same of a journey that its client carries; to
-// seal and open it is BenchmarkCarried of http/api/login.
+// BenchmarkCarriedStep is BenchmarkWaitingStep for a client-side login. BenchmarkCarried in http/api/login
+// measures the encryption and decryption of its state.
 func BenchmarkCarriedStep(b *testing.B) { benchmarkStep(b, withClient()) }
 
 func benchmarkStep(b *testing.B, in where) {
@@ -52,8 +52,8 @@ func benchmarkStep(b *testing.B, in where) {
 	}
 }
 
-// BenchmarkLoginFromAnotherMember is BenchmarkLogin with the second request at
-// a member that has to ask the owner, over a network that costs nothing.
+// BenchmarkLoginFromAnotherMember is BenchmarkLogin with the second request sent to a member that must forward it
+// to the login's owner, over a network without latency.
 func BenchmarkLoginFromAnotherMember(b *testing.B) {
 	c := newCluster(b, 3)
 	for i := range c.members {
@@ -87,8 +87,8 @@ func (p directPeers) Call(ctx context.Context, m placement.Member, body []byte) 
 	return p.net.members[m.ID].Serve(ctx, "another", body)
 }
 
-// TestMemoryOfWaitingJourneys bounds what a journey in its middle costs, in
-// bytes of heap. (The figure for a whole process is in the e2e tests.)
+// TestMemoryOfWaitingJourneys limits the heap size of a login in progress. The e2e tests measure the memory of a
+// whole process.
 func TestMemoryOfWaitingJourneys(t *testing.T) {
 	const journeys, limit = 20_000, 4096
 	m := newMember(t, time.Now)

@@ -15,14 +15,14 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// blindness says of each member whether its store answers reads; late, that no store has
-// heard of the others.
+// blindness controls which members are blind, meaning that their store cannot serve reads. If late is set, the
+// read lease of every member is overdue.
 type blindness struct {
 	members [5]atomic.Bool
 	late    atomic.Bool
 }
 
-// waitingUsers are users in a store that makes a reader wait while it is blind.
+// waitingUsers is a user store that blocks password checks while its member is blind.
 type waitingUsers struct {
 	identity.Repository
 	blind *atomic.Bool
@@ -37,8 +37,8 @@ func (u waitingUsers) Authenticate(ctx context.Context, r realm.Name, name strin
 	return u.Repository.Authenticate(ctx, r, name, password, g)
 }
 
-// newBlindCluster is five members, who all hold every journey, with stores that can be
-// taken from them: what they read of users fails after as long as the store has patience.
+// newBlindCluster returns five members that each hold a replica of every login. On a blind member, a password
+// check blocks and then fails after storePatience.
 func newBlindCluster(t *testing.T) (*testCluster, *blindness) {
 	t.Helper()
 	b, next, runs := &blindness{}, 0, newTestRuns()
@@ -56,8 +56,8 @@ func newBlindCluster(t *testing.T) (*testCluster, *blindness) {
 
 const storePatience = 1500 * time.Millisecond
 
-// TestBlindMemberHandsOn: whoever leads a journey, or is asked by the client, and has a
-// store that answers no reads leaves the step to another member, at once.
+// TestBlindMemberHandsOn: a member whose store cannot serve reads immediately leaves the step to another member,
+// even if it leads the login or received the client's request.
 func TestBlindMemberHandsOn(t *testing.T) {
 	for name, asked := range map[string]int{"the leader is asked by another": 1, "the leader is asked by the client": 0} {
 		t.Run(name, func(t *testing.T) {
@@ -68,21 +68,21 @@ func TestBlindMemberHandsOn(t *testing.T) {
 				b.members[0].Store(true)
 				began := time.Now()
 				if reply, err := c.members[asked].answer(t, page.Ref, "demo", "secret"); err != nil || !reply.Done.Success {
-					t.Errorf("a page: %+v, %v", reply.Done, err)
+					t.Errorf("submitting a first page: got %+v, %v; want success", reply.Done, err)
 				}
 				if _, err := c.members[asked].answer(t, waiting.Ref, "secret"); err != nil {
-					t.Errorf("a journey in its middle: %v", err)
+					t.Errorf("continuing a login in progress: %v", err)
 				}
 				if took := time.Since(began); took > 0 {
-					t.Errorf("took %v", took)
+					t.Errorf("the steps took %v, want no delay", took)
 				}
 			})
 		})
 	}
 }
 
-// TestAllBlind: without a leader of the store nobody can read. Who was asked waits for
-// it, and answers when it is there.
+// TestAllBlind: without a Raft leader, no member can serve reads. A request waits, and completes once there is a
+// leader again.
 func TestAllBlind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, b := newBlindCluster(t)
@@ -108,9 +108,9 @@ func TestAllBlind(t *testing.T) {
 	})
 }
 
-// TestStrandedMemberSaysSo: who reaches too few and may read nothing does not keep its
-// client waiting, who can ask another member. That others are cut off with it, and all
-// that it sees, does not help.
+// TestStrandedMemberSaysSo: a member that can neither reach a quorum nor serve reads fails requests quickly, so
+// that the client can try another member. This also applies if it can reach every member in its view, but they are
+// all in the minority.
 func TestStrandedMemberSaysSo(t *testing.T) {
 	for name, island := range map[string]register.ReplicaSet{"alone": {"member-0"}, "with another": {"member-0", "member-1"}} {
 		t.Run(name, func(t *testing.T) {
@@ -127,15 +127,15 @@ func TestStrandedMemberSaysSo(t *testing.T) {
 				for i := range island {
 					b.members[i].Store(true)
 				}
-				_, err := c.members[0].answer(t, waiting.Ref, "secret") // finds out
+				_, err := c.members[0].answer(t, waiting.Ref, "secret") // the first request detects the partition
 				wantUnavailable(t, err)
-				for _, seen := range []register.ReplicaSet{c.ids(), island} { // before gossip knows, and after
+				for _, seen := range []register.ReplicaSet{c.ids(), island} { // before and after gossip detects the partition
 					c.sees(0, seen...)
 					began := time.Now()
 					_, err = c.members[0].answer(t, waiting.Ref, "secret")
 					wantUnavailable(t, err)
 					if took := time.Since(began); took > 250*time.Millisecond {
-						t.Errorf("answered after %v, seeing %v", took, seen)
+						t.Errorf("the request failed after %v with the view %v, want at most 250ms", took, seen)
 					}
 				}
 			})
@@ -143,8 +143,8 @@ func TestStrandedMemberSaysSo(t *testing.T) {
 	}
 }
 
-// TestStrandedMeanwhile: so does one whose lease runs out while it tries to reach others, or
-// waits for them.
+// TestStrandedMeanwhile: a partitioned member also fails a request quickly if its lease expires while it is
+// retrying other members or waiting for them.
 func TestStrandedMeanwhile(t *testing.T) {
 	for name, kind := range map[string]faultKind{"tries": refused, "waits": frozen} {
 		for at, place := range []string{"its own journey", "another's"} {
@@ -168,7 +168,7 @@ func TestStrandedMeanwhile(t *testing.T) {
 					_, err := c.members[0].answer(t, ref, "secret")
 					wantUnavailable(t, err)
 					if took := time.Since(began); took > left+400*time.Millisecond {
-						t.Errorf("answered after %v", took)
+						t.Errorf("the request failed after %v, want at most 400ms after the lease expired", took)
 					}
 				})
 			})
@@ -176,7 +176,7 @@ func TestStrandedMeanwhile(t *testing.T) {
 	}
 }
 
-// TestBlindStart: a start that has to be kept in a store which answers nothing is unavailable.
+// TestBlindStart: a start that must write to the replicated store returns unavailable while the store is down.
 func TestBlindStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, b := newBlindCluster(t)
@@ -194,7 +194,7 @@ func TestBlindStart(t *testing.T) {
 	})
 }
 
-// TestStrandedIsNoticed: that nobody is reached is known before the link gives anybody up.
+// TestStrandedIsNoticed: a member detects that it is partitioned before its connections time out.
 func TestStrandedIsNoticed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, b := newBlindCluster(t)
@@ -206,19 +206,19 @@ func TestStrandedIsNoticed(t *testing.T) {
 			}
 			return fault{}
 		})
-		const left = 400 * time.Millisecond // and longer, for reads
+		const left = 400 * time.Millisecond // until the lease is overdue; reads continue to work
 		time.AfterFunc(left, func() { b.late.Store(true) })
 		began := time.Now()
 		_, err := c.members[0].answer(t, ref, "secret")
 		wantUnavailable(t, err)
 		if took := time.Since(began); took > left+500*time.Millisecond {
-			t.Errorf("answered after %v", took)
+			t.Errorf("the request failed after %v, want at most 500ms after the lease became overdue", took)
 		}
 		began = time.Now()
 		_, err = c.members[0].answer(t, ref, "secret")
 		wantUnavailable(t, err)
 		if took := time.Since(began); took > 250*time.Millisecond {
-			t.Errorf("the next one was answered after %v", took)
+			t.Errorf("the next request failed after %v, want at most 250ms", took)
 		}
 	})
 }

@@ -18,9 +18,9 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// TestSurvivorOfThree: two of the three that guard a journey are gone. What the
-// third one has may be the step that the client was told of, the one before, or
-// one that nobody was told of, which then is what its answers lead to.
+// TestSurvivorOfThree: a client-side login continues after two of its three replicas exit. The survivor may hold
+// the step that the client last received, the previous step, or an uncommitted step. In the last case, only the
+// answers that produced the uncommitted step are accepted.
 func TestSurvivorOfThree(t *testing.T) {
 	for _, survivor := range []string{"has the guard", "missed the last step", "has a step that was told to nobody"} {
 		t.Run(survivor, func(t *testing.T) {
@@ -33,7 +33,7 @@ func TestSurvivorOfThree(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				synctest.Wait() // all three have it
+				synctest.Wait() // all three replicas have the record
 				ref, answers, left := second.Ref, []string{"secret", "yes"}, (lead+1)%3
 				switch survivor {
 				case "missed the last step":
@@ -47,7 +47,7 @@ func TestSurvivorOfThree(t *testing.T) {
 					left = lead
 					c.net.inject(func(_, _ placement.MemberID) fault { return fault{kind: refused} })
 					if _, err := c.members[lead].acts(t, ref, "secret"); err == nil {
-						t.Fatal("answered by one of three")
+						t.Fatal("a step succeeded with only one of three replicas")
 					}
 				}
 				synctest.Wait()
@@ -71,9 +71,8 @@ func TestSurvivorOfThree(t *testing.T) {
 	}
 }
 
-// TestChangeToTheDead: a journey that was being moved to members who have died
-// is not founded anew while those who had it before could still go on with it:
-// nobody can say whether the move was decided.
+// TestChangeToTheDead: if a login was moving to members that have exited, it gets no new replica set while its old
+// replicas could still continue it. No member can know whether the move was committed.
 func TestChangeToTheDead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 6)
@@ -90,12 +89,12 @@ func TestChangeToTheDead(t *testing.T) {
 			}
 		}
 		h := c.members[old[0]].replicas.Lookup(ref.Journey)
-		slices.SortFunc(old, func(a, b int) int { // who leads makes the move
+		slices.SortFunc(old, func(a, b int) int { // the leader, which starts the move, comes first
 			return int(oneIf(c.ids()[b] == h.Record.Epoch.Member)) - int(oneIf(c.ids()[a] == h.Record.Epoch.Member))
 		})
 		to := register.ReplicaSet{c.ids()[others[0]], c.ids()[others[1]], c.ids()[others[2]]}
 		joint := register.BeginChange(h.Record, to)
-		for _, i := range append(others, old[0], old[1]) { // but not the third of the old ones
+		for _, i := range append(others, old[0], old[1]) { // all but the third old replica
 			if said := c.members[i].accepts(t, ref.Journey, joint); !said.OK {
 				t.Fatalf("member %d does not accept the move", i)
 			}
@@ -103,16 +102,16 @@ func TestChangeToTheDead(t *testing.T) {
 		c.replace(runs, to...)
 		ref.State = record.ClientPayload{Set: to, State: client.State}.Encode()
 		if _, err := c.members[old[2]].acts(t, ref, "secret"); !errors.Is(err, record.ErrNoQuorum) {
-			t.Errorf("got %v, want cut off", err)
+			t.Errorf("got %v, want ErrNoQuorum", err)
 		}
 		if len(runs.founded) != 0 {
-			t.Error("founded anew")
+			t.Error("the login got a new replica set, want none")
 		}
 	})
 }
 
-// TestCarriedNotTooEarly: as long as somebody who may hold the guard could come
-// back or cannot be asked, the journey waits for that.
+// TestCarriedNotTooEarly: a client-side login gets no new replica set while a member that may hold its guard
+// record could return or is unreachable.
 func TestCarriedNotTooEarly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 3)
@@ -127,7 +126,7 @@ func TestCarriedNotTooEarly(t *testing.T) {
 			defer cancel()
 			_, err := c.members[3].Resume(ctx, resumeWith(ref, "secret"))
 			if away := wantUnavailable(t, err); away == nil || len(runs.founded) != 0 {
-				t.Errorf("%s: founded anew", what)
+				t.Errorf("%s: the login got a new replica set too early", what)
 			}
 		}
 		for i := range 3 {
@@ -146,8 +145,8 @@ func TestCarriedNotTooEarly(t *testing.T) {
 	})
 }
 
-// TestMovedOutOfSight: the one member that had a guard is over, but has given it to
-// another, which those who are asked do not see.
+// TestMovedOutOfSight: the only replica of a guard record hands it over and exits. A member that cannot see the
+// new replica must not choose a new replica set.
 func TestMovedOutOfSight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
@@ -175,15 +174,15 @@ func TestMovedOutOfSight(t *testing.T) {
 		defer cancel()
 		_, err := c.members[other].Resume(ctx, resumeWith(ref, "wrong"))
 		if away := wantUnavailable(t, err); away == nil || len(runs.founded) != 0 {
-			t.Error("founded anew")
+			t.Error("the login got a new replica set while its replica was still running")
 		}
 		c.see(self, c.members[has].config.Self)
 		c.finish(t, []journey.Ref{ref}, other)
 	})
 }
 
-// TestChosenAfterLoss: after the loss of everybody too a majority knows which
-// answers a session is made of, before it is made.
+// TestChosenAfterLoss: the final answers are committed before the session is created, even after all replicas were
+// lost.
 func TestChosenAfterLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 3)
@@ -202,16 +201,15 @@ func TestChosenAfterLoss(t *testing.T) {
 		}})
 		wantGone(t, err)
 		if done, err := c.members[5].answer(t, third.Ref, "yes"); err != nil || !done.Done.Success {
-			t.Errorf("the same answers: %+v, %v", done, err)
+			t.Errorf("retrying the chosen answers: got %+v, %v; want success", done, err)
 		}
 	})
 }
 
-// TestOlderAfterLoss: only once everybody who knew the journey is gone can an
-// older step be used in place of the newest. After that the newest is one too
-// many: it must not be answered in the state of the other.
+// TestOlderAfterLoss: an older step can be replayed only after all replicas of the login are lost. The replay
+// forks the login, and the previously newest authId must then be rejected instead of running on the fork's state.
 func TestOlderAfterLoss(t *testing.T) {
-	for _, wait := range []time.Duration{0, 2 * replica.ReplyRetention} { // with the state of the other at the members, and without
+	for _, wait := range []time.Duration{0, 2 * replica.ReplyRetention} { // before and after the members drop the fork's state
 		t.Run(wait.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, runs := registered(t, 3)
@@ -232,19 +230,19 @@ func TestOlderAfterLoss(t *testing.T) {
 				_, err = c.members[5].answer(t, third.Ref, "yes")
 				wantGone(t, err)
 				if reply, err := c.members[3].answer(t, other.Ref, "yes"); err != nil || reply.Done.Success {
-					t.Errorf("the other goes on: %+v, %v", reply, err)
+					t.Errorf("continuing the fork: got %+v, %v; want a failed login", reply, err)
 				}
 				if len(c.sessions.byJourney) != 0 {
-					t.Error("a session came of the wrong password")
+					t.Error("a wrong password created a session")
 				}
 			})
 		})
 	}
 }
 
-// TestHolderSessionAfterLoss: when all who knew that a journey has ended are gone,
-// a page that was open can be ended again. Another user's session is another one,
-// so that the end of one is not that of the other.
+// TestHolderSessionAfterLoss: after all replicas of a finished login are lost, its page can be submitted again.
+// Different users then get client-side sessions with different IDs, so that one user's logout does not affect the
+// other.
 func TestHolderSessionAfterLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 1)
@@ -262,7 +260,7 @@ func TestHolderSessionAfterLoss(t *testing.T) {
 			c.replace(runs, c.members[i].config.Self)
 		}
 		if len(ids) != 2 {
-			t.Errorf("%d sessions of two users: %v", len(ids), ids)
+			t.Errorf("got %d session IDs for two users, want 2: %v", len(ids), ids)
 		}
 	})
 }

@@ -16,8 +16,8 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// registered is a cluster whose members know who has certainly ended, with
-// journeys that their clients carry.
+// registered returns a cluster with client-side logins and a process registry, which tells the members who has
+// exited.
 func registered(t testing.TB, n int) (*testCluster, *testRuns) {
 	t.Helper()
 	runs := newTestRuns()
@@ -27,7 +27,7 @@ func registered(t testing.TB, n int) (*testCluster, *testRuns) {
 	return c, runs
 }
 
-// replace ends some members and starts as many others, which everybody sees.
+// replace terminates the given members, starts the same number of new ones, and updates every member's view.
 func (c *testCluster) replace(runs *testRuns, ended ...placement.MemberID) {
 	for _, id := range ended {
 		c.kill(id)
@@ -41,12 +41,12 @@ func (c *testCluster) replace(runs *testRuns, ended ...placement.MemberID) {
 	c.see(ids...)
 }
 
-// guard is what a member holds of a journey.
+// guard returns the body of the member's record of a login.
 func (m *testMember) guard(t testing.TB, id journey.ID) record.Status {
 	t.Helper()
 	h := m.replicas.Lookup(id)
 	if h.Record == nil {
-		t.Fatalf("%s holds nothing", m.config.Self)
+		t.Fatalf("%s has no record of the login", m.config.Self)
 	}
 	b, err := record.DecodeStatus(h.Record.Body)
 	if err != nil {
@@ -55,8 +55,8 @@ func (m *testMember) guard(t testing.TB, id journey.ID) record.Status {
 	return b
 }
 
-// TestGuardsGrowLean: for a minute a repeated request gets its reply, then no
-// member holds the journey's state, and it goes on all the same, at any member.
+// TestGuardsGrowLean: for one minute, a retry of a client-side login's step gets the original reply. The members
+// then drop the state from the guard record, and the login can still continue on any member.
 func TestGuardsGrowLean(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := withClient().cluster(t, 3)
@@ -81,17 +81,17 @@ func TestGuardsGrowLean(t *testing.T) {
 		time.Sleep(replica.ReplyRetention - 2*time.Second)
 		again, err := c.members[1].answer(t, first.Ref, "demo")
 		if err != nil || string(again.Ref.State) != string(second.Ref.State) {
-			t.Errorf("a repeat within the minute: %+v, %v", again, err)
+			t.Errorf("a retry within the minute: got %+v, %v; want the original state", again, err)
 		}
 		if n := lean(); n != 0 {
-			t.Errorf("%d members have no state left", n)
+			t.Errorf("%d members dropped the state early, want 0", n)
 		}
 		time.Sleep(4 * time.Second)
 		if n := lean(); n != 3 {
-			t.Errorf("%d members have no state left after a minute", n)
+			t.Errorf("%d members dropped the state after a minute, want 3", n)
 		}
 		_, err = c.members[1].answer(t, first.Ref, "demo")
-		wantGone(t, err) // its reply is known no longer
+		wantGone(t, err) // the reply is no longer retained
 		_, err = c.members[2].answer(t, first.Ref, "other")
 		wantGone(t, err)
 		c.kill("member-0")
@@ -100,9 +100,9 @@ func TestGuardsGrowLean(t *testing.T) {
 			t.Fatal(err)
 		}
 		if b := c.members[1].guard(t, first.Ref.Journey); b.Step != 3 || len(b.State) == 0 {
-			t.Errorf("the next step is guarded by %+v", b)
+			t.Errorf("the guard record is %+v, want step 3 with its state", b)
 		}
-		time.Sleep(time.Second) // what was planned for the step before spares this one
+		time.Sleep(time.Second) // the cleanup scheduled for the previous step must not affect this one
 		if b := c.members[1].guard(t, first.Ref.Journey); len(b.State) == 0 {
 			t.Error("the next step has lost its state early")
 		}
@@ -122,9 +122,9 @@ func mustCarry(t testing.TB, m *testMember, ref journey.Ref) *record.ClientPaylo
 	return got
 }
 
-// TestCarriedOutlivesEverybody: when every member has been replaced at once, each
-// journey goes on from what its client has, whoever is asked and however many at
-// a time: one answer is the step, and one session comes of it.
+// TestCarriedOutlivesEverybody: after all members are replaced at once, each client-side login continues from the
+// client's state, on any member. Of concurrent requests, only one set of answers is accepted, and the login
+// creates one session.
 func TestCarriedOutlivesEverybody(t *testing.T) {
 	for _, n := range []int{1, 3} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
@@ -153,11 +153,11 @@ func TestCarriedOutlivesEverybody(t *testing.T) {
 						}
 					}
 					if len(made) != 1 {
-						t.Fatalf("journey %d was answered to %d answers: %+v", i, len(made), results)
+						t.Fatalf("login %d accepted %d different answers, want 1: %+v", i, len(made), results)
 					}
 				}
 				if len(runs.founded) != len(refs) {
-					t.Errorf("%d of %d journeys were founded", len(runs.founded), len(refs))
+					t.Errorf("%d of %d logins got a new replica set, want all", len(runs.founded), len(refs))
 				}
 			})
 		})
@@ -190,7 +190,7 @@ func TestCarriedOutlivesEverybody(t *testing.T) {
 				c.replace(runs, ended...)
 			}
 			if len(c.sessions.byJourney) != 1 {
-				t.Errorf("%d sessions", len(c.sessions.byJourney))
+				t.Errorf("got %d sessions, want 1", len(c.sessions.byJourney))
 			}
 		})
 	})
@@ -200,8 +200,8 @@ func resumeChoice(ref journey.Ref) journey.ResumeRequest {
 	return journey.ResumeRequest{Ref: ref, Answers: []callback.Answer{say(callback.Choice, 0.0)}}
 }
 
-// TestCarriedIsRepairedAndDrained: guards move as journeys do, without the state
-// as well.
+// TestCarriedIsRepairedAndDrained: repair and drain move guard records like any other record, before and after the
+// state is dropped from them.
 func TestCarriedIsRepairedAndDrained(t *testing.T) {
 	for _, wait := range []time.Duration{0, 2 * replica.ReplyRetention} {
 		t.Run(wait.String(), func(t *testing.T) {
@@ -225,20 +225,20 @@ func TestCarriedIsRepairedAndDrained(t *testing.T) {
 				c.see("member-3", "member-4", "member-5")
 				c.finish(t, refs, 3, 4, 5)
 				if len(runs.founded) != 0 {
-					t.Errorf("%d journeys were founded anew", len(runs.founded))
+					t.Errorf("%d logins got a new replica set from the store, want 0", len(runs.founded))
 				}
 			})
 		})
 	}
 }
 
-// TestNothingCarried: a reference that holds no journey is refused for good.
+// TestNothingCarried: a reference with malformed client state is rejected with a permanent error.
 func TestNothingCarried(t *testing.T) {
 	m := newMember(t, time.Now)
 	_, err := m.answer(t, journey.Ref{
 		Journey: journey.ID{1}, Step: 2, Realm: "/", Store: realm.JWT, State: journey.ClientState{9}, Expires: time.Now().Add(time.Minute),
 	}, "demo")
 	if _, away := err.(*unavailable.Error); err == nil || away { //nolint:errorlint // not wrapped
-		t.Errorf("what is no journey: %v", err)
+		t.Errorf("malformed client state: got %v, want a permanent error", err)
 	}
 }

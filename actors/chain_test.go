@@ -24,9 +24,8 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// chainNode shows a value, and hashes what it is answered into it, chainSteps
-// times: a step that is lost, or made twice with different answers, shows in the
-// next value.
+// chainNode shows a value and hashes the answer into it, chainSteps times. A step that is lost, or that runs twice
+// with different answers, therefore changes the next value.
 type chainNode struct{}
 
 const chainSteps = 5
@@ -58,7 +57,7 @@ func link(value, nonce string) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// testTypes are the node types of the program and of these tests.
+// testTypes returns the built-in node types and those of these tests.
 func testTypes() *node.Registry {
 	types := []node.Type{chainType(), mailType(), brokenType(), panicType()}
 	for _, t := range nodes.Builtin().Types() {
@@ -67,20 +66,19 @@ func testTypes() *node.Registry {
 	return node.NewRegistry(types...)
 }
 
-// chain is one client that goes through a journey of chained values, and what
-// it has seen of the current step.
+// chain is a client that runs a login through chainNode, and its view of the current step.
 type chain struct {
 	c      *testCluster
 	random *rand.Rand
 	name   string
 	ref    journey.Ref
 	value  string
-	nonce  string // of its last step, which gave token
+	nonce  string // the answer to the last step, which returned token
 	token  session.TokenID
 }
 
-// run takes a journey to its end. Each request goes to any member; some go to
-// two at once, with other answers.
+// run completes a login. Each request goes to a random member, and some steps are submitted twice concurrently,
+// usually with different answers.
 func (x *chain) run(ctx context.Context) error {
 	var reply journey.Reply
 	err := x.persist(ctx, func(ctx context.Context) (err error) {
@@ -110,7 +108,7 @@ func (x *chain) run(ctx context.Context) error {
 	}
 }
 
-// repeats asks again for the end: every member that answers gives the same token.
+// repeats retries the last step on every member, and checks that each reply has the same session token.
 func (x *chain) repeats(ctx context.Context) error {
 	for _, m := range x.c.alive() {
 		r := x.attempt(ctx, m, x.nonce)
@@ -131,7 +129,7 @@ func (x *chain) member() *testMember {
 	return alive[x.random.IntN(len(alive))]
 }
 
-// persist repeats what is unavailable.
+// persist retries f while it returns an unavailable error.
 func (x *chain) persist(ctx context.Context, f func(ctx context.Context) error) error {
 	for try := 0; ; try++ {
 		limited, cancel := context.WithTimeout(ctx, 10*time.Second)
@@ -150,13 +148,12 @@ type attemptResult struct {
 	err   error
 }
 
-// step answers the current step until it is answered. New answers may be too
-// late for ones that were sent before and whose fate was not known: one of those
-// is found to have been the step then.
+// step submits the current step until it gets a reply. New answers may be rejected because an earlier attempt with
+// an unknown outcome was committed. In that case, step finds that attempt.
 func (x *chain) step(ctx context.Context) (journey.Reply, string, error) {
 	var tried []string
 	for try := range 200 {
-		n := 1 + x.random.IntN(10)/7 // some to two members at once
+		n := 1 + x.random.IntN(10)/7 // sometimes two concurrent requests
 		results := make(chan attemptResult, n)
 		for range n {
 			nonce := fmt.Sprintf("%s-%d-%x", x.name, try, x.random.Uint64())
@@ -190,7 +187,7 @@ func (x *chain) step(ctx context.Context) (journey.Reply, string, error) {
 			}
 			return got.reply, got.nonce, nil
 		}
-		if gone > 0 { // one of those that were tried was made
+		if gone > 0 { // an earlier attempt was committed
 			return x.find(ctx, tried)
 		}
 		time.Sleep(time.Duration(x.random.IntN(50)+1) * time.Millisecond)
@@ -198,7 +195,7 @@ func (x *chain) step(ctx context.Context) (journey.Reply, string, error) {
 	return journey.Reply{}, "", errors.New("never answered")
 }
 
-// neither asks again with answers that were not the step: none may be answered.
+// neither submits an answer other than the accepted one again, and checks that it does not advance the login.
 func (x *chain) neither(ctx context.Context, tried []string, but string) error {
 	for _, nonce := range tried {
 		if nonce == but {
@@ -213,8 +210,7 @@ func (x *chain) neither(ctx context.Context, tried []string, but string) error {
 	return nil
 }
 
-// find asks with all answers that were tried, until one turns out to have been
-// the step.
+// find submits every attempted answer again until it finds the one that was committed.
 func (x *chain) find(ctx context.Context, tried []string) (journey.Reply, string, error) {
 	for range 50 {
 		unsure := false
@@ -242,7 +238,7 @@ func (x *chain) attempt(ctx context.Context, m *testMember, nonce string) attemp
 	return attemptResult{nonce, reply, err}
 }
 
-// weather makes the network bad in ways that a seed decides, and good again.
+// weather injects random network faults, and finally heals the network.
 func (c *testCluster) weather(ctx context.Context, random *rand.Rand, crashes bool) {
 	for turn := 0; ctx.Err() == nil && turn < 12; turn++ {
 		ids := c.ids()
@@ -250,7 +246,7 @@ func (c *testCluster) weather(ctx context.Context, random *rand.Rand, crashes bo
 		p, kinds := random.Float64()*0.3, []faultKind{refused, loseRequest, loseAnswer, twice, frozen}
 		kind := random.IntN(6)
 		var mu sync.Mutex
-		dice := rand.New(rand.NewPCG(random.Uint64(), 7)) //nolint:gosec // a seed decides
+		dice := rand.New(rand.NewPCG(random.Uint64(), 7)) //nolint:gosec // seeded for reproducibility
 		c.net.inject(func(from, to placement.MemberID) fault {
 			mu.Lock()
 			defer mu.Unlock()
@@ -269,7 +265,7 @@ func (c *testCluster) weather(ctx context.Context, random *rand.Rand, crashes bo
 		if crashes && turn == 4 {
 			c.kill(victim)
 		}
-		if kind == 3 && !crashes { // a smaller view for a while; a journey begun by it has fewer replicas
+		if kind == 3 && !crashes { // a temporarily smaller view, in which new logins get fewer replicas
 			c.sees(random.IntN(len(c.members)), ids[0], ids[len(ids)-1])
 		}
 		shutdown.Sleep(ctx, time.Duration(random.Int64N(int64(700*time.Millisecond))))
@@ -278,8 +274,7 @@ func (c *testCluster) weather(ctx context.Context, random *rand.Rand, crashes bo
 	c.net.inject(nil)
 }
 
-// TestChains: whatever becomes of messages, and of one member, no step is lost
-// and none is answered twice.
+// TestChains: despite network faults and the crash of one member, no step is lost or has two outcomes.
 func TestChains(t *testing.T) { overStores(t, testChains) }
 
 func testChains(t *testing.T, in where) {
@@ -302,9 +297,8 @@ func testChains(t *testing.T, in where) {
 	}
 }
 
-// TestChainsOfHolders: the same of journeys whose sessions their holders keep. Each
-// time such a session is made its token is another, so that two ends of a journey
-// show.
+// TestChainsOfHolders is TestChains with client-side sessions. Each creation of such a session returns a different
+// token, which reveals a login that completes twice.
 func TestChainsOfHolders(t *testing.T) {
 	seeds := uint64(60)
 	if !testenv.Long() {
@@ -330,16 +324,16 @@ func chains(t *testing.T, seed uint64, change func(c *testCluster)) {
 		if change != nil {
 			change(c)
 		}
-		random := rand.New(rand.NewPCG(seed, 3)) //nolint:gosec // a seed decides
+		random := rand.New(rand.NewPCG(seed, 3)) //nolint:gosec // seeded for reproducibility
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		var weather sync.WaitGroup
-		weather.Go(func() { c.weather(ctx, rand.New(rand.NewPCG(seed, 4)), random.IntN(2) == 0) }) //nolint:gosec // a seed decides
+		weather.Go(func() { c.weather(ctx, rand.New(rand.NewPCG(seed, 4)), random.IntN(2) == 0) }) //nolint:gosec // seeded for reproducibility
 		const journeys = 4
 		results := make(chan error, journeys)
 		all := make([]*chain, journeys)
 		for i := range journeys {
-			x := &chain{c: c, random: rand.New(rand.NewPCG(seed, uint64(100+i))), name: fmt.Sprintf("journey %d", i)} //nolint:gosec // a seed decides
+			x := &chain{c: c, random: rand.New(rand.NewPCG(seed, uint64(100+i))), name: fmt.Sprintf("journey %d", i)} //nolint:gosec // seeded for reproducibility
 			all[i] = x
 			go func() { results <- x.run(ctx) }()
 		}
@@ -359,7 +353,7 @@ func chains(t *testing.T, seed uint64, change func(c *testCluster)) {
 			t.Errorf("seed %d: %d client-side sessions", seed, c.sessions.made.Load())
 		}
 		if n := len(c.sessions.byJourney); n > journeys {
-			t.Errorf("seed %d: %d sessions of %d journeys", seed, n, journeys)
+			t.Errorf("seed %d: %d sessions for %d logins", seed, n, journeys)
 		}
 	})
 }

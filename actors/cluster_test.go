@@ -21,8 +21,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// testCluster is a cluster of members in one process, which share their
-// stores as replicated ones do.
+// testCluster is a cluster of members in one process. They share their stores, which simulates replication.
 type testCluster struct {
 	t       testing.TB
 	now     func() time.Time
@@ -34,12 +33,12 @@ type testCluster struct {
 	users    *testUsers
 	sessions *memorySessions
 	tokens   *memoryTokens
-	quorum   atomic.Pointer[unavailable.Error] // what Quorum says; nil: there is one
+	quorum   atomic.Pointer[unavailable.Error] // the result of CheckQuorum; nil means that there is a quorum
 	version  atomic.Uint64
-	change   func(*Config)           // of every member; may be nil
+	change   func(*Config)           // adjusts each member's configuration; may be nil
 	describe func(*placement.Member) // adds to each member of a new view; may be nil
 
-	mu sync.Mutex // guards members and dead of them while a test's clients run
+	mu sync.Mutex // guards members and their dead fields while a test's clients run
 }
 
 func newCluster(t testing.TB, n int) *testCluster {
@@ -68,7 +67,7 @@ func newClusterWith(t testing.TB, n int, change func(*Config)) *testCluster {
 	return c
 }
 
-// add starts a member that nobody sees yet, itself included.
+// add starts a member that is not yet in any view, not even its own.
 func (c *testCluster) add() *testMember {
 	id := placement.MemberID(fmt.Sprintf("member-%d", len(c.members)))
 	view := &atomic.Pointer[placement.View]{}
@@ -102,7 +101,7 @@ func (c *testCluster) ids() []placement.MemberID {
 	return ids
 }
 
-// kill ends a member without notice; the others are not told.
+// kill crashes a member without changing the views of the others.
 func (c *testCluster) kill(id placement.MemberID) {
 	c.mu.Lock()
 	for _, m := range c.members {
@@ -114,7 +113,7 @@ func (c *testCluster) kill(id placement.MemberID) {
 	c.net.crash(id)
 }
 
-// alive are the members that were not killed.
+// alive returns the members that were not killed.
 func (c *testCluster) alive() []*testMember {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -127,9 +126,8 @@ func (c *testCluster) alive() []*testMember {
 	return alive
 }
 
-// see gives every member the same view. An id with a "-" at its end is that of
-// a member which is draining, one with a "+" that of a member which starts, one
-// with a "!" that of a member of the protocol before replicas.
+// see gives every member the same view. The suffix "-" on an ID marks a draining member, and "+" a starting
+// member.
 func (c *testCluster) see(ids ...placement.MemberID) {
 	for i := range c.members {
 		c.sees(i, ids...)
@@ -153,8 +151,7 @@ func (c *testCluster) sees(i int, ids ...placement.MemberID) {
 	c.views[i].Store(&view)
 }
 
-// at returns the place of the member that owns a journey, by the view of the
-// first member.
+// at returns the index of the member that owns a login, according to the first member's view.
 func (c *testCluster) at(id journey.ID) int {
 	owner, _ := c.views[0].Load().Owner(id)
 	for i, m := range c.members {
@@ -173,7 +170,8 @@ func (c *testCluster) close() {
 	c.net.work.Wait()
 }
 
-// accepts gives a member a record, as another one does. One that it has written itself has its promise.
+// accepts sends the member an accept request for r. If the member itself is the record's leader, it first promises
+// the record's epoch.
 func (m *testMember) accepts(t testing.TB, id journey.ID, r *register.Record) record.AcceptResult {
 	t.Helper()
 	if r.Epoch.Member == m.config.Self {
@@ -193,17 +191,17 @@ func (m *testMember) accepts(t testing.TB, id journey.ID, r *register.Record) re
 	return a.Accepted[0]
 }
 
-// testNet carries calls between members, as well as its faults let it.
+// testNet delivers calls between members, and injects faults.
 type testNet struct {
-	silent  register.ReplicaSet // as the link tells; set under mu
+	silent  register.ReplicaSet // the members that Silent reports; guarded by mu
 	mu      sync.Mutex
 	members map[placement.MemberID]*Journeys
 	faults  func(from, to placement.MemberID) fault
-	calls   map[placement.MemberID]int // requests that were passed on, by the caller
+	calls   map[placement.MemberID]int // the number of forwarded requests, by caller
 	work    sync.WaitGroup
 }
 
-// fault is what becomes of one call.
+// fault describes what happens to one call.
 type fault struct {
 	kind  faultKind
 	delay time.Duration // before the request arrives
@@ -215,12 +213,12 @@ const (
 	none        faultKind = iota
 	refused               // certainly not delivered
 	loseRequest           // not delivered, and the caller cannot know
-	loseAnswer            // delivered and done, but nobody hears of it
-	twice                 // delivered two times at once
-	frozen                // not delivered, and found out only by the link's pings
+	loseAnswer            // delivered and processed, but the response is lost
+	twice                 // delivered twice concurrently
+	frozen                // not delivered, and the call hangs until the connection's pings time out
 )
 
-// linkPings is how long a link takes to find that the other side is silent.
+// linkPings is how long a connection takes to detect an unresponsive peer.
 const linkPings = 1500 * time.Millisecond
 
 var errDown, errBroken = errors.New("connection refused"), errors.New("connection reset")
@@ -235,7 +233,7 @@ func (n *testNet) join(id placement.MemberID, j *Journeys) {
 	n.members[id] = j
 }
 
-// crash ends a member without notice.
+// crash disconnects a member and closes it.
 func (n *testNet) crash(id placement.MemberID) {
 	n.mu.Lock()
 	j := n.members[id]
@@ -244,21 +242,21 @@ func (n *testNet) crash(id placement.MemberID) {
 	j.Close()
 }
 
-// inject sets what becomes of calls; nil heals the network.
+// inject sets the function that chooses each call's fault; nil heals the network.
 func (n *testNet) inject(faults func(from, to placement.MemberID) fault) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.faults = faults
 }
 
-// quiet says which members owe a sign of life.
+// quiet sets the members that the transport reports as unresponsive.
 func (n *testNet) quiet(all ...placement.MemberID) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.silent = all
 }
 
-// only injects one fault into the calls to a member, the first count of them.
+// only injects a fault into the next count calls to one member, or into all of them if count is negative.
 func (n *testNet) only(to placement.MemberID, kind faultKind, count int) {
 	n.inject(func(_, callee placement.MemberID) fault {
 		if callee != to || count == 0 {
@@ -279,8 +277,7 @@ func (n *testNet) total() int {
 	return sum
 }
 
-// random injects seeded faults: each call fails with probability p, in one of
-// kinds, and takes up to delay.
+// random injects seeded faults: each call is delayed by up to delay, and with probability p gets one of kinds.
 func (n *testNet) random(seed uint64, p float64, delay time.Duration, kinds ...faultKind) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	n.inject(func(_, _ placement.MemberID) fault {
@@ -292,7 +289,7 @@ func (n *testNet) random(seed uint64, p float64, delay time.Duration, kinds ...f
 	})
 }
 
-// testPeers is one member's door to the network.
+// testPeers is one member's transport over a testNet.
 type testPeers struct {
 	net  *testNet
 	from placement.MemberID
@@ -339,7 +336,7 @@ func (p testPeers) Call(ctx context.Context, m placement.Member, body []byte) ([
 		}
 	}
 	if f.delay > 0 {
-		time.Sleep(f.delay) // in a bubble
+		time.Sleep(f.delay) // virtual time in a synctest bubble
 	}
 	if f.kind == loseRequest {
 		return nil, errBroken
@@ -347,7 +344,7 @@ func (p testPeers) Call(ctx context.Context, m placement.Member, body []byte) ([
 	answers := make(chan []byte, 2)
 	for range 1 + oneIf(f.kind == twice) {
 		p.net.work.Go(func() {
-			// The other side knows the caller's deadline, not its end.
+			// The receiver gets the caller's deadline, but not its cancellation.
 			own := context.Background()
 			if deadline, ok := ctx.Deadline(); ok {
 				var cancel context.CancelFunc
@@ -376,8 +373,7 @@ func (p testPeers) Call(ctx context.Context, m placement.Member, body []byte) ([
 	}
 }
 
-// testTree is a tree in short: per node its key, type, attributes, and where
-// its outcomes lead.
+// testTree is a compact tree definition: each node has a key, a type, attributes and connections.
 type testTree struct {
 	name  string
 	nodes []testNode

@@ -19,8 +19,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Of a thousand codes that are given at all members at once one is judged, and then as many more
-// as the tree asks for.
+// Of 1,000 guesses at a one-time code that reach all members concurrently, only one is checked. The same applies
+// to each retry that the tree allows.
 func TestGuessesAtAMailedCode(t *testing.T) {
 	const tries, guesses = 3, 1000
 	c := newCluster(t, 3)
@@ -54,16 +54,16 @@ func TestGuessesAtAMailedCode(t *testing.T) {
 		}
 		all.Wait()
 		if n := judged.Load(); n != 1 {
-			t.Fatalf("try %d: %d of %d guesses were judged", try, n, guesses)
+			t.Fatalf("try %d: %d of %d guesses were checked, want 1", try, n, guesses)
 		}
 		reply = <-next
 	}
 	if reply.Done == nil || reply.Done.Success {
-		t.Errorf("after %d tries: %+v", tries, reply)
+		t.Errorf("after %d tries: got %+v, want a failed login", tries, reply)
 	}
 }
 
-// Whoever gives the same code of an app first is let in, and nobody else at any member.
+// Of concurrent logins with the same HOTP code, only one succeeds in the whole cluster.
 func TestACodeIsGoodOnce(t *testing.T) {
 	users, _ := newUserstore(t)
 	c := newClusterWith(t, 3, func(own *Config) { own.Effects.Users = users })
@@ -96,12 +96,12 @@ func TestACodeIsGoodOnce(t *testing.T) {
 	}
 	all.Wait()
 	if n := in.Load(); n != 1 {
-		t.Errorf("one code let %d journeys in", n)
+		t.Errorf("%d logins succeeded with the same code, want 1", n)
 	}
 }
 
-// Somebody sets an authenticator app up by a first code, logs in by the next, and by a recovery
-// code without the app.
+// A user enrolls an authenticator app with a first TOTP code, logs in with the next code, and then logs in with a
+// recovery code.
 func TestLoginsByAnApp(t *testing.T) {
 	users, password := newUserstore(t)
 	now := time.Now()
@@ -153,7 +153,7 @@ func TestLoginsByAnApp(t *testing.T) {
 	ends := func(well bool) {
 		t.Helper()
 		if reply.Done == nil || reply.Done.Success != well {
-			t.Fatalf("success is not %v: %+v %+v", well, reply.Ask, reply.Done)
+			t.Fatalf("want a finished login with success %v, got prompt %+v and result %+v", well, reply.Ask, reply.Done)
 		}
 	}
 	begin()
@@ -180,8 +180,7 @@ func TestLoginsByAnApp(t *testing.T) {
 	step(firstCode(t, script))
 	ends(true)
 
-	// A code proves who somebody is who has long been signed in, but not one of an app that was
-	// set up just now.
+	// A TOTP code renews the authentication time of an old session, unless the app was enrolled in the same login.
 	old := reply.Done.Session
 	old.Created = now.Add(-time.Hour)
 	signedIn, request = &old, node.Request{Session: old.AllProperties()}
@@ -199,12 +198,12 @@ func TestLoginsByAnApp(t *testing.T) {
 		step(codeOf(shown, now), 0.0)
 		ends(true)
 		if age := now.Sub(reply.Done.Session.AuthTime()); (age < time.Minute) != proves {
-			t.Errorf("%s: the user is proven since %v", tree, age)
+			t.Errorf("%s: the last authentication was %v ago; only the tree Again should renew it", tree, age)
 		}
 	}
 }
 
-// firstCode is the first recovery code that a script shows.
+// firstCode returns the first recovery code in a script.
 func firstCode(t *testing.T, script string) string {
 	t.Helper()
 	found := regexp.MustCompile(`"(\w{16})\\n"`).FindStringSubmatch(script)

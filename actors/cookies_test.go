@@ -16,7 +16,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// testCookies are the keys of a cluster.
+// testCookies returns a cookie codec whose keys are derived from fill.
 func testCookies(t testing.TB, fill byte) *clientside.Codec {
 	t.Helper()
 	var all []clientside.Key
@@ -38,8 +38,7 @@ const (
 	decideID   = "00000000-0000-4000-8000-000000000009"
 )
 
-// publishRemember stores a tree that lets in whom a persistent cookie names, and
-// leaves one with whoever signs in.
+// publishRemember stores a tree that accepts a persistent cookie, or else checks a password and sets the cookie.
 func (m *testMember) publishRemember(name string) {
 	m.docs.Put(realm.KindNode, decideID, `{"_type":{"_id":"PersistentCookieDecisionNode"},"idleTimeout":1}`)
 	m.docs.Put(realm.KindNode, rememberID, `{"_type":{"_id":"SetPersistentCookieNode"},"idleTimeout":1,"maxLife":2}`)
@@ -64,8 +63,8 @@ func (m *testMember) with(t *testing.T, cookie string) journey.Reply {
 	return reply
 }
 
-// A successful journey leaves a cookie that lets its user in; each use renews it
-// up to its longest life. Nothing else lets anybody in.
+// A successful login sets a persistent cookie that logs its user in. Each use renews the cookie, up to its maximum
+// lifetime. Expired and malformed cookies are ignored.
 func TestPersistentCookie(t *testing.T) {
 	var passed atomic.Int64
 	pass := func(d time.Duration) { passed.Add(int64(d)) }
@@ -76,7 +75,7 @@ func TestPersistentCookie(t *testing.T) {
 	c.members[0].publishRemember("Remember")
 	first := c.members[0].with(t, "")
 	if first.Ask == nil {
-		t.Fatalf("let in without a cookie: %+v", first.Done)
+		t.Fatalf("the login finished without a cookie or a prompt: %+v", first.Done)
 	}
 	failed, err := c.members[1].answer(t, first.Ref, "demo", "wrong")
 	if err != nil || failed.Done.Success || len(failed.Done.Cookies) > 0 {
@@ -93,21 +92,21 @@ func TestPersistentCookie(t *testing.T) {
 	}
 	again, err := c.members[2].answer(t, first.Ref, "demo", "secret")
 	if err != nil || !reflect.DeepEqual(again.Done.Cookies, done.Done.Cookies) {
-		t.Errorf("the reply again: %+v, %v", again.Done, err)
+		t.Errorf("a retry: got %+v, %v; want the same cookie", again.Done, err)
 	}
 
 	pass(50 * time.Minute)
 	used := c.members[2].with(t, made.Value)
 	if used.Done == nil || !used.Done.Success || used.Done.Session.Principal.Username != "demo" {
-		t.Fatalf("the cookie lets nobody in: %+v", used)
+		t.Fatalf("with the cookie: got %+v, want a successful login as demo", used)
 	}
 	renewed := used.Done.Cookies[0]
 	if renewed.Value == made.Value || renewed.MaxAge != time.Hour {
-		t.Errorf("renewed as %+v", renewed)
+		t.Errorf("the renewed cookie is %+v, want a new value that lasts an hour", renewed)
 	}
 	pass(50 * time.Minute)
 	if reply := c.members[0].with(t, made.Value); reply.Done != nil {
-		t.Error("the first cookie is good beyond its idle time")
+		t.Error("the first cookie was accepted after its idle timeout")
 	}
 	last := c.members[0].with(t, renewed.Value)
 	if last.Done == nil || last.Done.Cookies[0].MaxAge != 20*time.Minute {
@@ -120,13 +119,13 @@ func TestPersistentCookie(t *testing.T) {
 		"another text":            "a.b.c",
 	} {
 		if reply := c.members[0].with(t, text); reply.Done != nil {
-			t.Errorf("%s lets in: %+v", name, reply.Done)
+			t.Errorf("%s: the cookie was accepted: %+v", name, reply.Done)
 		}
 	}
 }
 
-// What other keys made, for another purpose, another realm or another tree's
-// key, lets nobody in, and neither does a cookie that was changed.
+// A persistent cookie is rejected if it was modified, or if it was created with other cluster keys, for another
+// purpose or realm, or with another tree's key.
 func TestForgedCookies(t *testing.T) {
 	m := newMemberWith(t, time.Now, func(own *Config) { own.Effects.Cookies = testCookies(t, 1) })
 	m.publishRemember("Remember")
@@ -150,7 +149,7 @@ func TestForgedCookies(t *testing.T) {
 	ours, asIs := testCookies(t, 1), func(*clientside.Content) {}
 	good := seal(ours, clientside.PersistentCookie, asIs)
 	if reply := m.with(t, good); reply.Done == nil || !reply.Done.Success {
-		t.Fatalf("the cookie that the others differ from: %+v", reply)
+		t.Fatalf("with the valid cookie: got %+v, want success", reply)
 	}
 	for name, text := range map[string]string{
 		"other keys":     seal(testCookies(t, 9), clientside.PersistentCookie, asIs),
@@ -165,14 +164,14 @@ func TestForgedCookies(t *testing.T) {
 		"longer":         good + "A",
 	} {
 		if reply := m.with(t, text); reply.Done != nil {
-			t.Errorf("%s lets in: %+v", name, reply.Done)
+			t.Errorf("%s: the cookie was accepted: %+v", name, reply.Done)
 		}
 		// A browser sends the older of two cookies first.
 		if reply := m.with(t, text+"; Session-JWT="+good); reply.Done == nil || !reply.Done.Success {
-			t.Errorf("%s keeps out whom another cookie lets in: %+v", name, reply)
+			t.Errorf("%s: the invalid cookie prevented a login with the valid one: %+v", name, reply)
 		}
 	}
 	if text := fmt.Sprintf("%+v %#v", node.OpenCookie{Value: node.EncryptedCookie(good)}, node.EncryptedCookie(good)); strings.Contains(text, good) {
-		t.Error("the text of a cookie is printed")
+		t.Error("formatting a cookie reveals its value")
 	}
 }

@@ -16,11 +16,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-// stuckDocuments keep each reader waiting for a while, and then have nothing to say,
-// as the store does without a lease.
+// stuckDocuments blocks each read for a while and then fails it, as the store does without a lease.
 type stuckDocuments struct {
 	*catalogtest.Store
-	stuck atomic.Int64 // how long
+	stuck atomic.Int64 // how long each read blocks, as a time.Duration
 }
 
 func (d *stuckDocuments) wait(ctx context.Context) error {
@@ -45,8 +44,8 @@ func (d *stuckDocuments) Document(ctx context.Context, k realm.DocumentKind, r r
 	return d.Store.Document(ctx, k, r, id)
 }
 
-// TestStepsKeepTheirDeadline: a request is answered by its own deadline, whatever
-// the store does, and however long others wait for it, for the same journey too.
+// TestStepsKeepTheirDeadline: a request returns by its own deadline, even if the store hangs and other requests
+// for the same login wait longer.
 func TestStepsKeepTheirDeadline(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		m := in.member(t, time.Now)
@@ -92,8 +91,7 @@ func TestStepsKeepTheirDeadline(t *testing.T) {
 	})
 }
 
-// TestClosedWhileTheStoreIsStuck: who waits for the store does not keep a member
-// from stopping.
+// TestClosedWhileTheStoreIsStuck: requests that wait for the store do not delay Close.
 func TestClosedWhileTheStoreIsStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMember(t, time.Now)
@@ -118,7 +116,7 @@ func TestClosedWhileTheStoreIsStuck(t *testing.T) {
 		begun := time.Now()
 		m.Close()
 		if took := time.Since(begun); took > time.Second {
-			t.Errorf("closed after %v", took)
+			t.Errorf("Close took %v, want at most 1s", took)
 		}
 	})
 }

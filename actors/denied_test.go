@@ -12,16 +12,15 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// deniesAccess has quotas deny sessions.
+// deniesAccess enables session quotas with the DenyAccess action.
 func (m *testMember) deniesAccess() {
 	m.docs.Put(realm.KindSettings, "session", `{"quotas":{"iplanet-am-session-enable-session-constraint":"ON",
 		"behaviourWhenQuotaExhausted":"org.forgerock.openam.session.service.DenyAccessAction"}}`)
 	m.catalog.Invalidate(realm.KindSettings, realm.Root)
 }
 
-// TestDeniedOnce: whether there is room for a session differs from one member's
-// try to the next one's. All the same a step has one answer, and a login that was
-// denied leaves no session.
+// TestDeniedOnce: a session quota may reject one member's attempt and allow the next. The step must still have
+// only one outcome, and a denied login must leave no session.
 func TestDeniedOnce(t *testing.T) {
 	overStores(t, func(t *testing.T, in where) {
 		both := map[bool]int{}
@@ -46,7 +45,7 @@ func TestDeniedOnce(t *testing.T) {
 				}
 				a, b := <-replies, <-replies
 				if a.Done != nil && b.Done != nil && a.Done.Success != b.Done.Success {
-					t.Errorf("seed %d: answered %v and %v", seed, a.Done, b.Done)
+					t.Errorf("seed %d: concurrent requests got different outcomes: %v and %v", seed, a.Done, b.Done)
 				}
 				c.tokens.inject(nil)
 				c.net.inject(nil)
@@ -56,7 +55,7 @@ func TestDeniedOnce(t *testing.T) {
 				}
 				for _, x := range []journey.Reply{a, b} {
 					if x.Done != nil && x.Done.Success != again.Done.Success {
-						t.Errorf("seed %d: answered %v, then %v", seed, x.Done, again.Done)
+						t.Errorf("seed %d: the outcome was %v, but a retry got %v", seed, x.Done, again.Done)
 					}
 				}
 				both[again.Done.Success]++
@@ -72,8 +71,8 @@ func TestDeniedOnce(t *testing.T) {
 	})
 }
 
-// TestStrangerAfterChoice: answers of which the session may have been made are not
-// made a failure by whoever repeats them with another user's session.
+// TestStrangerAfterChoice: once the final answers are chosen, the session may already exist. A retry with another
+// user's session is then rejected, but does not make the login fail.
 func TestStrangerAfterChoice(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		c := in.cluster(t, 3)
@@ -90,7 +89,7 @@ func TestStrangerAfterChoice(t *testing.T) {
 		r := resumeWith(third.Ref, "yes")
 		r.Session = &session.Session{ID: session.ID{9}, Principal: session.Principal{Realm: realm.Root, Username: "else", UniversalID: "id=else,ou=user,ou=am-config"}}
 		if _, err := c.members[1].Resume(t.Context(), r); !errors.Is(err, journey.ErrOtherUser) {
-			t.Errorf("as another user: %v", err)
+			t.Errorf("a retry with another user's session: got %v, want ErrOtherUser", err)
 		}
 		if done, err := c.members[2].answer(t, third.Ref, "yes"); err != nil || !done.Done.Success {
 			t.Errorf("the same answers again: %+v, %v", done.Done, err)

@@ -13,8 +13,8 @@ import (
 	"sojourn/actors/internal/record"
 )
 
-// What is digested is the JSON of answers, whichever way it was written: members
-// of other releases write it with encoding/json.
+// The JSON from which a digest is computed must match the output of encoding/json, which members of other releases
+// use.
 func TestDigestOfJSON(t *testing.T) {
 	check := func(t interface{ Fatalf(string, ...any) }, answers []callback.Answer) {
 		var want bytes.Buffer
@@ -24,7 +24,7 @@ func TestDigestOfJSON(t *testing.T) {
 		}
 	}
 	if _, ok := appendAnswersJSON(nil, []callback.Answer{{Type: callback.Name, Values: []any{"demo"}}, {Type: callback.Password, Values: []any{"a b"}}}); !ok {
-		t.Error("what most clients send is written by encoding/json")
+		t.Error("a plain username and password fell back to encoding/json, want the fast encoder")
 	}
 	for c := range 256 {
 		for _, text := range []string{string([]byte{byte(c)}), string(rune(c)), "demo" + string(rune(0x2000+c))} {
@@ -49,8 +49,8 @@ func TestDigestOfJSON(t *testing.T) {
 	})
 }
 
-// Equal answers have one digest under one key, however many are digested at
-// the same time; other answers and other keys have another.
+// Equal answers have the same digest under one key, even when they are hashed concurrently. Different answers or
+// keys produce different digests.
 func TestDigest(t *testing.T) {
 	answers := func(password string) []callback.Answer {
 		return []callback.Answer{
@@ -67,7 +67,7 @@ func TestDigest(t *testing.T) {
 			for i := range many {
 				got, err := d.HashAnswers(answers(fmt.Sprint(i)))
 				if again, _ := d.HashAnswers(answers(fmt.Sprint(i))); err != nil || again != got {
-					t.Errorf("the same answers: %x and %x, %v", got, again, err)
+					t.Errorf("the same answers have the digests %x and %x, %v; want equal digests", got, again, err)
 				}
 			}
 		})
@@ -80,12 +80,12 @@ func TestDigest(t *testing.T) {
 	}
 	foreign, _ := other.HashAnswers(answers("0"))
 	if len(seen) != many || foreign == all[0] {
-		t.Errorf("%d digests of %d answers; under another key %x, under this %x", len(seen), many, foreign, all[0])
+		t.Errorf("got %d distinct digests for %d answers, and %x and %x under two keys; want all to differ", len(seen), many, foreign, all[0])
 	}
 	if _, err := d.HashAnswers([]callback.Answer{{Values: []any{func() {}}}}); err == nil {
-		t.Error("what is no JSON was digested")
+		t.Error("answers that cannot be encoded as JSON were hashed without an error")
 	}
 	if got, _ := d.HashAnswers(answers("0")); got != all[0] {
-		t.Error("a failure left something behind")
+		t.Error("a failed call changed the next digest")
 	}
 }

@@ -17,8 +17,8 @@ import (
 // slowUser is the user whose password check blocks until its context ends.
 const slowUser = "slow"
 
-// testUsers knows everybody, by one password. A gate makes each check wait
-// for a token.
+// testUsers is a user store in which every name exists and has the same password. If gate is set, each password
+// check waits to receive from it.
 type testUsers struct {
 	password identity.Secret
 	checks   atomic.Int32
@@ -26,8 +26,8 @@ type testUsers struct {
 	panics   atomic.Bool
 	permits  atomic.Int32 // permits of correct passwords that were not released
 	gate     chan struct{}
-	entered  chan struct{} // told of each check that waits, when not nil
-	newcomer atomic.Bool   // the last check was one's who began the journey
+	entered  chan struct{} // if not nil, each check sends on it before waiting at the gate
+	newcomer atomic.Bool   // whether the last check was marked as part of a new login
 }
 
 func (u *testUsers) identity(r realm.Name, name string) (identity.Identity, error) {
@@ -98,23 +98,23 @@ func testKeys() session.TokenKeys {
 	return session.NewTokenKeys(make([]byte, 32), make([]byte, 32))
 }
 
-// memorySessions keeps one session for each journey, as the token store does.
+// memorySessions stores one session for each login, as the token store does.
 type memorySessions struct {
 	mu        sync.Mutex
 	byJourney map[[16]byte]session.Session
 	calls     atomic.Int32
 	err       atomic.Pointer[unavailable.Error]
 	replaced  atomic.Pointer[session.ID]
-	ended     atomic.Bool // the journey's session was there and is gone
+	ended     atomic.Bool // makes Create report that the login's session was already revoked
 	refuse    atomic.Pointer[error]
-	made      atomic.Int32 // how many tokens of sessions that their holders keep
-	held      atomic.Bool  // there ought to be some
-	stuck     atomic.Bool  // nothing can be ended
-	full      atomic.Int32 // which of the next ones is denied by a quota
+	made      atomic.Int32 // the number of client-side session tokens created
+	held      atomic.Bool  // whether the test expects client-side sessions
+	stuck     atomic.Bool  // makes revoking sessions fail
+	full      atomic.Int32 // if n, the quota rejects the nth next session
 	over      []session.Handle
 }
 
-// End notes what has ended.
+// End records the revoked sessions.
 func (s *memorySessions) End(ctx context.Context, why session.Cause, all ...session.Session) ([]bool, error) {
 	handles := make([]session.Handle, len(all))
 	for i := range all {
@@ -130,7 +130,7 @@ func (s *memorySessions) EndByHandle(_ context.Context, why session.Cause, handl
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch why.Reason {
-	case session.Destroyed: // a journey's own
+	case session.Destroyed: // a login revokes the session that it created
 		for _, x := range s.byJourney {
 			if slices.Contains(handles, x.Handle()) {
 				delete(s.byJourney, x.Journey)
@@ -167,7 +167,7 @@ func (s *memorySessions) Create(_ context.Context, c session.CreateRequest) (ses
 	s.calls.Add(1)
 	x := c.Session
 	if c.ClientSide {
-		// Each token of one session is another.
+		// Each call returns a different token, even for the same session.
 		token := fmt.Sprintf("%s %d for %s", x.ID, s.made.Add(1), x.Principal.Username)
 		return session.CreateResult{Session: x.AsClientSide(), Token: session.TokenID(token)}, nil
 	}

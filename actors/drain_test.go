@@ -13,8 +13,8 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// TestDrain: a member that drains gives its journeys away, those with one
-// replica too, and is named nowhere when it goes.
+// TestDrain: a draining member hands over its logins, including those with only one replica. Afterward, no record
+// lists it as a replica.
 func TestDrain(t *testing.T) {
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprint(replicas), func(t *testing.T) {
@@ -29,16 +29,16 @@ func TestDrain(t *testing.T) {
 				}
 				for i, m := range c.members {
 					if said, err := m.MemberStats(t.Context(), m.config.Self, "member-0"); err != nil || said.Referencing != 0 {
-						t.Errorf("member %d: %+v, %v: names a member that has drained", i, said, err)
+						t.Errorf("member %d: got %+v, %v; want no records that list the drained member", i, said, err)
 					}
 				}
 				if n := c.members[0].Metrics().Waiting; n != 0 {
-					t.Errorf("%d journeys are left", n)
+					t.Errorf("%d logins remain on the drained member, want 0", n)
 				}
-				// It goes on answering, by asking others.
+				// A drained member still serves requests by forwarding them.
 				next, err := c.members[0].answer(t, page.Ref, "demo")
 				if err != nil {
-					t.Errorf("a page at a member that has drained: %v", err)
+					t.Errorf("submitting a first page to a drained member: %v", err)
 				}
 				c.net.crash("member-0")
 				c.see("member-1", "member-2")
@@ -48,8 +48,7 @@ func TestDrain(t *testing.T) {
 	}
 }
 
-// TestDrainUnderLoad: journeys that are answered, begun and ended while their
-// member drains are not lost either.
+// TestDrainUnderLoad: logins that advance and finish while their member drains are not lost.
 func TestDrainUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -81,9 +80,8 @@ func TestDrainUnderLoad(t *testing.T) {
 	})
 }
 
-// TestDrainAmidSessions: journeys that end in a session while their member drains
-// hold it up no longer than others. What decided their answers moved them to others,
-// and so did their end.
+// TestDrainAmidSessions: logins that create a session while their member is draining do not delay the drain.
+// Committing their final answers and their result already moves them to other members.
 func TestDrainAmidSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -112,13 +110,13 @@ func TestDrainAmidSessions(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(begun); took >= drainTurn {
-			t.Errorf("it waited for %v, as for what others do not do", took)
+			t.Errorf("the drain took %v, so it waited for the fallback delay", took)
 		}
 	})
 }
 
-// TestDrainEnds: without anybody to take the journeys, or when they do not
-// answer.
+// TestDrainEnds: Drain returns an error if no member can accept the logins, or if the other members do not
+// respond.
 func TestDrainEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -126,7 +124,7 @@ func TestDrainEnds(t *testing.T) {
 		c.middles(t, 30)
 		c.see("member-0-", "member-1-", "member-2+")
 		if err := c.members[0].Drain(t.Context()); !errors.Is(err, ErrNoDrainTarget) {
-			t.Errorf("with nobody else: %v", err)
+			t.Errorf("with no other active member: got %v, want ErrNoDrainTarget", err)
 		}
 		c.see("member-0-", "member-1", "member-2")
 		c.net.inject(func(_, _ placement.MemberID) fault { return fault{kind: frozen} })
@@ -135,14 +133,14 @@ func TestDrainEnds(t *testing.T) {
 		begun := time.Now()
 		err := c.members[0].Drain(ctx)
 		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(fmt.Sprint(err), "logins still have a replica on this member") {
-			t.Errorf("among frozen members: %v", err)
+			t.Errorf("with unresponsive members: got %v, want a timeout that reports the remaining logins", err)
 		}
 		if took := time.Since(begun); took > 12*time.Second {
 			t.Errorf("took %v", took)
 		}
 		c.net.inject(nil)
 		if err := c.members[0].Drain(t.Context()); err != nil {
-			t.Errorf("later: %v", err)
+			t.Errorf("after the network healed: %v", err)
 		}
 	})
 }

@@ -9,8 +9,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// TestSuccessDetails: the properties that follow from a session are shown like
-// those that are stored in it, and again to who missed the first answer.
+// TestSuccessDetails: the success details include computed session properties as well as stored ones, and a retry
+// gets the same details.
 func TestSuccessDetails(t *testing.T) {
 	overStores(t, func(t *testing.T, in where) {
 		m := in.member(t, time.Now)
@@ -45,7 +45,7 @@ func TestSuccessDetails(t *testing.T) {
 				}
 				for i, got := range shown {
 					if got["ctx"] == "" || !reflect.DeepEqual(got, want) {
-						t.Errorf("answer %d shows %v, want %v", i, got, want)
+						t.Errorf("reply %d has the details %v, want %v", i, got, want)
 					}
 				}
 			})

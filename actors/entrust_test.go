@@ -10,8 +10,8 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// TestEntrusted: a record that went to the asker with the reply is not taken for
-// committed by anybody else before a majority has it.
+// TestEntrusted: a record that is delegated to the forwarding member with the reply does not count as committed
+// until a majority has it.
 func TestEntrusted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -19,7 +19,7 @@ func TestEntrusted(t *testing.T) {
 		ref := c.wrongPassword()
 		synctest.Wait()
 		c.users.gate, c.users.entered = make(chan struct{}, 9), make(chan struct{}, 9)
-		// The owner hears the others, and nobody hears of what it did.
+		// The owner receives requests, but its calls to other members and its response to member-1 fail.
 		c.net.inject(func(from, to placement.MemberID) fault {
 			switch {
 			case from == "member-0":
@@ -53,29 +53,29 @@ func TestEntrusted(t *testing.T) {
 		c.users.gate <- struct{}{}
 		for range 2 {
 			if err := <-results; err == nil || errors.Is(err, journey.ErrGone) {
-				t.Errorf("answered: %v", err)
+				t.Errorf("a forwarded request returned %v, want an error other than ErrGone", err)
 			}
 		}
 		if h := c.members[0].replicas.Lookup(ref.Journey); h.Committed || !h.IsLeader("member-0") {
-			t.Errorf("certain %v: %v", h.Committed, h.Record)
+			t.Errorf("got committed %v and record %v; want an uncommitted record led by member-0", h.Committed, h.Record)
 		}
 		for _, value := range []string{"guess", "another guess"} {
 			_, err := c.members[0].acts(t, ref, value)
 			if !errors.Is(err, record.ErrNoQuorum) {
-				t.Errorf("%q at the owner: %v", value, err)
+				t.Errorf("submitting %q to the owner: got %v, want ErrNoQuorum", value, err)
 			}
 		}
 		c.kill("member-0")
 		c.net.inject(nil)
 		c.users.gate <- struct{}{}
 		if reply, err := c.members[2].answer(t, ref, "another guess"); err != nil || reply.Ask == nil {
-			t.Errorf("other answers, as nobody was answered: %+v, %v", reply, err)
+			t.Errorf("different answers to the uncommitted step: got %+v, %v; want the next prompt", reply, err)
 		}
 	})
 }
 
-// TestAskerAccepts: with the fast way a step is at the owner and the asker when
-// it is answered, and the owner learns that it is certain.
+// TestAskerAccepts: with a delegated commit, the owner and the forwarding member both have the step when the reply
+// is sent, and the owner learns that it is committed.
 func TestAskerAccepts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -88,12 +88,12 @@ func TestAskerAccepts(t *testing.T) {
 		}
 		c.told()
 		if n := c.members[0].Metrics().AcceptsSent - before; n != 1 {
-			t.Errorf("%d records sent apart from the reply's", n)
+			t.Errorf("%d records were sent in addition to the delegated one, want 1", n)
 		}
 		for i, m := range c.members {
 			h := m.replicas.Lookup(second.Ref.Journey)
 			if b, err := record.DecodeStatus(h.Record.Body); err != nil || b.Step != second.Ref.Step+1 || i < 2 && !h.Committed {
-				t.Errorf("member %d: step %d, certain %v, %v", i, b.Step, h.Committed, err)
+				t.Errorf("member %d: got step %d, committed %v, %v; want the new step, committed on members 0 and 1", i, b.Step, h.Committed, err)
 			}
 		}
 	})

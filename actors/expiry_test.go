@@ -21,17 +21,17 @@ func TestMaxDuration(t *testing.T) {
 		}
 		time.Sleep(5*time.Minute - time.Second)
 		if _, err := m.answer(t, waiting.Ref, "secret"); err != nil {
-			t.Fatalf("a second before the end: %v", err)
+			t.Fatalf("one second before the login expires: %v", err)
 		}
 		time.Sleep(time.Second)
 		for _, ref := range []journey.Ref{traceless.Ref, waiting.Ref, kept.Ref} {
 			if _, err := m.answer(t, ref, "demo", "secret"); !errors.Is(err, journey.ErrGone) {
-				t.Errorf("at the end of its time: %v, want ErrGone", err)
+				t.Errorf("after the login expired: got %v, want ErrGone", err)
 			}
 		}
 		time.Sleep(replica.ExpiryGrace + 2*time.Second)
 		if got := m.Metrics(); got.Waiting != 0 || got.Active != 0 || got.Stored != 0 || m.tokens.live(token.Journey) != 0 {
-			t.Errorf("expired journeys are kept: %+v", got)
+			t.Errorf("expired logins are still retained: %+v", got)
 		}
 		m.Close()
 	})
@@ -46,7 +46,7 @@ func TestEndedJourneysAreForgotten(t *testing.T) {
 		}
 		time.Sleep(replica.ReplyRetention + 2*time.Second)
 		if _, err := m.answer(t, first.Ref, "demo", "secret"); !errors.Is(err, journey.ErrGone) {
-			t.Errorf("a repeat after the grace: %v, want ErrGone", err)
+			t.Errorf("a retry after ReplyRetention: got %v, want ErrGone", err)
 		}
 		if got := m.Metrics().Ended + m.Metrics().Stored; got != 1 {
 			t.Errorf("%d ended journeys known, want 1 until its authId expires", got)
@@ -59,8 +59,8 @@ func TestEndedJourneysAreForgotten(t *testing.T) {
 	})
 }
 
-// TestLastReplyIsKeptAMinute: from when it was given, whenever the steps before it
-// were answered. Until then the answers of who did not get it are no late ones.
+// TestLastReplyIsKeptAMinute: the last reply is retained for a minute after it was sent, regardless of when the
+// earlier steps ran. During that minute, a retry gets the same reply.
 func TestLastReplyIsKeptAMinute(t *testing.T) {
 	for _, tree := range []string{"Steps", "Late"} {
 		t.Run(tree, func(t *testing.T) {
@@ -91,11 +91,11 @@ func TestLastReplyIsKeptAMinute(t *testing.T) {
 					time.Sleep(later)
 					again, err := m.answer(t, ref, "yes")
 					if err != nil || again.Token != last.Token || again.Ref.Step != last.Ref.Step {
-						t.Errorf("the same answer, %v after the one before: %+v, %v", later, again, err)
+						t.Errorf("a retry %v after the previous request: got %+v, %v; want the original reply", later, again, err)
 					}
 				}
 				if time.Sleep(3 * time.Second); tree == "Late" && in.store == realm.CTS {
-					return // the token has the suspended state for as long as it is there
+					return // the stored token holds the suspended state until it expires
 				}
 				_, err = m.answer(t, ref, "yes")
 				wantGone(t, err)

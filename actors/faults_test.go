@@ -16,8 +16,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// TestFaults: whatever becomes of messages, no journey is lost and none has two
-// sessions.
+// TestFaults: despite network and store faults, no login is lost or creates two sessions.
 func TestFaults(t *testing.T) { overStores(t, testFaults) }
 
 func testFaults(t *testing.T, in where) {
@@ -44,7 +43,7 @@ func testFaults(t *testing.T, in where) {
 					runAll(t, c, journeys)
 					synctest.Wait()
 					if n := len(c.sessions.byJourney); n != journeys {
-						t.Errorf("seed %d: %d sessions of %d journeys", seed, n, journeys)
+						t.Errorf("seed %d: %d sessions for %d logins", seed, n, journeys)
 					}
 				})
 			}
@@ -52,8 +51,8 @@ func testFaults(t *testing.T, in where) {
 	}
 }
 
-// TestComingAndLeaving: while a member joins and others begin to leave, and each
-// member hears of it at a time of its own, no journey is lost or called unknown.
+// TestComingAndLeaving: no login is lost or reported as gone while one member joins and another starts to drain,
+// even if each member learns of the changes at a different time.
 func TestComingAndLeaving(t *testing.T) {
 	seeds := uint64(60)
 	if !testenv.Long() {
@@ -64,7 +63,7 @@ func TestComingAndLeaving(t *testing.T) {
 			c := newCluster(t, 3)
 			defer c.close()
 			c.add()
-			c.sees(3, c.ids()...) // sees the others before they see it
+			c.sees(3, c.ids()...) // the new member sees the others before they see it
 			c.net.random(seed, 0.2, 50*time.Millisecond, loseRequest, loseAnswer)
 			random := rand.New(rand.NewPCG(seed, 2))
 			var lags [8]time.Duration // two for each member
@@ -84,14 +83,14 @@ func TestComingAndLeaving(t *testing.T) {
 			runAll(t, c, journeys)
 			churn.Wait()
 			if n := len(c.sessions.byJourney); n != journeys {
-				t.Errorf("seed %d: %d sessions of %d journeys", seed, n, journeys)
+				t.Errorf("seed %d: %d sessions for %d logins", seed, n, journeys)
 			}
 		})
 	}
 }
 
-// runAll runs journeys at the same time, each request at the next member, and
-// sends a request again, elsewhere, when it was answered as unavailable.
+// runAll runs logins concurrently, and sends each request to the next member in turn. A request that returns
+// unavailable is retried on another member.
 func runAll(t *testing.T, c *testCluster, journeys int) {
 	t.Helper()
 	done := make(chan error, journeys)

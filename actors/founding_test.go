@@ -12,11 +12,10 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// TestFoundedAnew: a page that was opened before all members that could know it
-// were replaced is answered, by as many members as are asked at once, and gives
-// one journey.
+// TestFoundedAnew: a first page can be submitted after all members of its initial replica set were replaced.
+// Concurrent submissions to several members result in one login.
 func TestFoundedAnew(t *testing.T) {
-	t.Run("and again", func(t *testing.T) { // a login of one page leaves no record, its last step can be repeated
+	t.Run("and again", func(t *testing.T) { // a single-page login leaves no record, so its step can be repeated
 		synctest.Test(t, func(t *testing.T) {
 			runs := newTestRuns()
 			c := newClusterWith(t, 1, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
@@ -71,22 +70,21 @@ func TestFoundedAnew(t *testing.T) {
 					work.Wait()
 					for _, r := range replies {
 						if r.Ref.Step != replies[0].Ref.Step {
-							t.Errorf("page %d leads to %v and %v", i, r.Ref, replies[0].Ref)
+							t.Errorf("page %d: concurrent submissions reached different steps: %v and %v", i, r.Ref, replies[0].Ref)
 						}
 					}
 					c.finish(t, []journey.Ref{replies[0].Ref}, n)
 				}
 				if runs.asked == 0 || len(runs.founded) != len(pages) {
-					t.Errorf("%d journeys are founded anew, want %d", len(runs.founded), len(pages))
+					t.Errorf("%d logins got a new replica set, want %d", len(runs.founded), len(pages))
 				}
 			})
 		})
 	}
 }
 
-// TestNotFoundedTooEarly: as long as one of the members that may have begun a
-// journey could come back, or one that runs cannot be asked, it is not begun
-// elsewhere.
+// TestNotFoundedTooEarly: a login gets no new replica set while a member that may have started it could return, or
+// is running but unreachable.
 func TestNotFoundedTooEarly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
@@ -104,7 +102,7 @@ func TestNotFoundedTooEarly(t *testing.T) {
 			_, err := c.members[3].Resume(ctx, resumeWith(page.Ref, "demo"))
 			wantUnavailable(t, err)
 			if len(runs.founded) != 0 {
-				t.Errorf("%s: founded anew", what)
+				t.Errorf("%s: the login got a new replica set too early", what)
 			}
 		}
 		for i := range 3 {
@@ -124,9 +122,9 @@ func TestNotFoundedTooEarly(t *testing.T) {
 	})
 }
 
-// TestDraftOfTheDead: a first record that its writer could not bring to the
-// others, one of whom was over and one about to be, does not keep the journey
-// from beginning later: with what was answered then, and at once with many.
+// TestDraftOfTheDead: a member cannot commit a login's first record, because one other replica has exited and the
+// third has crashed. The uncommitted record must not prevent the login from starting later, when the same answers
+// reach several members concurrently.
 func TestDraftOfTheDead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
@@ -135,7 +133,7 @@ func TestDraftOfTheDead(t *testing.T) {
 		runs.begin(c.ids()...)
 		pages := make([]journey.Reply, 10)
 		for i := range pages {
-			pages[i] = c.members[1].start(t, "Steps") // which is the first of their sets
+			pages[i] = c.members[1].start(t, "Steps") // member-1 comes first in each replica set
 		}
 		replace := func(dead placement.MemberID) {
 			runs.begin(c.add().config.Self)
@@ -144,13 +142,13 @@ func TestDraftOfTheDead(t *testing.T) {
 		c.net.crash("member-2")
 		replace("member-2") // by member-3
 		c.net.crash("member-0")
-		c.see("member-0", "member-1", "member-3") // nobody has noticed
+		c.see("member-0", "member-1", "member-3") // the crash of member-0 is not detected yet
 		for i, page := range pages {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			_, err := c.members[1].Resume(ctx, resumeWith(page.Ref, "demo"))
 			cancel()
 			if err == nil {
-				t.Fatalf("page %d was answered by one member of three", i)
+				t.Fatalf("page %d succeeded with only one of three replicas", i)
 			}
 			wantUnavailable(t, err)
 		}
@@ -173,8 +171,8 @@ func TestDraftOfTheDead(t *testing.T) {
 	})
 }
 
-// TestMostOfThoseWhoKnewAreOver: a journey of which one of three copies is left is over. What
-// was decided last nobody can say, and its client can begin anew.
+// TestMostOfThoseWhoKnewAreOver: a login is gone once two of its three replicas have exited, because the last
+// committed step is unknown. The client gets ErrGone and can start again.
 func TestMostOfThoseWhoKnewAreOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()

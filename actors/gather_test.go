@@ -9,14 +9,14 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// told waits, in a bubble, until every replica has heard of the steps so far.
+// told waits until batched writes have reached every replica. It must be called in a synctest bubble.
 func (c *testCluster) told() {
 	time.Sleep(2 * gatherTime)
 	synctest.Wait()
 }
 
-// TestCopiesAreGathered: the replicas that no majority needs get the copies of many
-// steps in one message each.
+// TestCopiesAreGathered: writes to replicas that are not needed for the majority are batched into one message per
+// member.
 func TestCopiesAreGathered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const journeys = 20
@@ -28,20 +28,20 @@ func TestCopiesAreGathered(t *testing.T) {
 		}
 		c.told()
 		if m := c.members[0].Metrics(); m.AcceptsSent != 2*journeys || m.Forwarded > journeys+2 {
-			t.Errorf("%d copies went with %d messages", m.AcceptsSent, m.Forwarded)
+			t.Errorf("%d records were sent in %d messages, want two records per step and one of them batched", m.AcceptsSent, m.Forwarded)
 		}
 		for i, m := range c.members {
 			for _, reply := range replies {
 				if h := m.replicas.Lookup(reply.Ref.Journey); h.Record == nil || i == 0 && !h.Committed {
-					t.Fatalf("member %d: certain %v, %v", i, h.Committed, h.Record)
+					t.Fatalf("member %d: got committed %v and record %v; want a record, committed on member 0", i, h.Committed, h.Record)
 				}
 			}
 		}
 	})
 }
 
-// TestGatheredWhenNeeded: no step waits for the time of gathering when the member that
-// was asked first cannot be reached, and none is lost with either of the two that have it.
+// TestGatheredWhenNeeded: a step does not wait for the batch delay if the preferred replica is unreachable, and
+// the login can continue through the remaining replica.
 func TestGatheredWhenNeeded(t *testing.T) {
 	for _, lost := range []placement.MemberID{"member-1", "member-2"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestGatheredWhenNeeded(t *testing.T) {
 			began := time.Now()
 			second := c.kept()
 			if took := time.Since(began); took != 0 {
-				t.Errorf("without %s a step took %v", lost, took)
+				t.Errorf("without %s, a step took %v, want no delay", lost, took)
 			}
 			next := 1
 			if lost == "member-1" {

@@ -13,7 +13,7 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// newHeirCluster is a cluster of members of which the replicated store knows.
+// newHeirCluster returns a cluster whose members are listed in a process registry.
 func newHeirCluster(t *testing.T, n, replicas int) (*testCluster, *testRuns) {
 	t.Helper()
 	runs := newTestRuns()
@@ -22,7 +22,7 @@ func newHeirCluster(t *testing.T, n, replicas int) (*testCluster, *testRuns) {
 	return c, runs
 }
 
-// restart ends a member and has another one follow it on its data folder.
+// restart terminates a member and starts its successor, as a restart with the same data directory does.
 func (c *testCluster) restart(runs *testRuns, i int) {
 	old := c.members[i].config.Self
 	c.kill(old)
@@ -35,8 +35,8 @@ func (c *testCluster) restart(runs *testRuns, i int) {
 	c.see(all...)
 }
 
-// TestHeirs: a page is answered at once though of the members that may begin its journey
-// some were restarted since, and others are killed in this moment.
+// TestHeirs: a first page is processed without delay, even if some members of its initial replica set have
+// restarted and others have just crashed.
 func TestHeirs(t *testing.T) {
 	for _, tc := range []struct{ members, replicas, restarted, killed int }{{3, 3, 1, 1}, {5, 3, 1, 1}, {5, 5, 2, 1}, {5, 5, 1, 2}} {
 		t.Run(fmt.Sprintf("%d of %d restarted and %d killed", tc.restarted, tc.replicas, tc.killed), func(t *testing.T) {
@@ -66,19 +66,19 @@ func TestHeirs(t *testing.T) {
 					}
 				}
 				if took := time.Since(began); took > 0 {
-					t.Errorf("took %v", took)
+					t.Errorf("the steps took %v, want no delay", took)
 				}
 				if runs.asked > 0 {
-					t.Errorf("%d journeys were founded anew", runs.asked)
+					t.Errorf("a new replica set was requested %d times, want 0", runs.asked)
 				}
 			})
 		})
 	}
 }
 
-// TestHeirOfOneWhoKnew: a journey that two members have begun, one of which was restarted
-// and the other one is cut off, is not begun again by the third, which has never heard of
-// it, whether or not the heir could ask the one who knows. It goes on when that is back.
+// TestHeirOfOneWhoKnew: two members start a login, then one restarts and the other is partitioned. The third
+// member, which has no record, must not start the login again, whether or not the successor could contact the
+// partitioned member. The login continues when the partition heals.
 func TestHeirOfOneWhoKnew(t *testing.T) {
 	for name, told := range map[string]bool{"the heir was told": true, "the heir could not ask": false} {
 		t.Run(name, func(t *testing.T) {
@@ -118,7 +118,7 @@ func TestHeirOfOneWhoKnew(t *testing.T) {
 				cut()
 				for _, one := range next {
 					if _, err := c.members[2].answer(t, one.Ref, "secret"); err != nil {
-						t.Errorf("a journey when it can be asked for again: %v", err)
+						t.Errorf("continuing a login after the partition healed: %v", err)
 					}
 				}
 			})
@@ -126,8 +126,8 @@ func TestHeirOfOneWhoKnew(t *testing.T) {
 	}
 }
 
-// TestFoundedElsewhere: once all members have promised that a journey begins with whom the
-// store names, nobody begins it with the first set, or with heirs.
+// TestFoundedElsewhere: once all members have promised the reassignment epoch, a login starts only on the replica
+// set in the store, and not on its initial set or their successors.
 func TestFoundedElsewhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := newHeirCluster(t, 5, 3)
@@ -144,23 +144,23 @@ func TestFoundedElsewhere(t *testing.T) {
 				t.Errorf("page %d: %v", i, err)
 			}
 			if len(runs.founded) != i+1 {
-				t.Errorf("page %d was begun without the store", i)
+				t.Errorf("page %d started a login without a replica set from the store", i)
 			}
 		}
 	})
 }
 
-// TestRecordsOfTheDead: what a member that is over had written comes too late.
+// TestRecordsOfTheDead: a record is rejected once its writer is known to have exited.
 func TestRecordsOfTheDead(t *testing.T) {
 	c, runs := newHeirCluster(t, 3, 3)
 	defer c.close()
 	r := register.FirstRecord(register.InitialEpoch("member-0"), nil, register.ReplicaSet{"member-0", "member-1", "member-2"})
 	r.Expires, r.Body = time.Now().Add(time.Hour).Unix(), (&record.Status{Kind: record.Waiting}).Encode()
 	if said := c.members[1].accepts(t, journey.ID{1}, r); !said.OK {
-		t.Errorf("while it runs: %+v", said)
+		t.Errorf("a record from a running member was rejected: %+v", said)
 	}
 	runs.end("member-0")
 	if said := c.members[1].accepts(t, journey.ID{2}, r); said.OK {
-		t.Error("a record of a member that is over was accepted")
+		t.Error("a record from a member that has exited was accepted")
 	}
 }

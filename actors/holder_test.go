@@ -20,7 +20,7 @@ func (m *testMember) set(settings string) {
 
 const heldSessions = `{"general":{"statelessSessionsEnabled":true}}`
 
-// newHolders is a member whose sessions are kept by their holders.
+// newHolders returns a member that issues client-side sessions.
 func newHolders(t *testing.T) *testMember {
 	t.Helper()
 	m := newMember(t, time.Now)
@@ -37,17 +37,17 @@ func TestHolderSession(t *testing.T) {
 	}
 	again, err := m.answer(t, first.Ref, "demo", "secret")
 	if err != nil || again.Token != done.Token {
-		t.Errorf("asked again: %q, %v; want the same token", again.Token, err)
+		t.Errorf("a retry: got %q, %v; want the same token", again.Token, err)
 	}
 	if _, err := m.answer(t, first.Ref, "else", "secret"); !errors.Is(err, journey.ErrGone) {
-		t.Errorf("other answers to the last step: %v", err)
+		t.Errorf("different answers to the last step: got %v, want ErrGone", err)
 	}
 	if n := m.sessions.made.Load(); n != 1 || len(m.sessions.byJourney) != 0 {
-		t.Errorf("%d tokens were made, %d sessions stored", n, len(m.sessions.byJourney))
+		t.Errorf("%d tokens were created and %d sessions stored, want 1 and 0", n, len(m.sessions.byJourney))
 	}
 }
 
-// upgrade goes through a journey that carries a session.
+// upgrade runs a login with the existing session old, and returns the last request and its reply.
 func (m *testMember) upgrade(t *testing.T, old *session.Session) (journey.ResumeRequest, journey.Reply, error) {
 	t.Helper()
 	reply, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Login", Session: old, ForceAuth: true})
@@ -60,8 +60,8 @@ func (m *testMember) upgrade(t *testing.T, old *session.Session) (journey.Resume
 	return r, reply, err
 }
 
-// The old session ends when the new one is there for good, also when that has to
-// be asked for twice; it stays while it is not.
+// A session upgrade revokes the old session once the new one is committed. If the revocation fails, the client
+// gets no reply until a retry revokes it.
 func TestUpgradeToHolderSession(t *testing.T) {
 	for name, oldSide := range map[string]bool{"of a stored session": false, "of a client-side session": true} {
 		t.Run(name, func(t *testing.T) {
@@ -72,18 +72,18 @@ func TestUpgradeToHolderSession(t *testing.T) {
 			m.sessions.stuck.Store(true)
 			request, reply, err := m.upgrade(t, &old)
 			if _, away := errors.AsType[*unavailable.Error](err); !away {
-				t.Fatalf("while the old one cannot be ended: %+v %v", reply, err)
+				t.Fatalf("while the old session cannot be revoked: got %+v, %v; want unavailable", reply, err)
 			}
 			m.sessions.stuck.Store(false)
 			reply, err = m.Resume(t.Context(), request)
 			if err != nil || reply.Token == "" {
-				t.Fatalf("asked again: %+v %v", reply, err)
+				t.Fatalf("a retry: got %+v, %v; want a session token", reply, err)
 			}
 			if !slices.Equal(m.sessions.gone(), []session.Handle{old.Handle()}) {
-				t.Errorf("ended %v", m.sessions.gone())
+				t.Errorf("the revoked sessions are %v, want only the old session", m.sessions.gone())
 			}
 			if n := m.sessions.made.Load(); n != 1 {
-				t.Errorf("%d tokens were made", n)
+				t.Errorf("%d tokens were created, want 1", n)
 			}
 
 			_, reply, err = m.upgrade(t, &old)
@@ -98,12 +98,12 @@ func TestUpgradeToHolderSession(t *testing.T) {
 	}
 }
 
-// A session has the reference of the first of those that were upgraded to it.
+// An upgraded session inherits the cross-upgrade reference (XUSRef) of the first session.
 func TestUpgradeReference(t *testing.T) {
 	m := newMember(t, time.Now)
 	_, reply, err := m.upgrade(t, nil)
 	if err != nil || reply.Done.Session.Properties["XUSRef"] != "" {
-		t.Fatalf("a reference that nobody wants: %+v %v", reply, err)
+		t.Fatalf("with the setting off: got %+v, %v; want no XUSRef", reply, err)
 	}
 	m.docs.Put(realm.KindSettings, "session", `{"general":{"crossUpgradeReferenceFlag":true}}`)
 	m.catalog.Invalidate(realm.KindSettings, realm.Root)
@@ -118,7 +118,7 @@ func TestUpgradeReference(t *testing.T) {
 		refs, ids, last = append(refs, x.Properties["XUSRef"]), append(ids, x.Properties["AMCtxId"]), &x
 	}
 	if refs[0] == "" || refs[1] != refs[0] || refs[2] != refs[0] || ids[0] == ids[1] || ids[1] == ids[2] {
-		t.Errorf("references %v of sessions %v", refs, ids)
+		t.Errorf("got the references %v for the sessions %v, want one reference and different sessions", refs, ids)
 	}
 }
 
@@ -129,12 +129,11 @@ func TestUpgradeThatKeeps(t *testing.T) {
 	m.docs.Put(realm.KindSettings, "session", `{"stateless":{"openam-session-stateless-enable-session-blacklisting":false}}`)
 	m.catalog.Invalidate(realm.KindSettings, realm.Root)
 	if _, reply, err := m.upgrade(t, &old); err != nil || reply.Token == "" || len(m.sessions.gone()) != 0 {
-		t.Errorf("without a denylist: %+v %v, ended %v", reply, err, m.sessions.gone())
+		t.Errorf("without a denylist: got %+v, %v, revoked %v; want a token and no revocation", reply, err, m.sessions.gone())
 	}
 }
 
-// What cannot be a session is a failed login, and stays one: the old session is
-// left alone.
+// A login fails permanently if its session is rejected, and the old session stays valid.
 func TestRefusedSession(t *testing.T) {
 	for name, tt := range map[string]struct {
 		err  error
@@ -156,10 +155,10 @@ func TestRefusedSession(t *testing.T) {
 			m.sessions.refuse.Store(nil)
 			again, err := m.Resume(t.Context(), request)
 			if err != nil || again.Done.Message != tt.want || again.Done.Because != reply.Done.Because {
-				t.Errorf("asked again, when there is room: %+v %v", again, err)
+				t.Errorf("a retry when a session could be created: got %+v, %v; want the same failure", again, err)
 			}
 			if len(m.sessions.gone()) != 0 || m.sessions.calls.Load() != 0 {
-				t.Error("a session was made or ended")
+				t.Error("the failed login created or revoked a session")
 			}
 		})
 	}

@@ -52,8 +52,7 @@ func newMemberWith(t testing.TB, now func() time.Time, change func(*Config)) *te
 	return m
 }
 
-// open starts the member over its stores, with a configuration that change has
-// seen.
+// open starts the member on its stores, after change has adjusted the configuration.
 func (m *testMember) open(t testing.TB, now func() time.Time, change func(*Config)) {
 	t.Helper()
 	logger := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
@@ -81,7 +80,7 @@ func (m *testMember) open(t testing.TB, now func() time.Time, change func(*Confi
 	t.Cleanup(j.Close)
 }
 
-// digestKey is that of all members, sealed with it is what they store.
+// digestKey returns the key that all members use for digests and to encrypt stored logins.
 func digestKey() []byte { return make([]byte, 32) }
 
 func (m *testMember) sealer(t testing.TB) *record.Sealer {
@@ -104,7 +103,7 @@ const (
 	bad     = "e301438c-0bd0-429c-ab0c-66126501069a"
 )
 
-// publishLogin stores a tree of one page and a check.
+// publishLogin stores a tree with one page and a password check.
 func (m *testMember) publishLogin(name, header string) {
 	m.docs.Put(realm.KindNode, pageID, fmt.Sprintf(`{"_type":{"_id":"PageNode"},"pageHeader":{"en":%q},"nodes":[
 		{"_id":%q,"nodeType":"UsernameCollectorNode"},{"_id":%q,"nodeType":"PasswordCollectorNode"}]}`, header, userID, passID))
@@ -117,7 +116,7 @@ func (m *testMember) publishLogin(name, header string) {
 	m.catalog.Invalidate(realm.KindTree, realm.Root)
 }
 
-// publishSteps stores a tree that asks name, password and a message in turn.
+// publishSteps stores a tree with three pages: username, password and a confirmation message.
 func (m *testMember) publishSteps(name string) {
 	m.docs.Put(realm.KindNode, firstID, `{"_type":{"_id":"UsernameCollectorNode"}}`)
 	m.docs.Put(realm.KindNode, msgID, `{"_type":{"_id":"MessageNode"}}`)
@@ -137,7 +136,7 @@ func (m *testMember) start(t testing.TB, tree string) journey.Reply {
 		t.Fatalf("start %s: %v", tree, err)
 	}
 	if reply.Ask == nil {
-		t.Fatalf("start %s did not ask: %+v", tree, reply.Done)
+		t.Fatalf("start %s returned no prompt: %+v", tree, reply.Done)
 	}
 	return reply
 }
@@ -147,7 +146,7 @@ func (m *testMember) answer(t testing.TB, ref journey.Ref, values ...string) (jo
 	return m.Resume(t.Context(), resumeWith(ref, values...))
 }
 
-// acts answers a step at this very member, whoever ranks first.
+// acts runs a step on this member, without forwarding it to the member that ranks first.
 func (m *testMember) acts(t testing.TB, ref journey.Ref, values ...string) (journey.Reply, error) {
 	t.Helper()
 	request := resumeWith(ref, values...)
@@ -160,8 +159,8 @@ func (m *testMember) acts(t testing.TB, ref journey.Ref, values ...string) (jour
 	return a.Reply, a.Err
 }
 
-// resumeWith answers name, password, or both, by the number of values; a
-// single value that is "yes" presses a button.
+// resumeWith builds a request from values. Two values are a username and a password. A single value presses a
+// button if it is "yes", is a username if it is "demo" or "other", and otherwise is a password.
 func resumeWith(ref journey.Ref, values ...string) journey.ResumeRequest {
 	var answers []callback.Answer
 	switch {
@@ -252,7 +251,7 @@ func testStepsAreRetrySafe(t *testing.T, in where) {
 		t.Fatal(err)
 	}
 	if second.Ref.Store != in.store {
-		t.Errorf("the reference says that the journey waits in %d", second.Ref.Store)
+		t.Errorf("the reference names the wrong store: %d", second.Ref.Store)
 	}
 	repeat, err := m.answer(t, first.Ref, "demo")
 	if err != nil || repeat.Ref.Step != second.Ref.Step || repeat.Ask.Callbacks[0].Type != callback.Password {
@@ -263,7 +262,7 @@ func testStepsAreRetrySafe(t *testing.T, in where) {
 	}
 	third, err := m.answer(t, second.Ref, "secret")
 	if err != nil {
-		t.Fatalf("the journey was harmed by a repeat: %v", err)
+		t.Fatalf("the next step after a retry: %v", err)
 	}
 	done, err := m.answer(t, third.Ref, "yes")
 	if err != nil || !done.Done.Success {
@@ -307,8 +306,8 @@ func testConcurrentRepeatsRunOnce(t *testing.T, in where) {
 	}
 }
 
-// TestConcurrentGuessesOnOneStep: other answers to a step than the one that is being checked
-// are refused, and do not share its reply.
+// TestConcurrentGuessesOnOneStep: while one answer to a step is being checked, different answers are rejected and
+// do not get its reply.
 func TestConcurrentGuessesOnOneStep(t *testing.T) {
 	m := newMember(t, time.Now)
 	m.users.gate, m.users.entered = make(chan struct{}), make(chan struct{})
@@ -388,7 +387,7 @@ func testZeroPage(t *testing.T, in where) {
 	}
 	reply, err = m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Login", Username: &name})
 	if err != nil || reply.Ask == nil || len(reply.Ref.Trace) == 0 {
-		t.Fatalf("a name alone fills no page: %+v %v", reply, err)
+		t.Fatalf("with only a username: got %+v, %v; want the first page with a trace", reply, err)
 	}
 }
 
@@ -412,7 +411,7 @@ func testExistingSession(t *testing.T, in where) {
 	}
 	short, err := login(&first.Done.Session, false)
 	if err != nil || !short.Existing || short.Done.Session.ID != first.Done.Session.ID {
-		t.Errorf("short-cut: %+v %v", short, err)
+		t.Errorf("with an existing session: got %+v, %v; want that session", short, err)
 	}
 	upgraded, err := login(&first.Done.Session, true)
 	if err != nil || upgraded.Existing || upgraded.Done.Session.ID == first.Done.Session.ID {
@@ -435,7 +434,7 @@ func testMalformedAnswersKeepTheStep(t *testing.T, in where) {
 	m := in.member(t, time.Now)
 	first := m.start(t, "Login")
 	if _, err := m.answer(t, first.Ref, "demo"); !errors.Is(err, callback.ErrCount) {
-		t.Fatalf("one answer for two: %v", err)
+		t.Fatalf("one answer for two callbacks: got %v, want ErrCount", err)
 	}
 	if reply, err := m.answer(t, first.Ref, "demo", "secret"); err != nil || !reply.Done.Success {
 		t.Fatalf("the right answer afterwards: %+v %v", reply, err)
@@ -468,7 +467,7 @@ func TestLimitOnWaitingJourneys(t *testing.T) {
 		t.Errorf("beyond the limit: %v, want unavailable", err)
 	}
 	if _, err := m.answer(t, waiting.Ref, "secret"); err != nil {
-		t.Errorf("a journey already begun: %v", err)
+		t.Errorf("continuing a login at the limit: %v", err)
 	}
 }
 

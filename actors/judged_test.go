@@ -9,8 +9,8 @@ import (
 	"sojourn/actors/journey"
 )
 
-// A page has values judged while somebody fills it in, and may be sent at any time: the
-// answers count whatever has been judged before, beside or after them.
+// A page can validate values (validateOnly) while the user fills it in. Validation is not a step, so it never
+// affects the real submission of the page.
 func TestJudgingIsNoStep(t *testing.T) { overStores(t, testJudgingIsNoStep) }
 
 func testJudgingIsNoStep(t *testing.T, in where) {
@@ -29,10 +29,10 @@ func testJudgingIsNoStep(t *testing.T, in where) {
 		t.Helper()
 		reply, err := send(ref, kind, value, true)
 		if err != nil || reply.Ask == nil || reply.Ask.Callbacks[0].Type != kind || reply.Ref.Step != ref.Step {
-			t.Fatalf("%q is judged: %+v %v", value, reply, err)
+			t.Fatalf("validating %q: got %+v, %v; want the same step", value, reply, err)
 		}
 		if failed, ok := reply.Ask.Callbacks[0].Out("failedPolicies").([]string); !ok || len(failed) != faults {
-			t.Errorf("%q breaks %v, want %d rules", value, failed, faults)
+			t.Errorf("%q violates the policies %v, want %d violations", value, failed, faults)
 		}
 	}
 	ref := m.start(t, "Join").Ref
@@ -47,10 +47,10 @@ func testJudgingIsNoStep(t *testing.T, in where) {
 		judge(ref, page.kind, page.good, 0)
 		reply, err := send(ref, page.kind, page.good, false)
 		if err != nil || reply.Ask == nil || reply.Ref.Step != ref.Step+1 {
-			t.Fatalf("%s after the judgement: %+v %v", page.kind, reply, err)
+			t.Fatalf("submitting %s after validation: got %+v, %v; want the next step", page.kind, reply, err)
 		}
 		if late, err := send(ref, page.kind, page.poor, true); !errors.Is(err, journey.ErrGone) {
-			t.Errorf("a judgement that comes late: %+v %v", late, err)
+			t.Errorf("validating an earlier step: got %+v, %v; want ErrGone", late, err)
 		}
 		ref = reply.Ref
 	}

@@ -16,8 +16,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// TestDraining: the journeys of a member that leaves go on at others, and it
-// takes no new ones.
+// TestDraining: the logins of a draining member continue on other members, and it owns no new logins.
 func TestDraining(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -29,7 +28,7 @@ func TestDraining(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.see("member-0-", "member-1", "member-2")
-		synctest.Wait() // else a journey may be on its way to another member
+		synctest.Wait() // otherwise a login may still be moving to another member
 
 		before := c.net.total()
 		third, err := c.members[1].answer(t, waiting.Ref, "secret")
@@ -64,7 +63,7 @@ func TestDraining(t *testing.T) {
 			}
 			for _, id := range []journey.ID{traceless.Ref.Journey, kept.Ref.Journey} {
 				if c.at(id) == 0 {
-					t.Error("a draining member began a journey of its own")
+					t.Error("a draining member owns a new login")
 				}
 			}
 			if _, err := c.members[0].answer(t, traceless.Ref, "demo"); err != nil {
@@ -84,25 +83,25 @@ func TestDraining(t *testing.T) {
 		}
 		c.see("member-0-", "member-1-", "member-2-")
 		if reply := c.members[0].start(t, "Login"); c.views[0].Load().Len() != 3 || reply.Ref.Journey == (journey.ID{}) {
-			t.Error("no start when all members leave")
+			t.Error("no login can start while all members are draining")
 		}
 	})
 }
 
-// TestStartAtAMemberThatStarts: one that is not ready yet owns nothing, so what
-// begins there is another's.
+// TestStartAtAMemberThatStarts: a member that is not ready owns no logins, so another member owns the logins that
+// start on it.
 func TestStartAtAMemberThatStarts(t *testing.T) {
 	c := newCluster(t, 3)
 	c.see("member-0+", "member-1", "member-2-")
 	if reply := c.members[0].start(t, "Steps"); c.at(reply.Ref.Journey) != 1 {
-		t.Errorf("a member that starts minted a journey for member %d", c.at(reply.Ref.Journey))
+		t.Errorf("a starting member created a login owned by member %d, want member 1", c.at(reply.Ref.Journey))
 	}
 	c.see("member-0+", "member-1-", "member-2-")
-	c.members[0].start(t, "Steps") // whoever owns it, it begins
+	c.members[0].start(t, "Steps") // the login starts even if no member is ready
 }
 
-// TestStartAtAMemberThatLeaves: the first member by rank that can be reached
-// takes the journey; if it is not known whether one did, the client is told so.
+// TestStartAtAMemberThatLeaves: a draining member forwards a start to the highest-ranked reachable member. If the
+// outcome of that call is unknown, the error says so.
 func TestStartAtAMemberThatLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
@@ -113,10 +112,10 @@ func TestStartAtAMemberThatLeaves(t *testing.T) {
 		}}
 		for kind, unknown := range map[faultKind]bool{refused: false, loseRequest: true, loseAnswer: true} {
 			hits := 0
-			for range 64 { // a third of them are that member's
-				time.Sleep(time.Second) // until it is asked first again
+			for range 64 { // member-1 ranks first for a third of the logins
+				time.Sleep(time.Second) // until member-1 is no longer suspected
 				hit, calls := false, 0
-				c.net.inject(func(_, to placement.MemberID) fault { // the start itself, no record of it
+				c.net.inject(func(_, to placement.MemberID) fault { // affects the forwarded start, not its replication
 					if calls++; calls == 1 && to == "member-1" {
 						hit = true
 						return fault{kind: kind}
@@ -127,7 +126,7 @@ func TestStartAtAMemberThatLeaves(t *testing.T) {
 				switch {
 				case hit && unknown:
 					if !wantUnavailable(t, err).Unknown {
-						t.Errorf("fault %d: %v claims to know", kind, err)
+						t.Errorf("fault %d: %v does not report an unknown outcome", kind, err)
 					}
 				case err != nil || reply.Ask == nil:
 					t.Errorf("fault %d: %+v, %v", kind, reply, err)
@@ -135,7 +134,7 @@ func TestStartAtAMemberThatLeaves(t *testing.T) {
 				hits += int(oneIf(hit))
 			}
 			if hits == 0 {
-				t.Errorf("fault %d hit nothing", kind)
+				t.Errorf("fault %d was never injected", kind)
 			}
 		}
 		c.net.inject(func(_, _ placement.MemberID) fault { return fault{kind: refused} })
@@ -143,13 +142,13 @@ func TestStartAtAMemberThatLeaves(t *testing.T) {
 		wantUnavailable(t, err)
 		c.see("member-0-")
 		if reply, err := c.members[0].Start(t.Context(), long); err != nil || reply.Ask == nil {
-			t.Errorf("a leaving member alone: %+v, %v", reply, err)
+			t.Errorf("starting on the only member while it drains: got %+v, %v; want a prompt", reply, err)
 		}
 	})
 }
 
-// TestNewcomersKeepTheirRank: a login with credentials at its start comes after
-// those that are in progress, whichever member checks the password.
+// TestNewcomersKeepTheirRank: a login whose first request has credentials gets a lower priority than logins in
+// progress, on whichever member checks the password.
 func TestNewcomersKeepTheirRank(t *testing.T) {
 	name, password := "demo", identity.Secret("secret")
 	long := node.Request{Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTraceBytes)}}}
@@ -166,20 +165,20 @@ func TestNewcomersKeepTheirRank(t *testing.T) {
 					t.Fatal(err)
 				}
 				if !c.users.newcomer.Load() {
-					t.Error("its check has the rank of a journey that had begun")
+					t.Error("the password check of a new login has the priority of a login in progress")
 				}
 				if _, err := c.members[0].answer(t, c.members[0].start(t, "Login").Ref, "demo", "secret"); err != nil {
 					t.Fatal(err)
 				}
 				if c.users.newcomer.Load() {
-					t.Error("the check of a journey that had begun has the rank of a newcomer")
+					t.Error("the password check of a login in progress has the priority of a new login")
 				}
 			})
 		})
 	}
 }
 
-// TestStatesAmongReleases: a journey waits in a form that every member reads.
+// TestStatesAmongReleases: a login's state is encoded in a format that every member can read.
 func TestStatesAmongReleases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 2)
@@ -194,18 +193,18 @@ func TestStatesAmongReleases(t *testing.T) {
 			}
 			b := c.members[0].guard(t, next.Ref.Journey)
 			if done, err := c.members[1].answer(t, next.Ref, "secret"); err != nil || done.Ask == nil {
-				t.Errorf("the other member does not go on: %+v, %v", done, err)
+				t.Errorf("the other member cannot continue the login: %+v, %v", done, err)
 			}
 			return b.State[0]
 		}
 		if old, now := form(placement.ProtocolBinaryLoginState-1), form(placement.ProtocolBinaryLoginState); old != 1 || now != 2 {
-			t.Errorf("written in form %d and %d", old, now)
+			t.Errorf("the state has the format %d with an older member and %d without, want 1 and 2", old, now)
 		}
 	})
 }
 
-// TestMalformedAnswersLeaveNothing: of pages whose first member leaves no member
-// remembers anything before one is answered with what fits.
+// TestMalformedAnswersLeaveNothing: malformed answers to a first page leave no state on any member, even if the
+// login's first replica is draining.
 func TestMalformedAnswersLeaveNothing(t *testing.T) {
 	overStores(t, func(t *testing.T, in where) {
 		c := in.cluster(t, 3)
@@ -217,16 +216,16 @@ func TestMalformedAnswersLeaveNothing(t *testing.T) {
 		c.see("member-0-", "member-1", "member-2")
 		for _, ref := range refs {
 			if _, err := c.members[1].answer(t, ref, "yes"); !errors.Is(err, callback.ErrType) {
-				t.Fatalf("what does not fit is answered %v", err)
+				t.Fatalf("malformed answers: got %v, want ErrType", err)
 			}
 		}
 		for i, m := range c.members {
 			if got := m.Metrics(); got.Ended+got.Waiting+got.Stored != 0 {
-				t.Errorf("member %d keeps something of %d", i, got.Ended+got.Waiting+got.Stored)
+				t.Errorf("member %d retains state for %d logins, want 0", i, got.Ended+got.Waiting+got.Stored)
 			}
 		}
 		if done, err := c.members[1].answer(t, refs[0], "demo", "secret"); err != nil || !done.Done.Success {
-			t.Errorf("what fits, after it: %+v, %v", done.Done, err)
+			t.Errorf("valid answers afterward: got %+v, %v; want success", done.Done, err)
 		}
 	})
 }

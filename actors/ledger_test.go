@@ -5,8 +5,8 @@ import (
 	"testing/synctest"
 )
 
-// TestLedgerInOutages: what was certainly not stored does not count, what may have
-// been stored does.
+// TestLedgerInOutages: a write counts toward the limit of stored logins if its outcome is unknown, but not if it
+// certainly failed.
 func TestLedgerInOutages(t *testing.T) {
 	for name, unknown := range map[string]bool{"not stored": false, "maybe stored": true} {
 		t.Run(name, func(t *testing.T) {
@@ -17,10 +17,10 @@ func TestLedgerInOutages(t *testing.T) {
 					done int // calls before the outage
 					kept int64
 				}{
-					{inStore(), "Steps", 1, 0}, // what is read
-					{inStore(), "Mail", 2, 1},  // and the journey's token
+					{inStore(), "Steps", 1, 0}, // the read succeeds
+					{inStore(), "Mail", 2, 1},  // the read and the write of the login's token succeed
 					{withClient(), "Steps", 0, 0},
-					{withClient(), "Mail", 1, 1}, // the allowlist
+					{withClient(), "Mail", 1, 1}, // the write of the allowlist entry succeeds
 				} {
 					c, _ := mailing(t, tc.in, 1)
 					m := c.members[0]
@@ -33,7 +33,7 @@ func TestLedgerInOutages(t *testing.T) {
 					_, err := m.answer(t, first.Ref, "demo")
 					wantUnavailable(t, err)
 					if got, want := m.Metrics().Stored, tc.kept+int64(oneIf(unknown)); got != want {
-						t.Errorf("%s, %s: %d count, want %d", tc.in.name, tc.tree, got, want)
+						t.Errorf("%s, %s: %d entries count as stored, want %d", tc.in.name, tc.tree, got, want)
 					}
 					c.close()
 				}

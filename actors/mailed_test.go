@@ -16,8 +16,8 @@ import (
 
 const suspendID = "00000000-0000-4000-8000-00000000000a"
 
-// publishMagicLink stores a tree that asks for a name, mails a link to whoever
-// has it, and lets in who opens the link.
+// publishMagicLink stores a tree that asks for a username, emails a link to that user, and succeeds when the link
+// is opened.
 func (m *testMember) publishMagicLink(name string) {
 	m.docs.Put(realm.KindNode, firstID, `{"_type":{"_id":"UsernameCollectorNode"}}`)
 	m.docs.Put(realm.KindNode, suspendID, `{"_type":{"_id":"EmailSuspendNode"},"objectLookup":true,"emailTemplateName":"link","emailAttribute":"userName"}`)
@@ -28,7 +28,7 @@ func (m *testMember) publishMagicLink(name string) {
 	m.catalog.Invalidate(realm.KindTree, realm.Root)
 }
 
-// outbox is a Mailer that keeps what it is given.
+// outbox is a Mailer that records its messages.
 type outbox []mail.Message
 
 func (o *outbox) Send(m mail.Message) error {
@@ -36,8 +36,8 @@ func (o *outbox) Send(m mail.Message) error {
 	return nil
 }
 
-// A mailed link lets its reader in, at any member, once; an address that is none
-// looks the same to who asked.
+// An emailed link logs its recipient in once, on any member. The reply is the same whether or not an email was
+// sent.
 func TestMagicLink(t *testing.T) {
 	var sent outbox
 	c := newClusterWith(t, 3, func(own *Config) {
@@ -57,14 +57,14 @@ func TestMagicLink(t *testing.T) {
 	}
 	known, unknown := ask("ann@example.com"), ask("nobody")
 	if a, b := fmt.Sprintf("%+v", known), fmt.Sprintf("%+v", unknown); a != b || known.Callbacks[0].Type != callback.SuspendedText {
-		t.Errorf("with a mail %s, without %s", a, b)
+		t.Errorf("the prompt is %s with an email and %s without, want the same suspension message", a, b)
 	}
 	if len(sent) != 1 || sent[0].To != "ann@example.com" {
-		t.Fatalf("%d mails were sent", len(sent))
+		t.Fatalf("%d emails were sent, want one to ann@example.com", len(sent))
 	}
 	link := regexp.MustCompile(`href="([^"]+)"`).FindStringSubmatch(sent[0].Body)
 	if link == nil {
-		t.Fatal("the mail has no link")
+		t.Fatal("the email has no link")
 	}
 	at, err := url.Parse(html.UnescapeString(link[1]))
 	if err != nil {
@@ -78,6 +78,6 @@ func TestMagicLink(t *testing.T) {
 		t.Fatalf("the link: %+v, %v", done, err)
 	}
 	if again, err := open(0); !errors.Is(err, journey.ErrCannotResume) {
-		t.Errorf("the link again: %+v, %v", again, err)
+		t.Errorf("reusing the link: got %+v, %v; want ErrCannotResume", again, err)
 	}
 }

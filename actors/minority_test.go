@@ -11,9 +11,9 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// TestNothingBeginsInAMinority: a journey that a member begins while it is cut
-// off would name it alone, and end with it. It says so at once, and without
-// asking the store: a start needs no leader.
+// TestNothingBeginsInAMinority: a member in a minority refuses to start logins, because it would be their only
+// replica and they would be lost with it. It refuses immediately and without consulting the store, because a start
+// must not depend on a Raft leader.
 func TestNothingBeginsInAMinority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
@@ -36,10 +36,10 @@ func TestNothingBeginsInAMinority(t *testing.T) {
 		c.sees(1, "member-1", "member-2")
 		for _, err := range starts() {
 			if err != nil {
-				t.Errorf("two of three: %v", err)
+				t.Errorf("starting with two of three members in the view: %v", err)
 			}
 		}
-		cutOff := c.members[1].start(t, "Login") // its view has one other left, who may be cut off as well
+		cutOff := c.members[1].start(t, "Login") // its view has only one other member, which may be partitioned too
 		c.net.inject(func(from, to placement.MemberID) fault {
 			if from != to && (from == "member-1" || to == "member-1") {
 				return fault{kind: refused}
@@ -47,7 +47,7 @@ func TestNothingBeginsInAMinority(t *testing.T) {
 			return fault{}
 		})
 		if _, err := c.members[0].answer(t, cutOff.Ref, "demo", "guess"); err != nil {
-			t.Errorf("a page of a member that is cut off, at the majority: %v", err)
+			t.Errorf("submitting a partitioned member's first page to the majority: %v", err)
 		}
 		c.net.inject(nil)
 		c.sees(1, "member-1")
@@ -56,21 +56,21 @@ func TestNothingBeginsInAMinority(t *testing.T) {
 			wantUnavailable(t, err)
 		}
 		if time.Since(began) > 0 {
-			t.Error("the refusal was waited for")
+			t.Error("the member did not refuse immediately")
 		}
 		runs.end("member-0")
 		runs.end("member-2")
 		for _, err := range starts() {
 			if err != nil {
-				t.Errorf("the last one: %v", err)
+				t.Errorf("starting on the last running member: %v", err)
 			}
 		}
 	})
 }
 
-// TestNothingBeginsAtTheMinorityAlone: a member that is cut off with others does not
-// know it at once. A journey that is kept from its start on is held by the majority too,
-// or does not begin: its client would be turned away everywhere else.
+// TestNothingBeginsAtTheMinorityAlone: a member does not notice immediately that it is in a minority partition. A
+// login that is stored from its first page on must reach the majority or fail to start, because otherwise the
+// majority would reject its client.
 func TestNothingBeginsAtTheMinorityAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
@@ -81,7 +81,7 @@ func TestNothingBeginsAtTheMinorityAlone(t *testing.T) {
 			return c.members[0].Start(t.Context(), journey.StartRequest{Realm: "/", Tree: "Wait"})
 		}
 		if reply, err := begin(); err != nil || len(reply.Ref.Trace) > 0 {
-			t.Fatalf("before: %+v %v", reply, err)
+			t.Fatalf("before the partition: got %+v, %v; want a stored login without a trace", reply, err)
 		}
 		few := register.ReplicaSet{"member-0", "member-1"}
 		c.net.inject(func(from, to placement.MemberID) fault {

@@ -11,8 +11,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// rewritten makes the newest record of a journey one that a later release has
-// written.
+// rewritten changes the format version of a login's newest record, as if a later release had written it.
 func (m *testMember) rewritten(t *testing.T, ref journey.Ref) {
 	t.Helper()
 	later := func(body []byte) []byte {
@@ -44,8 +43,8 @@ func (m *testMember) rewritten(t *testing.T, ref journey.Ref) {
 	m.tokens.put(token.Put{Kind: now.Kind, ID: now.ID, Seq: now.Seq, Expires: now.Expires, Body: sealed})
 }
 
-// TestWrittenByALaterRelease: what this release cannot read is no end of a journey.
-// Another member may know what to make of it.
+// TestWrittenByALaterRelease: a record that this release cannot decode makes the login unavailable, not gone,
+// because another member may be able to decode it.
 func TestWrittenByALaterRelease(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		m := in.member(t, time.Now)
@@ -62,7 +61,7 @@ func TestWrittenByALaterRelease(t *testing.T) {
 		}
 		time.Sleep(5 * time.Minute)
 		if got := m.Metrics(); got.Waiting+got.Ended+got.Stored != 0 {
-			t.Errorf("it is kept for good: %+v", got)
+			t.Errorf("the record is retained after it expired: %+v", got)
 		}
 	})
 }

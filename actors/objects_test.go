@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// registering is a journey that makes an account.
+// registering returns a tree that creates an account.
 func registering() testTree {
 	return testTree{"Register", []testNode{
 		{"reA", "ValidatedUsernameNode", `,"validateInput":true`, "outcome>reB"},
@@ -22,12 +22,12 @@ func registering() testTree {
 	}}
 }
 
-// walked answers the steps of a journey, each with the values of its callbacks and at the next member.
+// walked submits the given callback values for each step of a login, to each member in turn.
 func walked(t *testing.T, members []*testMember, reply journey.Reply, steps ...[]any) journey.Reply {
 	t.Helper()
 	for step, values := range steps {
 		if reply.Ask == nil {
-			t.Errorf("it ended before %v: %+v", values, reply.Done)
+			t.Errorf("the login ended before the answers %v: %+v", values, reply.Done)
 			return reply
 		}
 		var answers []callback.Answer
@@ -43,13 +43,13 @@ func walked(t *testing.T, members []*testMember, reply journey.Reply, steps ...[
 	return reply
 }
 
-// Of all who register one name at once, at all members, one gets it.
+// Of concurrent registrations of the same username on all members, exactly one succeeds.
 func TestOneNameForOne(t *testing.T) {
 	users, _ := newUserstore(t)
 	c := newClusterWith(t, 3, func(own *Config) { own.Effects.Users = users })
 	c.members[0].publishTree(registering())
 	const people = 1000
-	begun := make([]journey.Reply, people) // all have found the name free
+	begun := make([]journey.Reply, people) // each login has seen that the username is available
 	for i := range begun {
 		begun[i] = walked(t, c.members, c.members[i%3].start(t, "Register"), []any{"sam"}, []any{"Sam", "Carter", "sam@example.com"})
 	}
@@ -64,7 +64,7 @@ func TestOneNameForOne(t *testing.T) {
 			end := walked(t, c.members[i%3:], reply, []any{password})
 			switch {
 			case end.Done == nil:
-				t.Error("a registration has no end")
+				t.Error("a registration did not finish")
 			case end.Done.Success:
 				got <- password
 			}
@@ -73,16 +73,15 @@ func TestOneNameForOne(t *testing.T) {
 	all.Wait()
 	close(got)
 	if len(got) != 1 {
-		t.Fatalf("%d people have the name", len(got))
+		t.Fatalf("%d registrations succeeded, want 1", len(got))
 	}
 	verdict, _, err := users.Authenticate(t.Context(), realm.Root, "sam", identity.Secret(<-got), identity.Guess{})
 	if err != nil || verdict != identity.Match {
-		t.Errorf("the password of who got it: %d, %v", verdict, err)
+		t.Errorf("checking the winner's password: got the verdict %d, %v; want a match", verdict, err)
 	}
 }
 
-// Somebody registers, is logged in by that, and sets another password in a journey that
-// asks for the old one.
+// A user registers, which also logs them in. They then change their password in a tree that asks for the old one.
 func TestRegistrationAndProfile(t *testing.T) {
 	users, _ := newUserstore(t)
 	m := newMember(t, time.Now)
@@ -100,15 +99,15 @@ func TestRegistrationAndProfile(t *testing.T) {
 		t.Helper()
 		reply := walked(t, []*testMember{m}, m.start(t, tree), steps...)
 		if reply.Done == nil {
-			t.Fatalf("%s still asks", tree)
+			t.Fatalf("%s still prompts for input, want a finished login", tree)
 		}
 		return reply.Done
 	}
 	if done := walk("Register", []any{"sam"}, []any{"Sam", "Carter", "sam@example.com"}, []any{"first password"}); !done.Success {
-		t.Fatalf("registered: %+v", done)
+		t.Fatalf("the registration failed: %+v", done)
 	}
 	if done := walk("Profile", []any{"sam"}, []any{"first password"}, []any{"carter@example.com"}, []any{"second password"}); !done.Success {
-		t.Fatalf("changed: %+v", done)
+		t.Fatalf("the profile change failed: %+v", done)
 	}
 	verdict, who, err := users.Authenticate(t.Context(), realm.Root, "sam", "second password", identity.Guess{})
 	if err != nil || verdict != identity.Match || who.Attributes["mail"][0] != "carter@example.com" || who.Attributes["sn"][0] != "Carter" {

@@ -11,8 +11,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Answers that come with the first request are those of the first page alone, and must
-// be; what comes after is asked, or filled in as for any start.
+// Answers in the first request apply only to the first page, and must match its callbacks. Later pages are shown
+// or filled in from headers, as in any other login.
 func TestAnswersOfAStart(t *testing.T) { overStores(t, testAnswersOfAStart) }
 
 func testAnswersOfAStart(t *testing.T, in where) {
@@ -36,21 +36,21 @@ func testAnswersOfAStart(t *testing.T, in where) {
 		t.Errorf("a wrong password: %+v %v", reply, err)
 	}
 	if reply, err := start("Login", nil, name); !errors.Is(err, callback.ErrCount) {
-		t.Errorf("fewer answers than the page has: %+v %v", reply, err)
+		t.Errorf("too few answers: got %+v, %v; want ErrCount", reply, err)
 	}
 	if reply, err := start("Steps", nil, password("secret")); !errors.Is(err, callback.ErrType) {
-		t.Errorf("another answer than is asked for: %+v %v", reply, err)
+		t.Errorf("an answer of the wrong type: got %+v, %v; want ErrType", reply, err)
 	}
 	reply, err := start("Steps", nil, name)
 	if err != nil || reply.Ask == nil || reply.Ask.Callbacks[0].Type != callback.Password {
 		t.Fatalf("the first of several pages: %+v %v", reply, err)
 	}
 	if reply, err = m.answer(t, reply.Ref, "secret"); err != nil || reply.Ask == nil {
-		t.Errorf("the second, as asked: %+v %v", reply, err)
+		t.Errorf("submitting the second page: got %+v, %v; want the next prompt", reply, err)
 	}
 	secret := identity.Secret("secret")
 	reply, err = start("Steps", func(r *journey.StartRequest) { r.Password = &secret }, name)
 	if err != nil || reply.Ask == nil || reply.Ask.Callbacks[0].Type == callback.Password {
-		t.Errorf("the second, from a header: %+v %v", reply, err)
+		t.Errorf("with the password in a header: got %+v, %v; want the page after the password", reply, err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/users/userstore"
 )
 
-// newUserstore has the user demo, with the password that it returns.
+// newUserstore returns a user store that contains the user demo, and that user's password.
 func newUserstore(t *testing.T) (*userstore.Embedded, identity.Secret) {
 	t.Helper()
 	const secret = "correct horse"
@@ -39,8 +39,8 @@ func newUserstore(t *testing.T) (*userstore.Embedded, identity.Secret) {
 	return users, secret
 }
 
-// What a client is told under a lockout is what AM tells, whether the password
-// came with the start or with an answer; and a locked account's is not checked.
+// The lockout messages match AM's, whether the password comes with the first request or in a page. The password of
+// a locked account is not checked.
 func TestLockoutOfJourneys(t *testing.T) {
 	users, right := newUserstore(t)
 	m := newMember(t, time.Now)
@@ -79,12 +79,12 @@ func TestLockoutOfJourneys(t *testing.T) {
 		}
 	}
 	if who, err := users.Lookup(t.Context(), "/", "demo"); err != nil || who.Permits != nil {
-		t.Errorf("permits are left: %+v, %v", who.Permits, err)
+		t.Errorf("lockout permits were not released: %+v, %v", who.Permits, err)
 	}
 }
 
-// TestNewcomers: a login with credentials at its start is a newcomer where
-// passwords are checked, an answer to a page is not.
+// TestNewcomers: a password check is marked as a new login if the credentials came with the first request, but not
+// if they came from a submitted page.
 func TestNewcomers(t *testing.T) {
 	m := newMember(t, time.Now)
 	name, password := "demo", identity.Secret("secret")
@@ -92,13 +92,13 @@ func TestNewcomers(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !m.users.newcomer.Load() {
-		t.Error("a login with its start is that of a journey that had begun")
+		t.Error("a password in the first request was not marked as a new login")
 	}
 	first := m.start(t, "Login")
 	if _, err := m.answer(t, first.Ref, "demo", "secret"); err != nil {
 		t.Fatal(err)
 	}
 	if m.users.newcomer.Load() {
-		t.Error("an answered page is a newcomer's")
+		t.Error("a password from a submitted page was marked as a new login")
 	}
 }

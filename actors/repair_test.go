@@ -15,15 +15,14 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// testRuns is what the replicated store knows of processes, and of journeys
-// that were begun anew.
+// testRuns is a fake of the replicated store's process registry and of its reassigned replica sets.
 type testRuns struct {
 	mu      sync.Mutex
 	over    map[placement.MemberID]bool
 	current []placement.MemberID
 	heirs   map[placement.MemberID]placement.MemberID // may be nil
 	founded map[journey.ID][]placement.MemberID
-	asked   int // calls of Found
+	asked   int // calls of ChooseReplicas
 }
 
 func newTestRuns() *testRuns {
@@ -68,7 +67,7 @@ func (r *testRuns) ChosenReplicas(_ context.Context, id journey.ID) ([]placement
 	return r.founded[id], nil
 }
 
-// begin and end are what the daemon writes when a run begins and ends.
+// begin records that processes have started, as the daemon does. The method end records an exit.
 func (r *testRuns) begin(ids ...placement.MemberID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,7 +81,7 @@ func (r *testRuns) end(id placement.MemberID) {
 	r.current = slices.DeleteFunc(r.current, func(m placement.MemberID) bool { return m == id })
 }
 
-// follow is what the daemon writes when a run begins on the folder of another.
+// follow records that heir has started with the data directory of old, as the daemon does.
 func (r *testRuns) follow(old, heir placement.MemberID) {
 	r.begin(heir)
 	r.end(old)
@@ -99,7 +98,7 @@ func (r *testRuns) follow(old, heir placement.MemberID) {
 	r.heirs[old] = heir
 }
 
-// middles begins journeys at all members, each to its middle.
+// middles starts n logins, spread over all members, and submits the first page of each.
 func (c *testCluster) middles(t *testing.T, n int) []journey.Ref {
 	t.Helper()
 	refs := make([]journey.Ref, n)
@@ -115,7 +114,7 @@ func (c *testCluster) middles(t *testing.T, n int) []journey.Ref {
 	return refs
 }
 
-// finish ends journeys at some members, in turn.
+// finish completes the logins, on each of the given members in turn.
 func (c *testCluster) finish(t *testing.T, refs []journey.Ref, at ...int) {
 	t.Helper()
 	lost := 0
@@ -132,19 +131,18 @@ func (c *testCluster) finish(t *testing.T, refs []journey.Ref, at ...int) {
 		}
 	}
 	if lost > 0 {
-		t.Errorf("%d of %d journeys are lost, the last for %v", lost, len(refs), last)
+		t.Errorf("%d of %d logins did not succeed; last error: %v", lost, len(refs), last)
 	}
 }
 
-// repaired waits until no member has repairs left, and wants the newest record
-// of each journey to name so many members, all of them in the view, and none
-// of a set before.
+// repaired waits until the members listed in at have no pending repairs. It then checks that the newest record of
+// each login has the given number of replicas, all of them in the view, and no previous replica set.
 func (c *testCluster) repaired(t *testing.T, refs []journey.Ref, members int, at ...int) {
 	t.Helper()
 	c.repairedBy(t, time.Now().Add(10*time.Second), refs, members, at...)
 }
 
-// repairedBy is repaired with the time at which it is to be so.
+// repairedBy is like repaired, but with an explicit deadline.
 func (c *testCluster) repairedBy(t *testing.T, limit time.Time, refs []journey.Ref, members int, at ...int) {
 	t.Helper()
 	for {
@@ -156,7 +154,7 @@ func (c *testCluster) repairedBy(t *testing.T, limit time.Time, refs []journey.R
 			break
 		}
 		if time.Now().After(limit) {
-			t.Fatalf("%d repairs are left", left)
+			t.Fatalf("%d repairs are still pending at the deadline", left)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
@@ -169,20 +167,18 @@ func (c *testCluster) repairedBy(t *testing.T, limit time.Time, refs []journey.R
 			}
 		}
 		if newest == nil || len(newest.PrevReplicas) > 0 || len(newest.Replicas) != members {
-			t.Fatalf("journey %d: %v", i, newest)
+			t.Fatalf("login %d has the record %v, want a settled replica set of the expected size", i, newest)
 		}
 		for _, m := range newest.Replicas {
 			if _, ok := view.Member(m); !ok {
-				t.Fatalf("journey %d is held by %v, which has gone: %v", i, m, newest)
+				t.Fatalf("login %d has the replica %v, which is not in the view: %v", i, m, newest)
 			}
 		}
 	}
 }
 
-// TestRepair: members die one after the other. Between two deaths the journeys
-// that nobody touches get full sets of living members again: none is lost,
-// though of five members three are gone in the end, when each is known to be
-// over, or two, when they may come back.
+// TestRepair: members crash one at a time, and repair restores the replicas of idle logins between crashes. No
+// login is lost when three of five members are known to have exited, or when two are only unreachable.
 func TestRepair(t *testing.T) {
 	for name, known := range map[string]bool{"silently": false, "for certain": true} {
 		t.Run(name, func(t *testing.T) {
@@ -208,7 +204,7 @@ func TestRepair(t *testing.T) {
 	}
 }
 
-// TestRepairUnderFaults: calls that get lost delay repair and nothing else.
+// TestRepairUnderFaults: lost calls only delay repair.
 func TestRepairUnderFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 5)
@@ -218,7 +214,7 @@ func TestRepairUnderFaults(t *testing.T) {
 		for dead := range 2 {
 			c.net.crash(c.ids()[dead])
 			c.see(c.ids()[dead+1:]...)
-			// Each try of a copy may fail again, and the next comes up to 2 s later.
+			// Each attempt to copy a login may fail, and the next one comes up to 2 s later.
 			c.repairedBy(t, time.Now().Add(30*time.Second), refs, 3, []int{0, 1, 2, 3, 4}[dead+1:]...)
 		}
 		c.net.inject(nil)
@@ -226,8 +222,8 @@ func TestRepairUnderFaults(t *testing.T) {
 	})
 }
 
-// TestRepairSendsAgain: who misses a record of repair gets it as soon as it can be
-// reached, and not when it finds out by itself.
+// TestRepairSendsAgain: a lost repair message is resent as soon as its receiver is reachable, without waiting for
+// the receiver to notice.
 func TestRepairSendsAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 5)
@@ -235,7 +231,7 @@ func TestRepairSendsAgain(t *testing.T) {
 		refs := c.middles(t, 200)
 		c.net.crash("member-0")
 		healed, calls := time.Now().Add(time.Second), map[placement.MemberID]int{}
-		c.net.inject(func(from, _ placement.MemberID) fault { // a change arrives, and not that it is over
+		c.net.inject(func(from, _ placement.MemberID) fault { // a replica set change arrives, but its second write is lost
 			if calls[from]++; calls[from]%2 == 0 && time.Now().Before(healed) {
 				return fault{kind: loseRequest}
 			}
@@ -246,8 +242,8 @@ func TestRepairSendsAgain(t *testing.T) {
 	})
 }
 
-// TestForgottenCopyIsTriedAgain: a copy that only one member has, in place of
-// those whose turn it is, does not wait as long again when the first try fails.
+// TestForgottenCopyIsTriedAgain: a member that holds the only copy of a login repairs it after the fallback delay.
+// If that attempt fails, the member does not wait for the whole delay again.
 func TestForgottenCopyIsTriedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
@@ -279,9 +275,8 @@ func TestForgottenCopyIsTriedAgain(t *testing.T) {
 	})
 }
 
-// TestOvertakenLeaderLearnsIt: a member was about to move a journey when another one took
-// it over and moved it elsewhere, which nobody told the first. That one finds out with its
-// next try, and holds up nobody that leaves.
+// TestOvertakenLeaderLearnsIt: while a leader is moving a login, another member takes it over and moves it
+// elsewhere. The old leader learns this on its next attempt, and does not delay a drain.
 func TestOvertakenLeaderLearnsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 5)
@@ -308,9 +303,8 @@ func TestOvertakenLeaderLearnsIt(t *testing.T) {
 	})
 }
 
-// TestRepairIsBounded: however many journeys a death leaves without a replica,
-// what is under way at a time stays bounded, and records travel many in one
-// message.
+// TestRepairIsBounded: repair sends many records per message, which limits the number of calls when a crash
+// affects many logins.
 func TestRepairIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
@@ -330,17 +324,16 @@ func TestRepairIsBounded(t *testing.T) {
 		c.repaired(t, refs, 3, 1, 2, 3)
 		mu.Lock()
 		defer mu.Unlock()
-		// Those that member-0 led, a quarter, are taken over one by one: two
-		// promises each, and some twice. Another half it held. One message for
-		// each record would be four for each of these.
+		// member-0 led a quarter of the logins. Each of those is taken over separately, with two prepare requests,
+		// and some twice. It was a replica of another half, which would need four messages each without batching.
 		if limit := n + n/2; calls > limit {
 			t.Errorf("%d calls for %d journeys, want at most %d", calls, n, limit)
 		}
 	})
 }
 
-// TestRepairKnowsWhatIsOver: a copy that missed the end of its journey is no
-// repair that stays, and nor is one of which nobody is left that could agree.
+// TestRepairKnowsWhatIsOver: a repair does not stay pending for a stale copy of a login, or for a login whose
+// other replicas have all exited.
 func TestRepairKnowsWhatIsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
@@ -356,7 +349,7 @@ func TestRepairKnowsWhatIsOver(t *testing.T) {
 		for i := range 3 {
 			c.sees(i, c.ids()[:3]...)
 		}
-		for _, ref := range refs { // they fail, and a minute later only that is known
+		for _, ref := range refs { // member-3 misses these steps
 			if _, err := c.members[0].answer(t, ref, "guess"); err != nil {
 				t.Fatal(err)
 			}
@@ -381,8 +374,8 @@ func TestRepairKnowsWhatIsOver(t *testing.T) {
 	})
 }
 
-// TestFalselyDead: a member that others have missed for a while still counts:
-// sets that name it, and sets that do not any more, both stay valid.
+// TestFalselyDead: a member that was temporarily unreachable is still a valid replica. Logins continue whether or
+// not it was removed from their replica sets.
 func TestFalselyDead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
@@ -405,9 +398,8 @@ func TestFalselyDead(t *testing.T) {
 	})
 }
 
-// TestForgottenCopies: copies that a leaving member leads, and does not know of
-// any more, are written again by who has them, though there are others at each
-// look: a drain waits for every copy that names the member.
+// TestForgottenCopies: if a draining leader has no record of a login, another replica moves the login, even if
+// each scan finds further such logins. This matters because a drain waits for every record that lists the member.
 func TestForgottenCopies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
@@ -427,13 +419,13 @@ func TestForgottenCopies(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		if said, err := m.MemberStats(t.Context(), m.config.Self, "member-0"); err != nil || said.Referencing > 5 {
-			t.Errorf("%d copies still name the member that leaves, %v", said.Referencing, err)
+			t.Errorf("%d records still list the draining member, %v; want at most 5", said.Referencing, err)
 		}
 	})
 }
 
-// TestClosedMembersPromiseNothing: a run may be said to be over when Close has
-// returned.
+// TestClosedMembersPromiseNothing: a member makes no promises after Close returns, so it is then safe to record
+// its process as retired.
 func TestClosedMembersPromiseNothing(t *testing.T) {
 	c := newCluster(t, 3)
 	refs := c.middles(t, 3)
@@ -454,11 +446,11 @@ func TestClosedMembersPromiseNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, refused := errors.AsType[*record.RefusedError](answer.Err); !refused {
-			t.Errorf("after Close %T is answered %v", message, answer)
+			t.Errorf("after Close, %T got the response %v, want a RefusedError", message, answer)
 		}
 	}
 	if after := m.replicas.Lookup(refs[0].Journey); after.Promised != before.Promised {
-		t.Error("it has promised")
+		t.Error("the member made a promise after Close")
 	}
 	c.close()
 }

@@ -17,8 +17,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// TestWelcomeIsForOneUser: answers that end a journey as another user than the
-// one whose session it made before get nothing of that session.
+// TestWelcomeIsForOneUser: if a login has already created a session, answers that authenticate a different user do
+// not get that session.
 func TestWelcomeIsForOneUser(t *testing.T) { overStores(t, testWelcomeIsForOneUser) }
 
 func testWelcomeIsForOneUser(t *testing.T, in where) {
@@ -34,15 +34,15 @@ func testWelcomeIsForOneUser(t *testing.T, in where) {
 	if reply.Token != "" || reply.Done != nil {
 		t.Errorf("got %+v", reply)
 	}
-	second := m.start(t, "Login") // the same user: it is the repeat of a lost answer
+	second := m.start(t, "Login") // the same user, as in a retry after a lost reply
 	theirs(second.Ref.Journey, "demo", "ID=Demo,ou=user,ou=am-config")
 	if reply, err := m.answer(t, second.Ref, "demo", "secret"); err != nil || reply.Token == "" {
 		t.Errorf("the repeat: %+v, %v", reply.Done, err)
 	}
 }
 
-// TestCostOfAStep counts messages: a login of one page needs no other member, a
-// step that waits one message to each standby, and one hop at most.
+// TestCostOfAStep counts messages. A single-page login sends none. A step that prompts again sends one to each
+// other replica, and is forwarded at most once.
 func TestCostOfAStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 5)
@@ -63,7 +63,7 @@ func TestCostOfAStep(t *testing.T) {
 			t.Fatal(reply, err)
 		}
 		if got := sum(); got != (Metrics{}) {
-			t.Errorf("a login of one page: %+v", got)
+			t.Errorf("a single-page login has the metrics %+v, want all zero", got)
 		}
 		first := c.members[0].start(t, "Steps")
 		second, err := c.members[0].answer(t, first.Ref, "demo")
@@ -71,9 +71,9 @@ func TestCostOfAStep(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := sum(); got.AcceptsSent != 2 || got.Forwarded != 2 || got.Takeovers != 0 {
-			t.Errorf("a step that waits: %+v", got)
+			t.Errorf("a step that prompts again has the metrics %+v, want 2 accepts, 2 calls and no takeover", got)
 		}
-		// One that came to another member: a standby gets its copy with the reply.
+		// If the forwarding member is a replica, it gets its copy with the reply.
 		set := c.members[0].replicas.Lookup(second.Ref.Journey).Record.Replicas
 		m := c.members[1]
 		if _, err := m.answer(t, second.Ref, "secret"); err != nil {
@@ -84,13 +84,12 @@ func TestCostOfAStep(t *testing.T) {
 			calls = 2
 		}
 		if got := sum(); got.Forwarded != 2+calls || got.AcceptsSent != 1+calls || got.Takeovers != 0 {
-			t.Errorf("and one that came to %s, of %v: %+v", m.config.Self, set, got)
+			t.Errorf("a step forwarded by %s, with the replicas %v, has unexpected metrics: %+v", m.config.Self, set, got)
 		}
 	})
 }
 
-// wrongPassword takes a journey to where a wrong password will make it ask
-// again.
+// wrongPassword advances a login to a step at which a wrong password leads to another prompt.
 func (c *testCluster) wrongPassword() journey.Ref {
 	c.t.Helper()
 	reply := c.members[0].start(c.t, "Choose")
@@ -104,8 +103,8 @@ func (c *testCluster) wrongPassword() journey.Ref {
 	return reply.Ref
 }
 
-// TestOwnerDiesWithinAStep: whenever the owner of a journey is lost, the step is
-// made once as far as anybody can see, at the next member.
+// TestOwnerDiesWithinAStep: at whatever point of a step the owner crashes, the next member continues the login,
+// and the client sees only one outcome.
 func TestOwnerDiesWithinAStep(t *testing.T) {
 	t.Run("while it runs", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
@@ -142,7 +141,7 @@ func TestOwnerDiesWithinAStep(t *testing.T) {
 			_, err := c.members[0].answer(t, ref, "guess")
 			wantUnavailable(t, err)
 			c.kill("member-0")
-			// It was never answered: other answers may be the step.
+			// The step was never committed, so different answers are still accepted.
 			other, err := c.members[1].answer(t, ref, "another guess")
 			if err != nil || other.Ask == nil {
 				t.Fatalf("other answers at the next member: %+v, %v", other, err)
@@ -156,7 +155,7 @@ func TestOwnerDiesWithinAStep(t *testing.T) {
 			c := newCluster(t, 3)
 			defer c.close()
 			ref := c.wrongPassword()
-			if _, err := c.members[0].answer(t, ref, "guess"); err != nil { // and then its client did not hear of it
+			if _, err := c.members[0].answer(t, ref, "guess"); err != nil { // assume that this reply is lost
 				t.Fatal(err)
 			}
 			c.kill("member-0")
@@ -189,10 +188,9 @@ func TestOwnerDiesWithinAStep(t *testing.T) {
 	})
 }
 
-// TestNoSessionFromAnotherAnswer: a member that has lost a journey without
-// hearing of it makes no session of answers that came after others were
-// answered. The answers that a session is made of are the only ones that count,
-// though the session is not there yet.
+// TestNoSessionFromAnotherAnswer: a deposed leader creates no session for a step whose other answers were already
+// accepted. Also, once the final answers are chosen, no others are accepted, even if the session does not exist
+// yet.
 func TestNoSessionFromAnotherAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -205,13 +203,13 @@ func TestNoSessionFromAnotherAnswer(t *testing.T) {
 			return fault{}
 		})
 		if reply, err := c.members[1].acts(t, ref, "guess"); err != nil || reply.Ask == nil {
-			t.Fatalf("taken over: %+v, %v", reply, err)
+			t.Fatalf("the takeover: got %+v, %v; want the next prompt", reply, err)
 		}
 		if reply, err := c.members[0].acts(t, ref, "secret"); err == nil {
-			t.Errorf("the member that leads no longer answers %+v", reply.Done)
+			t.Errorf("the deposed leader replied %+v, want an error", reply.Done)
 		}
 		if n := len(c.sessions.byJourney); n != 0 {
-			t.Errorf("%d sessions", n)
+			t.Errorf("got %d sessions, want 0", n)
 		}
 		c.net.inject(nil)
 		_, err := c.members[0].answer(t, ref, "secret")
@@ -226,7 +224,7 @@ func TestNoSessionFromAnotherAnswer(t *testing.T) {
 		_, err = c.members[1].answer(t, ref, "guess")
 		wantGone(t, err)
 		if reply, err := c.members[2].answer(t, ref, "secret"); err != nil || reply.Done == nil || !reply.Done.Success {
-			t.Errorf("the answers that were taken: %+v, %v", reply, err)
+			t.Errorf("retrying the chosen answers: got %+v, %v; want success", reply, err)
 		}
 	})
 	t.Run("nor before a majority knows", func(t *testing.T) {
@@ -235,23 +233,22 @@ func TestNoSessionFromAnotherAnswer(t *testing.T) {
 			defer c.close()
 			ref := c.wrongPassword()
 			c.net.inject(func(from, _ placement.MemberID) fault {
-				if from == "member-0" { // whoever asks it gets its answers, and it reaches nobody
+				if from == "member-0" { // member-0 responds to requests, but cannot call other members
 					return fault{kind: refused}
 				}
 				return fault{}
 			})
 			if reply, err := c.members[1].answer(t, ref, "secret"); err != nil || reply.Token == "" {
-				t.Fatalf("by the work of another: %v", err)
+				t.Fatalf("another member did not complete the login: %v", err)
 			}
 			if c.members[0].Metrics().Succeeded != 0 {
-				t.Error("the member that reaches nobody made the session")
+				t.Error("a member that cannot reach a majority created the session")
 			}
 		})
 	})
 }
 
-// TestFailureIsDecidedByAMajority: a wrong password stays wrong when the member
-// that said so is lost.
+// TestFailureIsDecidedByAMajority: a failed login stays failed after the member that checked the password crashes.
 func TestFailureIsDecidedByAMajority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -274,8 +271,8 @@ func TestFailureIsDecidedByAMajority(t *testing.T) {
 	})
 }
 
-// TestOwnerCutOff: an owner that reaches no other member neither answers nor
-// refuses; the others go on, and it says the same as they once it is back.
+// TestOwnerCutOff: a partitioned owner returns unavailable, and neither accepts nor rejects answers. The majority
+// continues the logins, and the owner agrees with it after the partition heals.
 func TestOwnerCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -292,7 +289,7 @@ func TestOwnerCutOff(t *testing.T) {
 			}
 			return fault{}
 		})
-		ahead := c.members[2].start(t, "Steps") // by others, that it knows nothing of
+		ahead := c.members[2].start(t, "Steps") // a login that the partitioned member does not know
 		waiting, err := c.members[2].answer(t, ahead.Ref, "demo")
 		if err != nil {
 			t.Fatal(err)
@@ -306,7 +303,7 @@ func TestOwnerCutOff(t *testing.T) {
 			_, err := c.members[0].Resume(t.Context(), ref)
 			wantUnavailable(t, err)
 			if took := time.Since(began); took > 2200*time.Millisecond {
-				t.Errorf("%s: answered after %v", name, took)
+				t.Errorf("%s: the request failed after %v, want at most 2.2s", name, took)
 			}
 		}
 		other, err := c.members[1].answer(t, fresh.Ref, "other")
@@ -319,10 +316,10 @@ func TestOwnerCutOff(t *testing.T) {
 		}
 		c.net.inject(nil)
 		time.Sleep(time.Second)
-		_, err = c.members[0].answer(t, fresh.Ref, "demo") // what it had accepted alone was never made
+		_, err = c.members[0].answer(t, fresh.Ref, "demo") // the step that only member-0 accepted was never committed
 		wantGone(t, err)
 		if repeat, err := c.members[0].answer(t, fresh.Ref, "other"); err != nil || repeat.Ref.Step != other.Ref.Step {
-			t.Errorf("what was made: %+v, %v", repeat.Ref, err)
+			t.Errorf("retrying the committed answers: got %+v, %v; want the same step", repeat.Ref, err)
 		}
 		if again, err := c.members[0].answer(t, third.Ref, "yes"); err != nil || again.Token != done.Token {
 			t.Errorf("the last step: %v", err)
@@ -330,8 +327,8 @@ func TestOwnerCutOff(t *testing.T) {
 	})
 }
 
-// TestFalseSuspicion: a member that one other cannot reach loses its journeys to
-// that one, and gets them back, and neither ever answers for both.
+// TestFalseSuspicion: two members that cannot reach each other take logins over from each other, and the logins
+// still succeed.
 func TestFalseSuspicion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -361,8 +358,8 @@ func TestFalseSuspicion(t *testing.T) {
 	})
 }
 
-// TestTwoMembersAtOnce: the same answers at two members are one step with one
-// reply; of other answers one is too late.
+// TestTwoMembersAtOnce: concurrent requests to two members both succeed if they have the same answers. If the
+// answers differ, one request gets ErrGone.
 func TestTwoMembersAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -371,7 +368,7 @@ func TestTwoMembersAtOnce(t *testing.T) {
 			ref := c.wrongPassword()
 			results := make(chan error, 2)
 			for i, value := range values {
-				go func() { // each acts itself, as when views differ
+				go func() { // each member runs the step itself, as when their views differ
 					_, err := c.members[i].acts(t, ref, value)
 					for err != nil && !errors.Is(err, journey.ErrGone) {
 						time.Sleep(time.Duration(3*i+1) * time.Millisecond)
@@ -390,14 +387,14 @@ func TestTwoMembersAtOnce(t *testing.T) {
 				}
 			}
 			if want := int(oneIf(values[0] != values[1])); gone != want {
-				t.Errorf("%v: %d were too late, want %d", values, gone, want)
+				t.Errorf("%v: %d requests got ErrGone, want %d", values, gone, want)
 			}
 		}
 	})
 }
 
-// TestKills: of five members that hold each journey any two may be lost at once;
-// without a third nobody says that a journey is over.
+// TestKills: a login with five replicas survives the crash of two. After a third crash, it is reported as
+// unavailable, not as gone.
 func TestKills(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWith(t, 5, func(own *Config) { own.DefaultReplicas = 5 })
@@ -416,8 +413,7 @@ func TestKills(t *testing.T) {
 	})
 }
 
-// TestPair: of two members the one that is left goes on when the other is dead
-// for certain, and not before.
+// TestPair: the survivor of two replicas continues a login only once the other is known to have exited.
 func TestPair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
@@ -431,19 +427,18 @@ func TestPair(t *testing.T) {
 		runs.end("member-0")
 		third, err := c.members[1].answer(t, second.Ref, "secret")
 		if err != nil {
-			t.Fatalf("the other is dead: %v", err)
+			t.Fatalf("after the other replica exited: %v", err)
 		}
 		if done, err := c.members[1].answer(t, third.Ref, "yes"); err != nil || !done.Done.Success {
 			t.Errorf("%+v, %v", done.Done, err)
 		}
 		if done, err := c.members[1].answer(t, page.Ref, "demo", "secret"); err != nil || !done.Done.Success {
-			t.Errorf("one that had not been answered: %+v, %v", done.Done, err)
+			t.Errorf("a first page from before the crash: got %+v, %v; want success", done.Done, err)
 		}
 	})
 }
 
-// TestUnseenMember: a journey is not called unknown while a member runs that
-// this one does not see.
+// TestUnseenMember: a login is not reported as gone while a running member is missing from the view.
 func TestUnseenMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
@@ -460,8 +455,8 @@ func TestUnseenMember(t *testing.T) {
 	})
 }
 
-// TestSetsFollowTheView: a journey moves to the members that should hold it with
-// its next step, and who leaves its set keeps only where it went.
+// TestSetsFollowTheView: a login's next step moves it to the replica set that the current view selects. A member
+// that leaves the set retains only a stub.
 func TestSetsFollowTheView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
@@ -484,7 +479,7 @@ func TestSetsFollowTheView(t *testing.T) {
 		}
 		c.kill("member-0")
 		if done, err := c.members[1].acts(t, third.Ref, "yes"); err != nil || !done.Done.Success {
-			t.Errorf("at the member that knows where it went: %+v, %v", done.Done, err)
+			t.Errorf("on the member that has only a stub: got %+v, %v; want success", done.Done, err)
 		}
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// A step runs on though its client has gone: the retry finds its result.
+// A step continues after its client disconnects, and a retry gets its result.
 func TestStepOutlivesItsClient(t *testing.T) {
 	m := newMember(t, time.Now)
 	m.users.gate, m.users.entered = make(chan struct{}), make(chan struct{})
@@ -35,8 +35,7 @@ func TestStepOutlivesItsClient(t *testing.T) {
 	}
 }
 
-// A step ends with its request's deadline, which leaves the journey where it
-// was.
+// A step is canceled at its request's deadline, and leaves the login unchanged.
 func TestStepEndsAtTheDeadline(t *testing.T) {
 	m := newMember(t, time.Now)
 	m.users.gate = make(chan struct{})
@@ -45,16 +44,15 @@ func TestStepEndsAtTheDeadline(t *testing.T) {
 	defer cancel()
 	var away *unavailable.Error
 	if _, err := m.Resume(ctx, resumeWith(first.Ref, "demo", "secret")); !errors.As(err, &away) {
-		t.Errorf("a step beyond its deadline: %v", err)
+		t.Errorf("a step past its deadline: got %v, want unavailable", err)
 	}
 	close(m.users.gate)
 	if reply, err := m.answer(t, first.Ref, "demo", "secret"); err != nil || !reply.Done.Success {
-		t.Errorf("the journey, answered again: %+v, %v", reply, err)
+		t.Errorf("the retry: got %+v, %v; want success", reply, err)
 	}
 }
 
-// Of the requests that wait for one step so many are kept, and the others told to
-// come again.
+// At most mailboxSize requests wait for one login, and the others get errMailboxFull.
 func TestCrowdedJourney(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMember(t, time.Now)
@@ -79,7 +77,7 @@ func TestCrowdedJourney(t *testing.T) {
 		}
 		synctest.Wait()
 		if crowded.Load() != many-mailboxSize {
-			t.Errorf("%d of %d are told to come again", crowded.Load(), many)
+			t.Errorf("%d of %d requests got errMailboxFull, want all but mailboxSize", crowded.Load(), many)
 		}
 		m.users.gate <- struct{}{}
 		wg.Wait()
@@ -89,7 +87,7 @@ func TestCrowdedJourney(t *testing.T) {
 	})
 }
 
-// TestFaultOfAnObserver: who fails to note what became of a step keeps nobody from the journey.
+// TestFaultOfAnObserver: a panic in OnStep fails only that request, and the login can continue.
 func TestFaultOfAnObserver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var seen atomic.Int64

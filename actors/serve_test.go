@@ -10,8 +10,8 @@ import (
 	"sojourn/actors/internal/record"
 )
 
-// TestServeRefuses: what cannot be read, or comes too late, is refused in a way
-// that tells the caller that nothing was done.
+// TestServeRefuses: a request that is malformed, or that arrives after Close, gets a RefusedError, which tells the
+// caller that it was not processed.
 func TestServeRefuses(t *testing.T) {
 	c := newCluster(t, 1)
 	m := c.members[0]
@@ -28,7 +28,7 @@ func TestServeRefuses(t *testing.T) {
 		answer, err := record.DecodeResponse(raw)
 		var refused *record.RefusedError
 		if err != nil || !errors.As(answer.Err, &refused) {
-			t.Errorf("%s: %v, %v", name, answer.Err, err)
+			t.Errorf("%s: got %v, %v; want a RefusedError", name, answer.Err, err)
 		}
 	}
 	refused("nothing", nil)
@@ -39,8 +39,7 @@ func TestServeRefuses(t *testing.T) {
 	refused("a member that stops", good)
 }
 
-// TestLogsKeepSecrets: neither messages nor their faults show what a client
-// sent.
+// TestLogsKeepSecrets: the log contains no client input, even after a malformed message or a panic.
 func TestLogsKeepSecrets(t *testing.T) {
 	var out safeBuffer
 	c := newClusterWith(t, 3, func(own *Config) {
@@ -64,9 +63,9 @@ func TestLogsKeepSecrets(t *testing.T) {
 	c.users.panics.Store(true)
 	second := c.members[0].start(t, "Login")
 	if _, err := c.members[1].Resume(t.Context(), resumeWith(second.Ref, "demo", password)); err == nil {
-		t.Error("a panic gave a reply")
+		t.Error("a step that panicked returned no error")
 	}
 	if got := out.String(); strings.Contains(got, password) || !strings.Contains(got, "cannot decode a request") || !strings.Contains(got, "panicked") {
-		t.Errorf("the log says\n%s", got)
+		t.Errorf("the log must report the decoding error and the panic without the password, but is:\n%s", got)
 	}
 }

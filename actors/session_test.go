@@ -14,24 +14,24 @@ func TestAdministratorsSessionIsStored(t *testing.T) {
 	settings := realm.DefaultSettings()
 	settings.ClientSideSessions = true
 	if !isClientSideSession(&settings, session.Session{}) || isClientSideSession(&settings, session.Session{Admin: true}) {
-		t.Error("an administrator's session is kept by its holder, or nobody's is")
+		t.Error("want server-side sessions for administrators and client-side sessions for other users")
 	}
 }
 
-// TestHoldingAsOthersDo compares with the id that members make which escape
-// nothing in universal ids.
+// TestHoldingAsOthersDo: client-side session IDs and user comparisons agree with those of members that do not
+// escape universal IDs.
 func TestHoldingAsOthersDo(t *testing.T) {
 	id := journey.ID{1, 2, 3}
 	for _, name := range []string{"Demo", "a+b@example.com", "#a"} {
 		theirs := session.Principal{Realm: realm.Root, Username: name, UniversalID: "id=" + strings.ToLower(name) + ",ou=user,ou=am-config"}
 		ours := session.Principal{Realm: realm.Root, Username: name, UniversalID: realm.Root.UniversalID(name, "ou=am-config")}
 		if clientSideSessionSeed(id, ours) != clientSideSessionSeed(id, theirs) || !samePrincipal(ours, theirs) {
-			t.Errorf("%s: %s is another session or user than %s", name, ours.UniversalID, theirs.UniversalID)
+			t.Errorf("%s: %s and %s count as different sessions or users", name, ours.UniversalID, theirs.UniversalID)
 		}
 	}
 }
 
-// What an answer says is kept of a reply, and the properties that it shows.
+// The stored final reply retains only what the response needs, including the session properties that it shows.
 func TestEnded(t *testing.T) {
 	shown := session.Session{Properties: map[string]string{"a": "1", "b": "2"}}
 	for name, tc := range map[string]struct {
@@ -62,7 +62,7 @@ func TestEnded(t *testing.T) {
 			got := newFinalReply(&Journey{stepResult: stepResult{done: &tc.done, sessionToken: "token"}}).ToReply("/r")
 			want := journey.Reply{Realm: "/r", Token: "token", Done: &tc.want}
 			if !reflect.DeepEqual(got, want) {
-				t.Errorf("given again: %+v\nwant %+v", *got.Done, *want.Done)
+				t.Errorf("the restored reply is %+v\nwant %+v", *got.Done, *want.Done)
 			}
 		})
 	}

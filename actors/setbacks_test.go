@@ -35,13 +35,13 @@ func testUnavailableKeepsTheJourney(t *testing.T, in where) {
 			}
 			m.users.err.Store(&identity.ErrUnavailable)
 			if _, err := m.answer(t, ref, last...); !errors.Is(err, identity.ErrUnavailable) {
-				t.Fatalf("store away: %v", err)
+				t.Fatalf("with the user store down: got %v, want ErrUnavailable", err)
 			}
 			m.users.err.Store(nil)
 			m.sessions.err.Store(&unavailable.Error{Reason: "full"})
 			var away *unavailable.Error
 			if _, err := m.answer(t, ref, last...); !errors.As(err, &away) {
-				t.Fatalf("sessions away: %v", err)
+				t.Fatalf("with the session store down: got %v, want unavailable", err)
 			}
 			m.sessions.err.Store(nil)
 			done, err := m.answer(t, ref, last...)
@@ -52,9 +52,8 @@ func testUnavailableKeepsTheJourney(t *testing.T, in where) {
 	}
 }
 
-// TestEndedSessionStaysEnded: the answer that created a session, sent again
-// when this member has forgotten the journey and the session has ended, is one
-// to a journey that is over.
+// TestEndedSessionStaysEnded: a retry of a login's last step gets ErrGone if the member has no record of the login
+// and its session was revoked.
 func TestEndedSessionStaysEnded(t *testing.T) { overStores(t, testEndedSessionStaysEnded) }
 
 func testEndedSessionStaysEnded(t *testing.T, in where) {
@@ -63,7 +62,7 @@ func testEndedSessionStaysEnded(t *testing.T, in where) {
 	first := m.start(t, "Login")
 	m.sessions.ended.Store(true)
 	if _, err := m.answer(t, first.Ref, "demo", "secret"); !errors.Is(err, journey.ErrGone) {
-		t.Errorf("the answer of an ended session: %v, want ErrGone", err)
+		t.Errorf("a retry after the session was revoked: got %v, want ErrGone", err)
 	}
 }
 
@@ -75,7 +74,7 @@ func testPanicIsContained(t *testing.T, in where) {
 	first := m.start(t, "Login")
 	m.users.panics.Store(true)
 	if _, err := m.answer(t, first.Ref, "demo", "secret"); err == nil {
-		t.Fatal("a panicking store gave a reply")
+		t.Fatal("a panic in the user store returned no error")
 	}
 	m.users.panics.Store(false)
 	if reply, err := m.answer(t, first.Ref, "demo", "secret"); err != nil || !reply.Done.Success {
@@ -83,7 +82,7 @@ func testPanicIsContained(t *testing.T, in where) {
 	}
 }
 
-// brokenNode asks a name and breaks on the answer.
+// brokenNode prompts for a name and panics on the answer.
 type brokenNode struct{}
 
 func brokenType() node.Type {
@@ -97,8 +96,8 @@ func (brokenNode) Process(c *node.Context) (node.Action, error) {
 	panic("a node that breaks on an answer")
 }
 
-// TestNodePanicIsContained: who answers is told at once, all who wait for the same
-// step as well, and nothing of the journey stays in memory.
+// TestNodePanicIsContained: a panic in a node fails the request immediately, and the login's actor does not stay
+// active.
 func TestNodePanicIsContained(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		m := in.member(t, time.Now)
@@ -116,7 +115,7 @@ func TestNodePanicIsContained(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			begun := time.Now()
 			if _, err := m.Resume(ctx, resumeWith(ref, "demo")); err == nil || time.Since(begun) > 0 {
-				t.Errorf("answered after %v: %v", time.Since(begun), err)
+				t.Errorf("the request returned after %v with %v, want an immediate error", time.Since(begun), err)
 			}
 			cancel()
 		}

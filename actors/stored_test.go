@@ -18,8 +18,8 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// TestStoredCost: a start writes nothing, a step that waits one token, a login
-// whose answers make the session and whose end is told. No member asks another.
+// TestStoredCost counts writes to the token store: none for a start, one for a step that prompts again or fails,
+// and two for a successful step (its chosen answers and its final record). No member calls another.
 func TestStoredCost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inStore().cluster(t, 3)
@@ -41,7 +41,7 @@ func TestStoredCost(t *testing.T) {
 			t.Fatal(reply, err)
 		}
 		if n := writes(); n != 3 {
-			t.Errorf("a login of one page wrote %d times", n-1)
+			t.Errorf("a single-page login wrote %d times, want 2", n-1)
 		}
 		page = c.members[2].start(t, "Login")
 		if _, err := c.members[0].answer(t, page.Ref, "demo", "guess"); err != nil {
@@ -58,8 +58,7 @@ func TestStoredCost(t *testing.T) {
 	})
 }
 
-// TestStoredSurvivesAll: a journey in the store goes on when every member has
-// been lost and others are there.
+// TestStoredSurvivesAll: a login in the token store continues after all members are replaced.
 func TestStoredSurvivesAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inStore().cluster(t, 3)
@@ -75,16 +74,16 @@ func TestStoredSurvivesAll(t *testing.T) {
 			t.Fatal(err)
 		}
 		if done, err := m.answer(t, third.Ref, "yes"); err != nil || !done.Done.Success {
-			t.Errorf("a journey in its middle: %+v, %v", done.Done, err)
+			t.Errorf("a login in progress: got %+v, %v; want success", done.Done, err)
 		}
 		if done, err := m.answer(t, unanswered.Ref, "demo", "secret"); err != nil || !done.Done.Success {
-			t.Errorf("a page that was open: %+v, %v", done.Done, err)
+			t.Errorf("a first page from before the crash: got %+v, %v; want success", done.Done, err)
 		}
 	})
 }
 
-// TestStoredRivals: of two answers at two members at the same time one is the
-// step, whatever they lead to, and the other is told so.
+// TestStoredRivals: if two members get different answers to a step concurrently, one request wins and the other
+// gets ErrGone. Identical answers get the same reply.
 func TestStoredRivals(t *testing.T) {
 	for name, tc := range map[string]struct {
 		tree string
@@ -122,7 +121,7 @@ func TestStoredRivals(t *testing.T) {
 					case same && (a.err != nil || b.err != nil || a.reply.Token != b.reply.Token || a.reply.Ref.Index != b.reply.Ref.Index):
 						t.Errorf("seed %d: %+v, %v and %+v, %v", seed, a.reply, a.err, b.reply, b.err)
 					case !same && (a.err == nil) == (b.err == nil):
-						t.Errorf("seed %d: %v and %v", seed, a.err, b.err)
+						t.Errorf("seed %d: got the errors %v and %v, want exactly one", seed, a.err, b.err)
 					case !same && !errors.Is(errors.Join(a.err, b.err), journey.ErrGone):
 						t.Errorf("seed %d: %v", seed, errors.Join(a.err, b.err))
 					}
@@ -135,8 +134,8 @@ func TestStoredRivals(t *testing.T) {
 	}
 }
 
-// TestAnswersOfASessionAreChosen: once answers have been chosen to make a
-// journey's session, no others count, also while the session is not there yet.
+// TestAnswersOfASessionAreChosen: once a login's final answers are chosen, no others are accepted, even if the
+// session does not exist yet.
 func TestAnswersOfASessionAreChosen(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		c := in.cluster(t, 3)
@@ -150,12 +149,12 @@ func TestAnswersOfASessionAreChosen(t *testing.T) {
 		_, err = c.members[1].answer(t, ref, "guess")
 		wantGone(t, err)
 		if reply, err := c.members[2].answer(t, ref, "secret"); err != nil || reply.Done == nil || !reply.Done.Success {
-			t.Errorf("the answers that were taken: %+v, %v", reply, err)
+			t.Errorf("retrying the chosen answers: got %+v, %v; want success", reply, err)
 		}
 	})
 }
 
-// TestFailureStaysOne: a wrong password stays wrong, at every member.
+// TestFailureStaysOne: a failed login stays failed on every member.
 func TestFailureStaysOne(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		c := in.cluster(t, 3)
@@ -177,8 +176,7 @@ func TestFailureStaysOne(t *testing.T) {
 	})
 }
 
-// TestStoreAway: without the store a journey is answered as unavailable, and
-// goes on when it is back.
+// TestStoreAway: a login is unavailable while the token store is down, and continues when the store returns.
 func TestStoreAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inStore().cluster(t, 2)
@@ -189,11 +187,11 @@ func TestStoreAway(t *testing.T) {
 			_, err := c.members[0].answer(t, first.Ref, "demo")
 			wantUnavailable(t, err)
 			if reply, err := c.members[0].Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Login"}); err != nil || reply.Ask == nil {
-				t.Errorf("lost %s: a start needs no store: %v", name, err)
+				t.Errorf("store fault %s the operation: a start must not need the store, but got %v", name, err)
 			}
 		}
 		calls := 0
-		c.tokens.inject(func() storeFault { // the write is done, and nobody hears of it
+		c.tokens.inject(func() storeFault { // the write succeeds, but its response is lost
 			calls++
 			return storeFault{after: calls == 2}
 		})
@@ -213,8 +211,7 @@ func TestStoreAway(t *testing.T) {
 	wantUnavailable(t, err)
 }
 
-// TestStoredLimits: a member begins to keep no more journeys than it may, and
-// none that is larger than a token.
+// TestStoredLimits: a member stores at most MaxStored logins, and none that exceeds the size limit of a token.
 func TestStoredLimits(t *testing.T) {
 	m := newMemberWith(t, time.Now, func(c *Config) { c.MaxStored = 1 })
 	inStore().choose(m)
@@ -226,7 +223,7 @@ func TestStoredLimits(t *testing.T) {
 	_, err = m.answer(t, b.Ref, "demo")
 	wantUnavailable(t, err)
 	if _, err := m.answer(t, waiting.Ref, "secret"); err != nil {
-		t.Errorf("a journey already begun: %v", err)
+		t.Errorf("continuing a login at the limit: %v", err)
 	}
 	if _, err := m.answer(t, a.Ref, "demo"); !errors.Is(err, journey.ErrGone) {
 		t.Errorf("an old step: %v", err)
@@ -244,8 +241,8 @@ func TestStoredLimits(t *testing.T) {
 	}
 }
 
-// TestStoredSecrets: what is stored tells nothing of the journey, and opens only
-// as the token that it is.
+// TestStoredSecrets: a stored login contains no plaintext, and can be decrypted only with its own ID and format
+// version.
 func TestStoredSecrets(t *testing.T) {
 	m := inStore().member(t, time.Now)
 	first := m.start(t, "Steps")
@@ -268,18 +265,17 @@ func TestStoredSecrets(t *testing.T) {
 			}
 			stored.ID[0]++
 			if _, err := m.sealer(t).Open(stored); err == nil {
-				t.Errorf("token %v opens under another id", k.id)
+				t.Errorf("token %v was decrypted under another ID", k.id)
 			}
 			stored.ID, stored.Body = k.id, append([]byte{9}, stored.Body[1:]...)
 			if _, err := m.sealer(t).Open(stored); err == nil {
-				t.Error("a body of another version opens")
+				t.Error("a body with an unknown version was decrypted")
 			}
 		}
 	}
 }
 
-// TestStoreStays: a journey stays where it began when the realm's setting
-// changes.
+// TestStoreStays: a login stays in its original store when the realm's setting changes.
 func TestStoreStays(t *testing.T) {
 	for _, to := range []where{inMemory(), inStore()} {
 		t.Run("to "+to.name, func(t *testing.T) {
@@ -302,17 +298,17 @@ func TestStoreStays(t *testing.T) {
 				t.Fatalf("the next step: %+v, %v", third.Ref, err)
 			}
 			if done, err := m.answer(t, page.Ref, "demo", "secret"); err != nil || !done.Done.Success {
-				t.Errorf("a page that was open: %+v, %v", done.Done, err)
+				t.Errorf("a first page from before the change: got %+v, %v; want success", done.Done, err)
 			}
 			if fresh := m.start(t, "Login"); fresh.Ref.Store != to.store {
-				t.Error("a new journey waits where the old ones do")
+				t.Error("a new login does not use the new store")
 			}
 		})
 	}
 }
 
-// TestClientSideEnds: a session that is in no store is
-// decided by the journey's end, which is there before the reply.
+// TestClientSideEnds: a client-side session is not stored, so the login's final record decides the outcome. That
+// record is committed before the reply.
 func TestClientSideEnds(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		m := in.member(t, time.Now)
@@ -341,7 +337,7 @@ func TestClientSideEnds(t *testing.T) {
 	})
 }
 
-// clientSide makes sessions that only their holders have.
+// clientSide is a session store that also creates client-side sessions, each with a different token.
 type clientSide struct{ *memorySessions }
 
 func (s clientSide) Create(ctx context.Context, c session.CreateRequest) (session.CreateResult, error) {
@@ -352,9 +348,8 @@ func (s clientSide) Create(ctx context.Context, c session.CreateRequest) (sessio
 	return session.CreateResult{Session: c.Session, Token: session.TokenID(strings.Repeat("t", int(n)))}, nil
 }
 
-// TestShortenedJourney: a journey whose time a node has cut ends when that is
-// over, and cannot be begun again with the page that it began with, though that
-// was promised more time.
+// TestShortenedJourney: a login expires at the shorter timeout that a node sets. It cannot be restarted from its
+// first page, even though that page's authId expires later.
 func TestShortenedJourney(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		m := in.member(t, time.Now)
@@ -375,7 +370,7 @@ func TestShortenedJourney(t *testing.T) {
 			t.Fatal(err)
 		}
 		if left := third.Ref.Expires.Sub(third.Ref.Started); left != time.Minute {
-			t.Fatalf("the journey has %v", left)
+			t.Fatalf("the login's timeout is %v, want 1m", left)
 		}
 		time.Sleep(time.Minute + replica.ExpiryGrace + 2*time.Second)
 		_, err = m.answer(t, third.Ref, "yes")
@@ -385,8 +380,7 @@ func TestShortenedJourney(t *testing.T) {
 	})
 }
 
-// TestLengthenedJourney: one that a node has given more time counts for as long as
-// it waits.
+// TestLengthenedJourney: a login whose timeout a node has extended counts as waiting until the new timeout.
 func TestLengthenedJourney(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		m := in.member(t, time.Now)
@@ -409,7 +403,7 @@ func TestLengthenedJourney(t *testing.T) {
 		for _, want := range []int64{1, 0} {
 			time.Sleep(8 * time.Minute)
 			if got := m.Metrics(); got.Waiting+got.Stored != want {
-				t.Errorf("%v after its start %d wait, want %d", time.Since(ref.Started), got.Waiting+got.Stored, want)
+				t.Errorf("%v after the start, %d logins are waiting, want %d", time.Since(ref.Started), got.Waiting+got.Stored, want)
 			}
 		}
 	})

@@ -16,7 +16,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// where is a store of journeys that tests of behaviour run over.
+// where is one of the three stores for logins in progress.
 type where struct {
 	name  string
 	store realm.JourneyStore
@@ -28,8 +28,7 @@ func inMemory() where   { return where{"in memory", realm.InMemory, "In-Memory"}
 func inStore() where    { return where{"in the store", realm.CTS, "CTS"} }
 func withClient() where { return where{"with its client", realm.JWT, "JWT"} }
 
-// overStores runs a test once for each store that journeys may wait in: what a
-// client sees does not depend on it.
+// overStores runs a test once for each login store, because clients must see the same behavior with all of them.
 func overStores(t *testing.T, test func(t *testing.T, in where)) {
 	t.Helper()
 	for _, in := range []where{inMemory(), inStore(), withClient()} {
@@ -37,7 +36,7 @@ func overStores(t *testing.T, test func(t *testing.T, in where)) {
 	}
 }
 
-// bubbles is overStores with each test in a bubble of its own.
+// bubbles is like overStores, but runs each test in its own synctest bubble.
 func bubbles(t *testing.T, test func(t *testing.T, in where)) {
 	t.Helper()
 	overStores(t, func(t *testing.T, in where) {
@@ -45,7 +44,7 @@ func bubbles(t *testing.T, test func(t *testing.T, in where)) {
 	})
 }
 
-// member is newMember with its journeys there.
+// member is like newMember, but its logins use this store.
 func (in where) member(t testing.TB, now func() time.Time) *testMember {
 	t.Helper()
 	m := newMember(t, now)
@@ -53,7 +52,7 @@ func (in where) member(t testing.TB, now func() time.Time) *testMember {
 	return m
 }
 
-// cluster is newCluster with its journeys there.
+// cluster is like newCluster, but its logins use this store.
 func (in where) cluster(t testing.TB, n int) *testCluster {
 	t.Helper()
 	c := newCluster(t, n)
@@ -67,15 +66,14 @@ func (in where) choose(m *testMember) {
 	m.catalog.Invalidate(realm.KindSettings, realm.Root)
 }
 
-// memoryTokens is a replicated store's tokens: a history that all members share,
-// of which each may be behind.
+// memoryTokens is a fake token store. All members share one history of writes, and a read may lag behind it.
 type memoryTokens struct {
 	mu      sync.Mutex
 	now     func() time.Time
 	index   uint64
 	history map[tokenKey][]token.Token
 	puts    int
-	weather func() storeFault // of each call; nil is good
+	weather func() storeFault // chooses each call's fault; nil means no faults
 }
 
 type tokenKey struct {
@@ -83,13 +81,13 @@ type tokenKey struct {
 	id   token.ID
 }
 
-// storeFault is what becomes of one call.
+// storeFault describes what happens to one call.
 type storeFault struct {
-	// before and after the work the call is lost: it is told as unavailable.
+	// before and after make the call return unavailable, before or after it takes effect.
 	before, after bool
-	twice         bool          // it is done twice
-	delay         time.Duration // before and after the work
-	// behind is how many writes of the cluster a read may not know of.
+	twice         bool          // the write is applied twice
+	delay         time.Duration // applies before and after the operation
+	// behind is the number of recent writes that a read may miss.
 	behind uint64
 }
 
@@ -114,9 +112,9 @@ func (m *memoryTokens) inject(weather func() storeFault) {
 	m.weather = weather
 }
 
-// random injects seeded faults: with probability p a call is lost, or done twice.
+// random injects seeded faults: with probability p, a call fails or is applied twice.
 func (m *memoryTokens) random(seed uint64, p float64, delay time.Duration) {
-	random := rand.New(rand.NewPCG(seed, 5)) //nolint:gosec // a seed decides
+	random := rand.New(rand.NewPCG(seed, 5)) //nolint:gosec // seeded for reproducibility
 	m.inject(func() storeFault {
 		f := storeFault{delay: time.Duration(random.Int64N(int64(delay))), behind: random.Uint64N(4)}
 		if random.Float64() < p {
@@ -140,7 +138,7 @@ func pass(ctx context.Context, d time.Duration) error {
 	return ctx.Err()
 }
 
-// at is the token as of an index.
+// at returns the token as of a log index.
 func (m *memoryTokens) at(k tokenKey, index uint64) token.Token {
 	var found token.Token
 	for _, t := range m.history[k] {
@@ -172,7 +170,7 @@ func (m *memoryTokens) Token(ctx context.Context, kind token.Kind, id token.ID, 
 	return t, nil
 }
 
-// LatestToken is never behind.
+// LatestToken never returns stale data.
 func (m *memoryTokens) LatestToken(ctx context.Context, kind token.Kind, id token.ID) (token.Token, error) {
 	m.mu.Lock()
 	latest := m.index

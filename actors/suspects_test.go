@@ -12,10 +12,9 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// TestFrozenOwnerIsAskedLast: the first request may be lost in a member that
-// stands still; once that owes a sign of life, none is, however short their
-// time, and however long it stands still. When it answers again it is asked
-// first again.
+// TestFrozenOwnerIsAskedLast: once the transport reports a frozen owner as unresponsive, requests try it last, so
+// they succeed even with a short deadline. This lasts for as long as the owner is frozen. When it responds again,
+// it is no longer suspected.
 func TestFrozenOwnerIsAskedLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -32,22 +31,22 @@ func TestFrozenOwnerIsAskedLast(t *testing.T) {
 		for i, reply := range waiting {
 			ctx, end := context.WithTimeout(t.Context(), 100*time.Millisecond)
 			if _, err := other.Resume(ctx, resumeWith(reply.Ref, "secret")); err != nil {
-				t.Fatalf("request %d, of 100 ms: %v", i, err)
+				t.Fatalf("request %d, with a deadline of 100ms: %v", i, err)
 			}
 			end()
-			c.net.quiet() // the link has given it up: only the probes tell
+			c.net.quiet() // the connection was dropped, so only probes show that the owner is frozen
 			time.Sleep(10 * time.Second)
 		}
 		c.net.inject(nil)
 		time.Sleep(2 * time.Second)
 		if !other.peers.AllHealthy() {
-			t.Error("a member that answers is suspected")
+			t.Error("the member is still suspected after it responds again")
 		}
 	})
 }
 
-// TestSilentMemberIsLeft: who waits for a member goes on to the next one when that gives no
-// sign of life, and not only when the link gives it up.
+// TestSilentMemberIsLeft: a request moves on to the next member when the owner misses a ping, without waiting for
+// the connection to time out.
 func TestSilentMemberIsLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
@@ -64,13 +63,13 @@ func TestSilentMemberIsLeft(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(began); took > 500*time.Millisecond {
-			t.Errorf("the next one was asked after %v", took)
+			t.Errorf("the step took %v, want at most 500ms", took)
 		}
 	})
 }
 
-// TestProbesAreCheap: a member that is busy enough to be suspected is not made to
-// go through its journeys by those who ask whether it is there.
+// TestProbesAreCheap: a liveness probe does not make a member scan its logins, because a suspected member may
+// already be overloaded.
 func TestProbesAreCheap(t *testing.T) {
 	c := newCluster(t, 1)
 	m := c.members[0]
@@ -86,13 +85,13 @@ func TestProbesAreCheap(t *testing.T) {
 		t.Fatal(err)
 	}
 	allocations := testing.AllocsPerRun(1, func() {
-		c.see("member-0") // no figure is known of a new view
+		c.see("member-0") // a new view invalidates the cached statistics
 		raw, err := m.Serve(t.Context(), "two", body)
 		if a, bad := record.DecodeResponse(raw); err != nil || bad != nil || a.Err != nil {
 			t.Errorf("answered %+v, %v", a, bad)
 		}
 	})
 	if allocations > 100 {
-		t.Errorf("%v allocations to say that it is there", allocations)
+		t.Errorf("a probe caused %v allocations, want at most 100", allocations)
 	}
 }

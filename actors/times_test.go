@@ -2,7 +2,8 @@ package actors
 
 import "time"
 
-// What tests of several members know of package replica.
+// These are copies of unexported constants in package replica: maxBatchDelay, repairBatchTimeout,
+// repairFallbackDelay, drainFallbackDelay, maxScanIntervalBusy and reassignmentEpoch.
 const (
 	gatherTime     = 10 * time.Millisecond
 	repairPatience = time.Second

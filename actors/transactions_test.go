@@ -18,7 +18,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// publishPay stores a tree that asks whether to pay, for transactions alone.
+// publishPay stores a tree that asks to confirm a payment, and runs only for transactions.
 func (m *testMember) publishPay(name string) {
 	m.docs.Put(realm.KindNode, msgID, `{"_type":{"_id":"MessageNode"}}`)
 	m.docs.Put(realm.KindTree, name, fmt.Sprintf(`{"entryNodeId":%q,"transactionalOnly":true,"nodes":{
@@ -26,7 +26,7 @@ func (m *testMember) publishPay(name string) {
 	m.catalog.Invalidate(realm.KindTree, realm.Root)
 }
 
-// payments is a cluster in which payments are authorised, and a session there.
+// payments is a cluster that authorizes payments as transactions, with a session for the user demo.
 type payments struct {
 	*testCluster
 	t     *testing.T
@@ -59,7 +59,7 @@ func (p *payments) initiate(q transaction.Request) transaction.ID {
 	return id
 }
 
-// begin starts the journey of a transaction at a member.
+// begin starts the login for a transaction on the member with index at.
 func (p *payments) begin(at int, id transaction.ID, x *session.Session) (journey.Reply, error) {
 	p.t.Helper()
 	tree, j, err := p.all.Begin(p.t.Context(), realm.Root, id, x)
@@ -69,7 +69,7 @@ func (p *payments) begin(at int, id transaction.ID, x *session.Session) (journey
 	return p.members[at].Start(p.t.Context(), journey.StartRequest{Realm: realm.Root, Tree: tree, Transaction: &j, Session: x, ForceAuth: true})
 }
 
-// press answers the question of the journey.
+// press presses a button on the confirmation page: 0 approves and 1 denies.
 func (p *payments) press(at int, ref journey.Ref, button int, x *session.Session) (journey.Reply, error) {
 	p.t.Helper()
 	return p.members[at].Resume(p.t.Context(), journey.ResumeRequest{Ref: ref, Session: x, Answers: []callback.Answer{
@@ -85,8 +85,7 @@ func (p *payments) expect(id transaction.ID, state transaction.State, result tra
 	}
 }
 
-// A transaction is approved once, at any member, in its session, which stays as
-// it is.
+// A transaction can be approved once, on any member. Approval uses the existing session and creates no new one.
 func TestTransaction(t *testing.T) {
 	p := newPayments(t)
 	before := p.sessions.calls.Load()
@@ -94,7 +93,7 @@ func TestTransaction(t *testing.T) {
 	p.expect(id, transaction.Created, transaction.Unknown)
 	first, err := p.begin(0, id, &p.demo)
 	if err != nil || first.Ask == nil {
-		t.Fatalf("begun: %+v, %v", first, err)
+		t.Fatalf("beginning the transaction: got %+v, %v; want a prompt", first, err)
 	}
 	p.expect(id, transaction.InProgress, transaction.Unknown)
 	second, err := p.begin(1, id, &p.demo)
@@ -103,7 +102,7 @@ func TestTransaction(t *testing.T) {
 	}
 	done, err := p.press(2, first.Ref, 0, &p.demo)
 	if err != nil || !done.Done.Success || !done.Done.Transaction || done.Token != "" {
-		t.Fatalf("approved: %+v, %v", done.Done, err)
+		t.Fatalf("approving: got %+v, %v; want success without a session token", done.Done, err)
 	}
 	p.expect(id, transaction.Completed, transaction.Approved)
 	if again, err := p.press(1, first.Ref, 0, &p.demo); err != nil || !again.Done.Success || !again.Done.Transaction {
@@ -113,10 +112,10 @@ func TestTransaction(t *testing.T) {
 		t.Errorf("a second journey approved it as well: %+v, %v", late.Done, err)
 	}
 	if _, err := p.begin(0, id, &p.demo); !errors.Is(err, transaction.ErrUnknown) {
-		t.Errorf("begun again: %v", err)
+		t.Errorf("beginning a completed transaction: got %v, want ErrUnknown", err)
 	}
 	if made := p.sessions.calls.Load() - before; made != 0 {
-		t.Errorf("%d sessions were made", made)
+		t.Errorf("%d sessions were created, want 0", made)
 	}
 }
 
@@ -129,7 +128,7 @@ func TestTransactionDenied(t *testing.T) {
 			t.Fatal(err)
 		}
 		if done, err := p.press(1, first.Ref, 1, &p.demo); err != nil || done.Done.Success {
-			t.Fatalf("refused: %+v, %v", done.Done, err)
+			t.Fatalf("denying: got %+v, %v; want a failed login", done.Done, err)
 		}
 		if !patient {
 			p.expect(id, transaction.Completed, transaction.Denied)
@@ -147,8 +146,8 @@ func TestTransactionDenied(t *testing.T) {
 	}
 }
 
-// However a journey fails, it was the one attempt that there is: also by a node
-// that cannot run, or by nobody who succeeds.
+// Any failed login uses up a transaction's only attempt. That includes a login with a node that cannot run, and
+// one that reaches success without a user.
 func TestTransactionDeniedByAFault(t *testing.T) {
 	p := newPayments(t)
 	const faulty = "0f3e0000-0000-4000-8000-000000000001"
@@ -177,8 +176,8 @@ func TestTransactionDeniedByAFault(t *testing.T) {
 	}
 }
 
-// Only whom it is for can approve a transaction, and a tree for transactions
-// runs for nothing else.
+// Only the intended session or user can approve a transaction, and a transactional tree cannot run without a
+// transaction.
 func TestTransactionOfOthers(t *testing.T) {
 	p := newPayments(t)
 	other := p.demo
@@ -206,7 +205,7 @@ func TestTransactionOfOthers(t *testing.T) {
 	}
 	p.expect(tied, transaction.InProgress, transaction.Unknown)
 	if done, err := p.press(0, first.Ref, 0, &p.demo); err != nil || !done.Done.Success {
-		t.Errorf("approved: %+v, %v", done.Done, err)
+		t.Errorf("approving with the right session: got %+v, %v; want success", done.Done, err)
 	}
 
 	named := p.initiate(transaction.Request{Subject: "demo"})
@@ -215,18 +214,17 @@ func TestTransactionOfOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	if done, err := p.press(0, anybody.Ref, 0, nil); err != nil || done.Done.Success {
-		t.Errorf("approved by nobody: %+v, %v", done.Done, err)
+		t.Errorf("approving without a user: got %+v, %v; want a failed login", done.Done, err)
 	}
 	if _, err := p.all.Get(t.Context(), "/alpha", tied); !errors.Is(err, transaction.ErrUnknown) {
-		t.Errorf("seen from another realm: %v", err)
+		t.Errorf("reading the transaction from another realm: got %v, want ErrUnknown", err)
 	}
 	if _, err := p.members[0].Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Pay"}); !errors.Is(err, journey.ErrNoTree) {
-		t.Errorf("the tree by itself: %v", err)
+		t.Errorf("starting the tree without a transaction: got %v, want ErrNoTree", err)
 	}
 }
 
-// Of many journeys that approve and deny a transaction at the same time one
-// decides.
+// If several logins approve and deny a transaction concurrently, exactly one decides it.
 func TestTransactionIsDecidedOnce(t *testing.T) {
 	p := newPayments(t)
 	id := p.initiate(transaction.Request{Subject: "demo"})
@@ -254,12 +252,12 @@ func TestTransactionIsDecidedOnce(t *testing.T) {
 	}
 	found, err := p.all.Get(t.Context(), realm.Root, id)
 	if err != nil || found.State != transaction.Completed || n != oneIf(found.Result == transaction.Approved) {
-		t.Errorf("%d journeys approved what is %s, %s, %v", n, found.State, found.Result, err)
+		t.Errorf("%d logins succeeded, and the transaction is %s, %s, %v; want it completed, with one success only if approved", n, found.State, found.Result, err)
 	}
 }
 
-// A store that is away leaves the journey where it was, and what is asked again
-// after an answer was lost has the same outcome.
+// A store outage leaves the login unchanged, and a retry after a lost response from the store has the same
+// outcome.
 func TestTransactionAndTheStore(t *testing.T) {
 	p := newPayments(t)
 	id := p.initiate(transaction.Request{Subject: "demo"})
@@ -270,18 +268,18 @@ func TestTransactionAndTheStore(t *testing.T) {
 	var away *unavailable.Error
 	p.store.inject(func() storeFault { return storeFault{before: true} })
 	if _, err := p.press(0, first.Ref, 0, &p.demo); !errors.As(err, &away) {
-		t.Errorf("the store is away: %v", err)
+		t.Errorf("with the store down: got %v, want unavailable", err)
 	}
 	n := 0
 	p.store.inject(func() storeFault { n++; return storeFault{after: n == 2} }) // reads, then writes
 	if _, err := p.press(1, first.Ref, 0, &p.demo); !errors.As(err, &away) {
-		t.Errorf("the answer of the store is lost: %v", err)
+		t.Errorf("with the store's response lost: got %v, want unavailable", err)
 	}
 	p.store.inject(nil)
 	p.expect(id, transaction.Completed, transaction.Approved)
 	if done, err := p.press(2, first.Ref, 0, &p.demo); err != nil || !done.Done.Success {
-		t.Errorf("asked again: %+v, %v", done.Done, err)
+		t.Errorf("the retry: got %+v, %v; want success", done.Done, err)
 	}
 	p.store.inject(func() storeFault { return storeFault{behind: 1} })
-	p.expect(id, transaction.Completed, transaction.Approved) // also where it is not known yet
+	p.expect(id, transaction.Completed, transaction.Approved) // even on a member whose store lags
 }

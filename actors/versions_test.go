@@ -24,8 +24,7 @@ func (c *testCluster) invalidate() {
 	}
 }
 
-// A journey goes on with its version at a member that was started after the
-// version was replaced, and every member of the time before is gone.
+// A login continues with its original tree version, even on a member that started after that version was replaced.
 func TestVersionsOutliveMembers(t *testing.T) {
 	c := newCluster(t, 3)
 	before := c.members[0].start(t, "Login")
@@ -42,11 +41,11 @@ func TestVersionsOutliveMembers(t *testing.T) {
 		t.Fatalf("at a member that never saw the version: %+v, %v", done.Done, err)
 	}
 	if n := c.net.total(); n != 0 {
-		t.Errorf("%d members were asked", n)
+		t.Errorf("%d requests were forwarded, want 0", n)
 	}
 }
 
-// What running journeys see of changes: nothing.
+// Changes to a tree or its nodes do not affect logins in progress.
 func TestVersionsAreUndisturbed(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -86,7 +85,7 @@ func TestVersionsAreUndisturbed(t *testing.T) {
 			t.Errorf("got %+v, %v", done.Done, err)
 		}
 	})
-	t.Run("realm deleted", func(t *testing.T) { // its journeys end with it
+	t.Run("realm deleted", func(t *testing.T) { // deleting a realm ends its logins
 		c := newCluster(t, 1)
 		c.docs.Put(realm.KindRealm, "/gone", `{}`)
 		for _, kind := range []realm.DocumentKind{realm.KindTree, realm.KindNode} {
@@ -107,15 +106,15 @@ func TestVersionsAreUndisturbed(t *testing.T) {
 	})
 }
 
-// Publishing and rolling back while journeys begin and go on anywhere: each sees
-// one version from its first page to its end.
+// While versions are published and rolled back concurrently, each login uses one version from start to finish, on
+// any member.
 func TestPublishingUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		publish := func(header string) {
 			c.docs.Put(realm.KindNode, msgID, fmt.Sprintf(`{"_type":{"_id":"MessageNode"},"message":{"en":%q}}`, header))
 			c.docs.Put(realm.KindNode, pageID, fmt.Sprintf(`{"_type":{"_id":"PageNode"},"pageHeader":{"en":%q},"nodes":[{"_id":%q,"nodeType":"UsernameCollectorNode"}]}`, header, userID))
-			for i := range c.members { // they hear of it one after the other
+			for i := range c.members { // the members learn of the change one at a time
 				c.members[(i+len(header))%3].catalog.Invalidate(realm.KindNode, realm.Root)
 			}
 		}
@@ -126,7 +125,7 @@ func TestPublishingUnderLoad(t *testing.T) {
 
 		var work sync.WaitGroup
 		stop := make(chan struct{})
-		for seed := range uint64(2) { // two who publish at once
+		for seed := range uint64(2) { // two concurrent publishers
 			random := rand.New(rand.NewPCG(1, seed))
 			work.Go(func() {
 				for range 100 {
@@ -157,15 +156,15 @@ func TestPublishingUnderLoad(t *testing.T) {
 		publishers.Wait()
 		clients.Wait()
 		if n := len(versionsOf(t, c.docs, "Twice")); n < 5 {
-			t.Errorf("only %d versions were kept", n)
+			t.Errorf("only %d versions were stored, want at least 5", n)
 		}
 		c.close()
 		synctest.Wait()
 	})
 }
 
-// twice runs a journey of the tree Twice and checks that its page and its message
-// are of one version, whichever: the two nodes are not written in one instant.
+// twice runs a login of the tree Twice, and checks that its message belongs to the version that it started with.
+// The page and the message may have different texts, because the two nodes are not written atomically.
 func (c *testCluster) twice(t *testing.T, random *rand.Rand) error {
 	at := func() *testMember { return c.members[random.IntN(len(c.members))] }
 	first, err := at().Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Twice"})
@@ -202,7 +201,7 @@ func (c *testCluster) twice(t *testing.T, random *rand.Rand) error {
 	return nil
 }
 
-// A version is written once, and only by those who begin journeys.
+// A version is written only once, however many logins and members use it.
 func TestVersionsCostOneWrite(t *testing.T) {
 	c := newCluster(t, 3)
 	for range 20 {
@@ -217,7 +216,7 @@ func TestVersionsCostOneWrite(t *testing.T) {
 	}
 }
 
-// versionsOf are the nodes of the stored versions of a tree, by version.
+// versionsOf returns the nodes of each stored version of a tree, keyed by version.
 func versionsOf(t testing.TB, docs *catalogtest.Store, name string) map[string]map[string]json.RawMessage {
 	t.Helper()
 	found := map[string]map[string]json.RawMessage{}

@@ -33,7 +33,7 @@ func choose(ref journey.Ref, i int) journey.ResumeRequest {
 	return journey.ResumeRequest{Ref: ref, Answers: []callback.Answer{{Type: callback.Choice, Values: []any{float64(i)}}}}
 }
 
-// wants starts what an advice wants, and expects to be asked.
+// wants starts a login with the goal w, and expects a prompt.
 func (m *testMember) wants(t *testing.T, w journey.Goal) journey.Reply {
 	t.Helper()
 	reply, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Goal: &w, ForceAuth: true})
@@ -41,7 +41,7 @@ func (m *testMember) wants(t *testing.T, w journey.Goal) journey.Reply {
 		t.Fatal(err)
 	}
 	if reply.Ask == nil {
-		t.Fatalf("nothing was asked: %+v", reply.Done)
+		t.Fatalf("got no prompt, but the result %+v", reply.Done)
 	}
 	return reply
 }
@@ -53,12 +53,12 @@ func choicesOf(t *testing.T, ask *journey.Ask) []string {
 			return e.Value.([]string)
 		}
 	}
-	t.Fatalf("%s is no choice", ask.Callbacks[0].Type)
+	t.Fatalf("the callback is a %s, want a choice", ask.Callbacks[0].Type)
 	return nil
 }
 
-// One of several trees is chosen, and the journey is one on that tree, as if it
-// had begun on it: nothing is kept until the choice is answered.
+// After the user chooses one of several trees, the login behaves as if it had started on that tree. Nothing is
+// stored until the choice is submitted.
 func TestChoice(t *testing.T) {
 	m := newMember(t, time.Now)
 	asked := m.wants(t, journey.Goal{Trees: []string{"Steps", "Login", "Nothing", "Login"}})
@@ -66,7 +66,7 @@ func TestChoice(t *testing.T) {
 		t.Fatalf("choices %q", got)
 	}
 	if len(asked.Ref.Trace) == 0 || m.Metrics().Waiting != 0 {
-		t.Error("a question about trees is kept")
+		t.Error("the choice of trees is stored on the server, want only a trace")
 	}
 	page, err := m.Resume(t.Context(), choose(asked.Ref, 0))
 	if err != nil || page.Ask == nil || page.Ask.Header != "User Name" {
@@ -87,21 +87,20 @@ func TestChoice(t *testing.T) {
 	}
 }
 
-// A choice that is malformed leaves the question where it was.
+// An invalid choice is rejected, and the user can choose again.
 func TestChoiceMalformed(t *testing.T) {
 	m := newMember(t, time.Now)
 	asked := m.wants(t, journey.Goal{Trees: []string{"Steps", "Login"}})
 	var value *callback.ValueError
 	if _, err := m.Resume(t.Context(), choose(asked.Ref, 2)); !errors.As(err, &value) {
-		t.Errorf("a choice that is not there: %v", err)
+		t.Errorf("a choice out of range: got %v, want a ValueError", err)
 	}
 	if page, err := m.Resume(t.Context(), choose(asked.Ref, 1)); err != nil || page.Ask == nil {
-		t.Errorf("the right one afterwards: %v", err)
+		t.Errorf("a valid choice afterward: %v", err)
 	}
 }
 
-// Any member goes on with a choice, also when it has another version of the
-// trees by then.
+// Any member can process a choice, even if the trees have changed since it was shown.
 func TestChoiceAtAnyMember(t *testing.T) {
 	c := newCluster(t, 3)
 	asked := c.members[0].wants(t, journey.Goal{Trees: []string{"Steps", "Login"}})
@@ -130,7 +129,7 @@ func TestWanted(t *testing.T) {
 		t.Errorf("of two trees the one that reaches the level is not run: %+v", reply.Ask)
 	}
 	if reply := m.wants(t, journey.Goal{Trees: []string{"Login", "Steps"}, Level: 5, ByLevel: true}); reply.Ask.Callbacks[0].Type != callback.Choice {
-		t.Errorf("no named tree reaches the level: %+v", reply.Ask)
+		t.Errorf("no named tree reaches the level: got %+v, want a choice", reply.Ask)
 	}
 	m.publishStepUp("StepUp2")
 	if got := choicesOf(t, m.wants(t, reaches).Ask); !slices.Equal(got, []string{"StepUp", "StepUp2"}) {
@@ -150,12 +149,12 @@ func TestWanted(t *testing.T) {
 	chosen := m.wants(t, reaches).Ref
 	name, _ := record.DecodeTrace(chosen.Trace, m.replicas.InternMemberID)
 	if _, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: name.Tree}); !errors.Is(err, journey.ErrNoTree) {
-		t.Errorf("the name of a choice as that of a tree: %v", err)
+		t.Errorf("starting the internal name of a choice as a tree: got %v, want ErrNoTree", err)
 	}
 }
 
-// A session that has the level is enough. One that has not is raised by the
-// journey, and stays as it is when the journey fails.
+// A session that has the required level is accepted as it is. A session below that level is upgraded by a
+// successful login, and is unchanged after a failed one.
 func TestStepUp(t *testing.T) {
 	m := newMember(t, time.Now)
 	m.publishStepUp("StepUp")
@@ -190,12 +189,12 @@ func TestStepUp(t *testing.T) {
 		return reply
 	}
 	if failed := answer("wrong"); failed.Done.Success || m.sessions.replaced.Load() != nil {
-		t.Errorf("a step-up that failed: %+v", failed.Done)
+		t.Errorf("a wrong password: got %+v, want a failure that does not replace the session", failed.Done)
 	}
 	raised := answer("secret")
 	x := raised.Done.Session
 	if !raised.Done.Success || x.AuthLevel != 5 || !slices.Equal(x.Trees, []string{"Login", "StepUp"}) {
-		t.Fatalf("raised: %+v", raised.Done)
+		t.Fatalf("the step-up: got %+v, want a session of level 5 with both trees", raised.Done)
 	}
 	if replaced := m.sessions.replaced.Load(); replaced == nil || *replaced != old.ID {
 		t.Error("the old session was not replaced")
