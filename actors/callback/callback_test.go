@@ -16,7 +16,7 @@ func TestAnswersMeanWhatLenientClientsSend(t *testing.T) {
 		text   string
 		number int
 		flag   bool
-		// Kinds of value that the input does not mean.
+		// Whether Text, Int and Bool must reject the value.
 		noText, noNumber, noFlag bool
 	}{
 		"text":           {value: "demo", text: "demo", noNumber: true, noFlag: true},
@@ -73,7 +73,7 @@ func TestIndexStaysInTheList(t *testing.T) {
 	for value, good := range map[any]bool{0.0: true, 1: true, "1": true, 2: false, -1: false, 100: false, "x": false} {
 		i, err := callback.Answer{Type: callback.Choice, Values: []any{value}}.Index(0, 2)
 		if (err == nil) != good || i < 0 || i > 1 {
-			t.Errorf("%v: %d, %v", value, i, err)
+			t.Errorf("Index of %v returned %d, %v; want only 0 and 1 to be accepted", value, i, err)
 		}
 	}
 }
@@ -86,7 +86,7 @@ func TestAMissingInputIsTold(t *testing.T) {
 	_, flag := a.Bool(1)
 	for _, err := range []error{text, number, index, flag} {
 		if !errors.Is(err, callback.ErrInput) {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want ErrInput", err)
 		}
 	}
 }
@@ -118,7 +118,7 @@ func TestMatch(t *testing.T) {
 		})
 	}
 	if err := callback.Match(nil, nil); err != nil {
-		t.Errorf("nothing answers nothing: %v", err)
+		t.Errorf("no callbacks and no answers: got %v, want a match", err)
 	}
 }
 
@@ -159,7 +159,7 @@ func TestCallbacksAsAMSendsThem(t *testing.T) {
 			}
 			var back callback.Callback
 			if err := json.Unmarshal(raw, &back); err != nil || written(t, back) != test.want {
-				t.Errorf("%s comes back as %s: %v", raw, written(t, back), err)
+				t.Errorf("%s is decoded as %s: %v", raw, written(t, back), err)
 			}
 		})
 	}

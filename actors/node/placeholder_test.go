@@ -8,7 +8,7 @@ import (
 	"sojourn/actors/node"
 )
 
-// Placeholders become the values that AM's forms of them mean; one without a value stays.
+// Placeholders are resolved according to PingAM's syntax. A placeholder without a value is left unchanged.
 func TestResolve(t *testing.T) {
 	values := map[string]string{"a": "1", "list": "x,y", "json": `["x","y"]`, "on": "true", "amp": `a"&b`}
 	value := func(name string) (string, bool) { v, ok := values[name]; return v, ok }
@@ -35,7 +35,7 @@ func TestResolve(t *testing.T) {
 		before := string(c.Attributes["x"])
 		got, missing := node.ResolvePlaceholders(c, value)
 		if string(got.Attributes["x"]) != tt.want || !slices.Equal(missing, tt.missing) || string(got.Attributes["other"]) != `"1"` {
-			t.Errorf("%s is %s, and %v missing; want %s, %v", text, got.Attributes["x"], missing, tt.want, tt.missing)
+			t.Errorf("%s resolves to %s with %v missing; want %s, %v", text, got.Attributes["x"], missing, tt.want, tt.missing)
 		}
 		if string(c.Attributes["x"]) != before || !json.Valid(got.Attributes["x"]) {
 			t.Errorf("%s was changed in place", text)

@@ -12,8 +12,7 @@ import (
 	"sojourn/actors/node"
 )
 
-// model is State the slow way: every value with the scope it was put into, in
-// the order of reading.
+// model is a simple reference implementation of State. It maps each scope to the values that were put into it.
 type model map[string]map[string]any
 
 const (
@@ -42,8 +41,8 @@ func (m model) get(key string) any {
 	return nil
 }
 
-// TestStateIsItsModel plays the same steps on State and model. Copies taken on
-// the way stay as they were, also when values below them are changed.
+// TestStateIsItsModel applies the same operations to State and to model. It also checks that later operations do
+// not change earlier copies of the State.
 func TestStateIsItsModel(t *testing.T) {
 	keys := rapid.SampledFrom([]string{node.KeyUsername, node.KeyPassword, "a", "b"})
 	values := rapid.OneOf(
@@ -99,7 +98,7 @@ func agrees(rt *rapid.T, s *node.State, m model, key string) {
 	text, _ := want.(string)
 	number, _ := want.(float64)
 	if s.Has(key) != (want != nil) || s.GetString(key) != text || s.GetNumber(key) != number {
-		rt.Fatalf("%s: Has, Text, Number do not agree with %v", key, want)
+		rt.Fatalf("%s: Has, GetString or GetNumber does not agree with %v", key, want)
 	}
 }
 
@@ -120,8 +119,8 @@ func whole(s node.State) string {
 	return string(raw)
 }
 
-// TestAttributesAreMerged puts attributes of a managed object, some of them
-// nested, in two scopes. What was put last counts.
+// TestAttributesAreMerged puts attributes of a managed object into the shared and the transient scope, and checks
+// that the last write wins.
 func TestAttributesAreMerged(t *testing.T) {
 	names := rapid.SampledFrom([]string{"userName", "mail", "sn"})
 	rapid.Check(t, func(rt *rapid.T) {

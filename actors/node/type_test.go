@@ -15,9 +15,9 @@ import (
 	"sojourn/actors/tree"
 )
 
-// values are of a sample's attributes, one of every kind.
+// values holds the attributes of the sample node type, one of each kind.
 type values struct {
-	node.Node // none
+	node.Node // always nil
 
 	Text, Choice, Needed, Preset string
 	Flag                         bool
@@ -83,7 +83,7 @@ func TestMakeNamesEveryFault(t *testing.T) {
 	_, err := sample().Build(config(t, "SampleNode",
 		`{"text":{},"choice":"C","flag":"maybe","whole":1,"list":[[]],"dict":"x","preset":""}`))
 	if err == nil {
-		t.Fatal("no error")
+		t.Fatal("Build accepted invalid attributes")
 	}
 	for _, name := range []string{"text:", "choice:", "flag:", "whole:", "list:", "dict:", "needed:", "preset:", "SampleNode n1"} {
 		if !strings.Contains(err.Error(), name) {
@@ -121,7 +121,7 @@ func TestRegistryPanicsOnMistakes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			defer func() {
 				if recover() == nil {
-					t.Error("no panic")
+					t.Error("NewRegistry did not panic")
 				}
 			}()
 			node.NewRegistry(types...)
@@ -129,9 +129,9 @@ func TestRegistryPanicsOnMistakes(t *testing.T) {
 	}
 }
 
-// TestLocalise compares with the rule read aloud: for every wanted locale, and
-// then for English, take the text with exactly that name, else the text of the
-// bare language, else any text of the language; in the end the first by name.
+// TestLocalise compares Localize with a direct implementation of its rule. For each requested locale, and then for
+// English, use the text of that exact locale, else of the bare language, else of any variant of the language. If
+// none matches, use the text whose locale sorts first.
 func TestLocalise(t *testing.T) {
 	locales := rapid.SampledFrom([]string{"en", "EN", "en-GB", "en_US", "de", "de-AT", "de_CH", "fr-CA", "pt-BR", "es"})
 	rapid.Check(t, func(rt *rapid.T) {

@@ -17,8 +17,8 @@ var enrollingTypes = []string{
 	"PushRegistrationNode", "WebAuthnDeviceStorageNode", "WebAuthnRegistrationNode",
 }
 
-// checkCredentialAnalysis compares the rules of package analysis with what the node's next call
-// reports to the engine. Transcripts take every outcome of every type, so none can be forgotten.
+// checkCredentialAnalysis compares the rules of package analysis with what the node's next call reports to the
+// engine. The transcripts cover every outcome of every type, so no rule can be forgotten.
 func (p *player) checkCredentialAnalysis() {
 	c := p.context()
 	userBefore, identifiedBefore := c.User(), c.Ending.User

@@ -13,8 +13,7 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// exports are the files of the corpus by their names, and whether it is that of published
-// journeys.
+// exports returns the corpus files by name, and whether this is the corpus of published journeys.
 func exports(t *testing.T) (all map[string]tree.Export, published bool) {
 	t.Helper()
 	files, published := testenv.JourneyFiles(t, "frodo")
@@ -31,9 +30,8 @@ func exports(t *testing.T) (all map[string]tree.Export, published bool) {
 	return all, published
 }
 
-// Every configuration in the corpus of real journeys that is of a type of this
-// server is one without faults, and each attribute in it is known but for
-// those listed here.
+// Every node in the corpus of real journeys that has a supported type is valid. All of its attributes are known,
+// except for those listed here.
 func TestCorpus(t *testing.T) {
 	files, published := exports(t)
 	unknown := map[string]bool{"DebugNode.transientState": true}
@@ -53,7 +51,7 @@ func TestCorpus(t *testing.T) {
 				}
 				for _, name := range d.UnknownAttributes {
 					if !unknown[c.Type+"."+name] {
-						t.Errorf("%s: %s has an attribute %s", file, c.Type, name)
+						t.Errorf("%s: %s has the unknown attribute %s", file, c.Type, name)
 					}
 				}
 			}

@@ -17,19 +17,19 @@ import (
 	"sojourn/internal/users/factor/phonetest"
 )
 
-// The commands of transcripts for identity providers and phones are
+// The transcript commands for identity providers and push authentication are:
 //
-//	providers NAME...         those of the realm; "off" is disabled, and "scripted" has a script
-//	authorized [FAULT]        the address of a provider
-//	back [QUERY]              comes back from there with a code and the state, unless QUERY has others
-//	vouched JSON|lost|FAULT   the claims that a code was good for
-//	program                   a script that was looked for
-//	transformed JSON          what a script has made of a profile
-//	pushed [FAULT]            a message is kept, and sent
-//	asked NUMBER|-            a message waits for the user's phone since an earlier node
-//	phone scan|approve|deny|NUMBER|silent|forgotten   what has come of the message
+//	providers NAME...        sets the realm's identity providers; "off" is disabled, "scripted" has a script
+//	authorized [ERROR]       result: the identity provider's authorization URL
+//	back [QUERY]             returns from that URL with a code and the state; QUERY overrides them
+//	vouched JSON|lost|ERROR  result: the claims that the code was redeemed for
+//	program                  result: the script that the node looked up
+//	transformed JSON         result: the profile as a script has transformed it
+//	pushed [ERROR]           result: the push message is stored and sent
+//	asked NUMBER|-           sets up a pending push message from an earlier node
+//	phone scan|approve|deny|NUMBER|silent|forgotten  result: the message after the phone's reaction
 
-// storedPhone is the user's, as an account has it.
+// storedPhone is the user's push device, as it is stored in the account.
 const storedPhone = `{"uuid":"p1","deviceName":"Pixel","sharedSecret":"cHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHA=","deviceMechanismUID":"m1","deviceId":"a1","issuer":"Shop"}`
 
 func providersOf(names ...string) (all realm.IdentityProviders) {
@@ -48,7 +48,7 @@ func authorized(a node.Authorize) node.Authorization {
 	return node.Authorization{URL: "https://provider.example/?" + url.Values{"state": {a.State}, "nonce": {a.Nonce}}.Encode()}
 }
 
-// cameBack are the parameters by which somebody does, from where a page leads.
+// cameBack returns the query parameters with which the browser returns from the redirect in the callbacks.
 func cameBack(asked []callback.Callback) url.Values {
 	for _, c := range asked {
 		address, _ := c.Out("redirectUrl").(string)
@@ -69,7 +69,7 @@ func (p *player) back(query string) {
 	p.request.Parameters, p.answers, p.brought = sent, []callback.Answer{{Type: callback.Redirect}}, nil
 }
 
-// ask is what a Push Sender would have left.
+// ask sets up the state that a Push Sender node leaves behind.
 func (p *player) ask(number string) {
 	p.message = factor.PushMessage{ID: "AUTHENTICATE:1", User: "demo", Challenge: []byte("c"), Number: strings.Trim(number, "-"), Until: p.now.Add(p.duration("2m"))}
 	p.decode(storedPhone, &p.message.Device)
@@ -83,7 +83,7 @@ func (p *player) ask(number string) {
 	}
 }
 
-// elsewhere is what one of these commands says that an effect brings, nil for another command.
+// elsewhere returns the effect result that one of this file's commands specifies, or nil for another command.
 func (p *player) elsewhere(name, rest string) any {
 	switch name {
 	case "authorized":

@@ -15,7 +15,7 @@ import (
 	"sojourn/actors/script"
 )
 
-// server is a World that keeps what it is asked.
+// server is a node.EffectRunner that records the HTTP request.
 type server struct{ asked node.SendHTTPRequest }
 
 func (s *server) Do(effect any) any {
@@ -41,7 +41,7 @@ func callREST(t *testing.T, attributes map[string]any, shared node.Values) node.
 	return to.asked
 }
 
-// Values stand in requests as their places want them.
+// Values are escaped to suit their position in the request: URL, header or body.
 func TestRESTRequest(t *testing.T) {
 	shared := node.Values{
 		"name": `Ann "B" & C`, "n": 3.0, "object": map[string]any{"list": []any{"a", 2.0}, "x": "y z"}, "base": "https://api.example.org/v1",
@@ -106,12 +106,12 @@ func TestRESTRequest(t *testing.T) {
 			t.Errorf("%s:\n%s\nwant\n%s", name, a, b)
 		}
 		if text := fmt.Sprintf("%v %+v %#v", got, got, got); strings.Contains(text, "t1") || strings.Contains(text, "Ann") {
-			t.Errorf("%s: it is printed: %s", name, text)
+			t.Errorf("%s: formatting the effect reveals its values: %s", name, text)
 		}
 	}
 }
 
-// Whatever a value is, it stays one.
+// No value can inject JSON fields or query parameters into the request.
 func TestRESTValuesStayValues(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := rapid.OneOf(rapid.String(), rapid.StringOf(rapid.SampledFrom([]rune("\"\\{}$,:&=% a1")))).Draw(rt, "value")

@@ -11,8 +11,8 @@ import (
 	"sojourn/actors/tree"
 )
 
-// TestForms reads each published configuration as other tools and releases write it: numbers and flags as
-// texts, texts in lists, a type with the prefix of newer ones. It means the same.
+// TestForms checks that each published configuration keeps its meaning in the form that other tools and releases
+// write: numbers and booleans as strings, also within lists, and the type name with the newer "product-" prefix.
 func TestForms(t *testing.T) {
 	files, _ := exports(t)
 	types, compared := nodes.Builtin(), 0
@@ -33,7 +33,7 @@ func TestForms(t *testing.T) {
 				}
 				got, known := types.Describe(other)
 				if !known || !reflect.DeepEqual(got, want) {
-					t.Errorf("%s, %s %s: in another form it is %+v, not %+v", file, c.Type, c.ID, got, want)
+					t.Errorf("%s, %s %s: the alternative form is described as %+v, want %+v", file, c.Type, c.ID, got, want)
 				}
 				compared++
 			}
@@ -44,7 +44,7 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// asText writes numbers and flags as texts, also inside of lists and objects.
+// asText converts numbers and booleans to strings, also within lists and objects.
 func asText(raw json.RawMessage) json.RawMessage {
 	var value any
 	if json.Unmarshal(raw, &value) != nil {

@@ -27,7 +27,7 @@ func TestFilter(t *testing.T) {
 	} {
 		f, err := filter.Parse(text)
 		if err != nil || f.Matches(filteredUser{who}) != want {
-			t.Errorf("%s: %v, want %v", text, err, want)
+			t.Errorf("%s: the filter does not match as expected (parse error: %v), want %v", text, err, want)
 		}
 	}
 }

@@ -17,6 +17,6 @@ func TestFactorThatWasNotImportedIsNoInternalError(t *testing.T) {
 	}
 	_, err = readDevices(identity.Identity{Attributes: map[string][]string{string(factor.OATH): {string(device)}}}, factor.OATH)
 	if refusal, _ := errors.AsType[node.Refusal](err); refusal.Reason != node.MFARequired {
-		t.Errorf("got %#v", err)
+		t.Errorf("got %#v, want a refusal with the reason MFARequired", err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 func TestDescribe(t *testing.T) {
 	types := nodes.Builtin()
 	if d, ok := types.Describe(config(t, "OS_Auth_VisualCodeNode", `{"a":1}`)); ok || !reflect.DeepEqual(d, tree.Description{}) {
-		t.Errorf("a type of somebody else is known: %+v", d)
+		t.Errorf("an unsupported third-party type is described as %+v", d)
 	}
 	for name, test := range map[string]struct {
 		c    tree.Config
@@ -80,12 +80,12 @@ func TestSchemaAndTemplate(t *testing.T) {
 	_, schema := types.Schema("NoSuchNode")
 	_, template2 := types.Template("NoSuchNode")
 	if schema || template2 {
-		t.Error("a type that is not there has a schema or a template")
+		t.Error("an unknown type has a schema or a template")
 	}
 }
 
-// A template must be a configuration: what an editor starts from may lack
-// required values, and nothing else.
+// Every template, which is an editor's starting point for a node, is a valid configuration once its required
+// values are filled in.
 func TestEveryTemplateIsAConfiguration(t *testing.T) {
 	types := nodes.Builtin()
 	for _, typ := range types.Types() {
@@ -117,7 +117,7 @@ func TestEveryTemplateIsAConfiguration(t *testing.T) {
 				template[name] = []string{"1"}
 			}
 		}
-		delete(template, "cfgAttributeMappingClasses") // which need not be there
+		delete(template, "cfgAttributeMappingClasses") // optional
 		c := config(t, typ.Name, compact(template))
 		d, _ := types.Describe(c)
 		if typ.Name != node.PageType && !typ.AllowsExtraAttributes && len(d.Errors) > 0 {
@@ -152,13 +152,13 @@ func FuzzDescribe(f *testing.F) {
 			return
 		}
 		if err != nil {
-			t.Fatalf("no faults, and yet %v", err)
+			t.Fatalf("Describe reported no errors, but Build failed: %v", err)
 		}
-		// AM stores a choice without choices, and a script without outcomes, whose journeys
-		// end there.
+		// PingAM accepts a choice node without choices and a script node without outcomes. A login ends at such a
+		// node.
 		named := c.Type == "ChoiceCollectorNode" || c.Type == "ScriptedDecisionNode"
 		if len(made.Outcomes) == 0 && !named {
-			t.Fatalf("a %s without outcomes", c.Type)
+			t.Fatalf("a %s has no outcomes", c.Type)
 		}
 	})
 }

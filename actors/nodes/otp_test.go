@@ -13,8 +13,8 @@ import (
 	"sojourn/actors/nodes"
 )
 
-// descending gives each byte once, the largest first: the six that must be
-// thrown away come before all others.
+// descending returns a reader that yields each byte value once, in descending order. The six values that must be
+// discarded to avoid modulo bias come first.
 func descending() *strings.Reader {
 	all := make([]byte, 256)
 	for i := range all {
@@ -40,7 +40,7 @@ func TestOneTimePasswordDigitsAreEquallyLikely(t *testing.T) {
 		}
 	}
 	if random.Len() != 0 {
-		t.Errorf("%d bytes were not needed: some were not thrown away", random.Len())
+		t.Errorf("%d random bytes remain: the generator did not discard the biased values", random.Len())
 	}
 	for digit := '0'; digit <= '9'; digit++ {
 		if counts[digit] != 25 {
@@ -72,7 +72,7 @@ func generate(t *testing.T, attributes string, random io.Reader) (node.State, er
 	return state, err
 }
 
-// outbox is a World in which texts are sent.
+// outbox is a node.EffectRunner that records sent messages.
 type outbox struct{ sent []node.SendMessage }
 
 func (o *outbox) Do(effect any) any {
@@ -80,12 +80,12 @@ func (o *outbox) Do(effect any) any {
 	return node.MailSent{OK: true}
 }
 
-// The code stands where the text says so, else behind it, and each language of the pages has a
-// text.
+// The code replaces the {{OTP}} placeholder, or is appended if the text has none. Every language of the login
+// pages has its own default text.
 func TestOneTimePasswordMail(t *testing.T) {
 	languages, err := filepath.Glob("../../internal/language/texts/*.json")
 	if err != nil || len(languages) < 5 {
-		t.Fatalf("%q, %v", languages, err)
+		t.Fatalf("found the language files %q, %v; want at least 5", languages, err)
 	}
 	send := func(attributes, locale string) string {
 		typ, _ := nodes.Builtin().Type("OneTimePasswordSmtpSenderNode")
@@ -105,7 +105,7 @@ func TestOneTimePasswordMail(t *testing.T) {
 		tag := strings.TrimSuffix(filepath.Base(file), ".json")
 		text := send(`{}`, tag)
 		if other, twice := seen[text]; twice || strings.Count(text, "123456") != 1 {
-			t.Errorf("%s (as %s): %s", tag, other, text)
+			t.Errorf("%s: the text must contain the code once and be unique (duplicate of: %s): %s", tag, other, text)
 		}
 		seen[text] = tag
 	}

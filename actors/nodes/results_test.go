@@ -101,11 +101,11 @@ func (p *player) result(name, rest string) any {
 	case "measured":
 		return struct{}{}
 	}
-	p.t.Fatalf("no command %q", name)
+	p.t.Fatalf("unknown command %q", name)
 	return nil
 }
 
-// proven returns the result of a check of demo's code or answers, whatever they are.
+// proven returns a result with the given verdict for a check of demo's code or security answers.
 func (p *player) proven(verdict string) node.ProofResult {
 	result := node.ProofResult{Verdict: p.verdict(verdict)}
 	if result.Verdict != identity.Unknown {
@@ -138,7 +138,7 @@ func (p *player) judged(rest string) node.ProofResult {
 func (p *player) verdict(name string) identity.Verdict {
 	verdict := slices.Index([]string{"mismatch", "match", "unknown", "locked", "expired", "barred"}, name)
 	if verdict < 0 {
-		p.t.Fatalf("no verdict %q", name)
+		p.t.Fatalf("unknown verdict %q", name)
 	}
 	return identity.Verdict(verdict)
 }

@@ -34,7 +34,7 @@ func containsText(t *testing.T, c tree.Config, text string) bool {
 // An attribute that is named like a secret is declared as one, with a destination that exists.
 func TestSecretAttributesAreDeclared(t *testing.T) {
 	namedLikeSecret := regexp.MustCompile(`(?i)(password|secret|token|(api|private|signing)key)$`)
-	notSecret := []string{"HaveIBeenPwnedPasswordNode.password"} // names a key of the state
+	notSecret := []string{"HaveIBeenPwnedPasswordNode.password"} // the name of a state key, not a secret
 	for _, typ := range nodes.Builtin().Types() {
 		properties := typ.Properties()
 		for _, p := range properties {

@@ -12,20 +12,21 @@ import (
 	"time"
 )
 
-// Keys of those who sign certificates, by the numbers of findThingKey.
+// The keys of the certificate authorities, as arguments for thingKey.
 const (
-	maker   byte = 101 // is trusted
-	factory byte = 102 // the maker vouches for
+	maker   byte = 101 // the trusted root CA
+	factory byte = 102 // an intermediate CA, signed by maker
 )
 
-// certificate says what a certificate is to say.
+// certificate describes a test certificate.
 type certificate struct {
 	CN, UID string
-	// For and By are keys. Who is Through vouches in the place of By, who vouches for them.
+	// For is the subject's key, and By is the issuer's. If Through is set, it is the key of an intermediate CA
+	// that signs the certificate and is itself signed by By.
 	For, By, Through byte
 }
 
-// der is the certificate, which holds for the year 2026. Only maker and factory may vouch.
+// der returns the DER-encoded certificate, which is valid for the year 2026. Only maker and factory are CAs.
 func (c certificate) der(t *testing.T) []byte {
 	t.Helper()
 	about := func(key byte) *x509.Certificate {
@@ -46,7 +47,7 @@ func (c certificate) der(t *testing.T) []byte {
 	return der
 }
 
-// confirms is the claim "cnf" of the N-th thing, with the certificate.
+// confirms returns the "cnf" claim of thing n, with the certificate chain.
 func (c certificate) confirms(t *testing.T, n byte) map[string]any {
 	t.Helper()
 	chain := []certificate{c}
@@ -65,13 +66,13 @@ func (c certificate) confirms(t *testing.T, n byte) map[string]any {
 	return map[string]any{"kid": key["kid"], "jwk": key}
 }
 
-// authorities are what an operator sets who trusts the maker.
+// authorities returns the PEM certificate that an operator configures to trust maker.
 func authorities(t *testing.T) string {
 	t.Helper()
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate{For: maker, By: maker}.der(t)}))
 }
 
-// certified answers as the first thing, with a certificate.
+// certified answers as thing 1, with a certificate.
 func (p *player) certified(rest string) {
 	c := certificate{CN: "sensor", For: 1, By: maker}
 	if rest != "" {

@@ -14,7 +14,7 @@ import (
 	"sojourn/actors/callback"
 )
 
-// findThingKey is the key of the N-th thing.
+// thingKey returns the private key of thing n. A thing is an IoT device.
 func thingKey(n byte) ed25519.PrivateKey {
 	return ed25519.NewKeyFromSeed(bytes.Repeat([]byte{n}, ed25519.SeedSize))
 }
@@ -23,7 +23,7 @@ func thingPublic(n byte) jose.JSONWebKey {
 	return jose.JSONWebKey{Key: thingKey(n).Public(), KeyID: "k" + string('0'+n), Use: "sig"}
 }
 
-// thingKeys are those of the N-th thing as its user has them.
+// thingKeys returns the JWK set of thing n, as it is stored in the thing's account.
 func thingKeys(t *testing.T, n byte) string {
 	t.Helper()
 	set, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{thingPublic(n)}})
@@ -33,7 +33,7 @@ func thingKeys(t *testing.T, n byte) string {
 	return string(set)
 }
 
-// thingToken is a token that the N-th thing signs; changes are of its claims.
+// thingToken returns a JWT that is signed by thing n. The claims in changes override the defaults.
 func thingToken(t *testing.T, n byte, now time.Time, challenge string, changes map[string]any) string {
 	t.Helper()
 	return signedToken(t, n, now, challenge, changes, nil)
@@ -62,7 +62,7 @@ func signedToken(t *testing.T, n byte, now time.Time, challenge string, changes 
 	return token
 }
 
-// thing answers a hidden value with a thing's token.
+// thing answers a hidden value callback with a thing's token.
 func (p *player) thing(rest string) {
 	number, changes, _ := strings.Cut(rest, " ")
 	var n byte
@@ -76,7 +76,7 @@ func (p *player) thing(rest string) {
 	p.answers, p.brought = []callback.Answer{{Type: callback.HiddenValue, Values: []any{token}}}, nil
 }
 
-// appAnswer is what an application answers with the N-th key.
+// appAnswer returns an application's answer to a device binding or signing callback, signed with key n.
 func appAnswer(t *testing.T, n byte, now time.Time, asked callback.Callback, claims map[string]any) callback.Answer {
 	t.Helper()
 	challenge, _ := asked.Out("challenge").(string)
@@ -89,7 +89,7 @@ func appAnswer(t *testing.T, n byte, now time.Time, asked callback.Callback, cla
 	return callback.Answer{Type: asked.Type, Values: []any{token, "My\nphone", "device-1", ""}}
 }
 
-// app answers as an application with the N-th key.
+// app answers as an application, with the key whose number the command specifies.
 func (p *player) app(rest string) {
 	number, changes, _ := strings.Cut(rest, " ")
 	var n byte
