@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// A stored script is run by the generation that its document says, in whatever form its text
-// was kept.
+// A stored script runs as the generation that its document specifies, whether its text is plain or base64.
 func TestNewProgram(t *testing.T) {
 	const text = `outcome = "true";`
 	for name, tt := range map[string]struct {
@@ -38,14 +37,14 @@ func TestNewProgram(t *testing.T) {
 	}
 }
 
-// A script gets the libraries that it and they ask for, and no others.
+// A script gets the libraries that it requires, directly or indirectly, and no others.
 func TestLibraries(t *testing.T) {
 	all := map[string]string{"a": `require("b")`, "b": `require("a")`, "other": ""}
 	p, err := NewProgram(Definition{Text: `var l = "a"; require(l)`, Evaluator: "2.0"}, all)
 	if err != nil || !slices.Equal(slices.Sorted(maps.Keys(p.Libraries)), []string{"a", "b"}) {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v; want the libraries a and b", p, err)
 	}
 	if p, err = NewProgram(Definition{Text: `require("a")`}, all); err != nil || p.Libraries != nil {
-		t.Errorf("an older one has %+v, %v", p, err)
+		t.Errorf("first-generation script: got %+v, %v; want no libraries", p, err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"sojourn/actors/script/machine"
 )
 
-// A call of what is no function is named, in whatever way it is written.
+// The error for calling a non-function names the callee, whatever the syntax of the call.
 func TestCallee(t *testing.T) {
 	for text, want := range map[string]string{
 		`a.jsn()`:                             "a.jsn",
@@ -48,7 +48,7 @@ func TestCallee(t *testing.T) {
 	}
 }
 
-// An error in a library says which, and where.
+// An error in a library names the library and the line.
 func TestLibraryFault(t *testing.T) {
 	p := &script.Program{Name: "s", Next: true, Libraries: map[string]string{"my lib (1)": "exports.f = function (x) {\n  return x.nope();\n}", "broken": "var a = 1;\nvar b = ;"}}
 	for text, want := range map[string]string{

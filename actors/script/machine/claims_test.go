@@ -10,7 +10,7 @@ import (
 	"sojourn/actors/script/machine"
 )
 
-// claimsOf runs a script that makes claims about a user with two groups.
+// claimsOf runs a claims script for a user with two groups, and returns the claims as JSON.
 func claimsOf(t *testing.T, next bool, text string) (string, error) {
 	t.Helper()
 	h := newHost()
@@ -29,8 +29,8 @@ func claimsOf(t *testing.T, next bool, text string) (string, error) {
 	return string(raw), err
 }
 
-// resolving is how AM's own script goes about it: a list of claims, each with a function that
-// finds its value.
+// resolving has the structure of PingAM's default claims script: a list of claims, each with a function that
+// resolves its value.
 const resolving = `(function () {
 	var fr = JavaImporter(org.forgerock.oauth2.core.exceptions.InvalidRequestException, org.forgerock.oauth2.core.UserInfoClaims,
 		org.forgerock.openidconnect.Claim, java.util.LinkedHashMap, java.util.ArrayList, com.sun.identity.idm.IdType);

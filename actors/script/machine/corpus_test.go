@@ -19,11 +19,11 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// Nineteen in twenty of the decision scripts that people have published come to an outcome: the
-// others ask for ever, in AM as well.
+// At least 95% of the published decision scripts reach an outcome. The others prompt forever, as they do in
+// PingAM.
 func TestCorpus(t *testing.T) {
 	if testing.Short() {
-		t.Skip("each script runs in several worlds")
+		t.Skip("slow: runs each script with several inputs")
 	}
 	files, published := testenv.JourneyFiles(t, "frodo")
 	seen := map[string]bool{}
@@ -64,8 +64,7 @@ func TestCorpus(t *testing.T) {
 	}
 }
 
-// everybody is a host where each user exists, with a value for each attribute that the script
-// reads.
+// everybody is a host on which every user exists, with a value for each attribute that the script reads.
 type everybody struct {
 	*host
 
@@ -96,20 +95,20 @@ func everybodyFor(p *script.Program, value string, status int) everybody {
 	return e
 }
 
-// merged is what one deployment puts before each of its scripts.
+// merged stubs the functions that one deployment prepends to each of its scripts.
 const merged = `function _log() {} function _fromConfig(k) { return k } function _getSecret(k) { return k } function _getVariable(k, d) { return d || '{"secretKey":"0123456789abcdef0123456789abcdef","issUuid":"1","templates":{}}' } ` +
 	`function _getOutcomeForDisplay(o) { return o } function _isAuthenticated() { return true } function _getSelectedLanguage() { return "EN" } ` +
 	`function _getJourneyName() { return "j" } function _getCurrentDateAsString() { return "20260301" } function _getJurisdictionCode() { return "EW" } ` +
 	`function _convertStringToDate() { return new Date() } function _getUserIdFromSharedState() { return "bjensen" } function _getUserNameFromSharedState() { return "bjensen" } ` +
 	`function _isValidEmail() { return true } function _isValidPhone() { return true } function _obfuscateEmail(e) { return e } function _obfuscatePhone(e) { return e } `
 
-// earlier is what nodes before them have left for some scripts.
+// earlier holds the state that some scripts expect from earlier nodes.
 var earlier = map[string]any{
 	"mfa-route": "sms", "companyData": `{"name":"Acme","number":"1"}`,
 	"chJwtSigningKey": "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=", "chJwtEncryptionKey": "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=",
 }
 
-// device is what Device Profile Collector leaves.
+// device is the profile that a Device Profile Collector node stores.
 var device = map[string]any{
 	"identifier": "d1", "location": map[string]any{"latitude": 1.0, "longitude": 2.0},
 	"metadata": map[string]any{"platform": map[string]any{"platform": "Linux", "deviceName": "pc"}, "browser": map[string]any{"userAgent": "Firefox"}},
@@ -119,8 +118,7 @@ var attributeNames = regexp.MustCompile(`getAttribute(?:Values)?\((?:[^,()]+,)?\
 
 var stateKeys = regexp.MustCompile(`(?:get|getObject|isDefined)\(\s*["']([\w.-]+)["']`)
 
-// walk runs a script in several worlds until one leads to an outcome, and answers what it
-// asks meanwhile.
+// walk runs a script with different state values until it reaches an outcome, and answers its callbacks.
 func walk(ctx context.Context, p *script.Program) (last string) {
 	for _, value := range []any{"1", "true", nil, 1.0, `{"authCode":"1","templates":{}}`, device} {
 		w := world()
@@ -139,7 +137,7 @@ func walk(ctx context.Context, p *script.Program) (last string) {
 		transient := w.Transient
 		for try := range 6 {
 			limits := machine.DefaultLimits()
-			limits.Time = 5 * time.Second // other tests have the processors too
+			limits.Time = 5 * time.Second // other tests compete for the CPU
 			r, err := limits.Run(ctx, p, &w, everybodyFor(p, fmt.Sprint(value), 200+try%2))
 			switch {
 			case err != nil:

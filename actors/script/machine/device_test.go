@@ -6,7 +6,7 @@ import (
 	"sojourn/actors/script"
 )
 
-// Scripts that judge a device read state and profiles as AM's template for them does.
+// Device match scripts can read the state and the device profiles in the way that PingAM's template does.
 func TestDevice(t *testing.T) {
 	const known, other = `{"identifier":"a","metadata":{"v":[1,"é"]}}`, `{"identifier":"b"}`
 	for _, tc := range []struct {

@@ -11,7 +11,7 @@ import (
 	"sojourn/actors/script"
 )
 
-// seen is what a script leaves in "r", as JSON; an error is its text.
+// seen runs a script, and returns its variable r as JSON, or the text of its error.
 func seen(t *testing.T, text string, next bool) string {
 	t.Helper()
 	w := world()
@@ -23,13 +23,12 @@ func seen(t *testing.T, text string, next bool) string {
 	left, _ := r.Shared["r"].(string)
 	var one []json.RawMessage
 	if err := json.Unmarshal([]byte(left), &one); err != nil || len(one) != 1 {
-		t.Fatalf("%q was left: %v", left, err)
+		t.Fatalf("cannot decode the script's result %q: %v", left, err)
 	}
 	return string(one[0])
 }
 
-// What scripts of the first generation get from Java are Java's values. What is wanted here came
-// from Rhino 1.7.14 on Java 17.
+// First-generation scripts get Java values from Java APIs. The expected values come from Rhino 1.7.14 on Java 17.
 func TestJava(t *testing.T) {
 	for _, tc := range []struct{ name, text, want string }{
 		{"a text has Java's methods first", `var v = sharedState.get("text"); var r = [v.split(",").length, v.split("[.]", 2)[1], v.replaceAll("[.|]", ""), v.charAt(0), v.length(), typeof v]`, `[1,"b|c.d,,","abcd,,",97,9,"object"]`},
@@ -71,7 +70,7 @@ func TestJava(t *testing.T) {
 	}
 }
 
-// Classes of Java that scripts use. What is wanted came from Rhino too.
+// TestClasses checks the Java classes that scripts use. The expected values come from Rhino.
 func TestClasses(t *testing.T) {
 	for _, tc := range []struct{ name, text, want string }{
 		{"formats", `var f = java.lang.String.format, r = [f("%05d|%,d|%x", new java.lang.Integer(42), new java.lang.Long(1234567), new java.lang.Integer(255)), f("%.2f|%8.2f|%e", 1.005, 2.5, 12345.678), f("%2$s %1$s", "a", "b")]`, `["00042|1,234,567|ff","1.01|    2.50|1.234568e+04","b a"]`},
@@ -104,7 +103,7 @@ func TestClasses(t *testing.T) {
 	}
 }
 
-// The next generation gets texts as JavaScript has them, and maps that are JSON as a text.
+// Next-generation scripts get JavaScript strings, and maps that print as JSON.
 func TestJavaNext(t *testing.T) {
 	for _, tc := range []struct{ name, text, want string }{
 		{"a text", `var v = nodeState.get("text"); var r = [typeof v, v === "a.b|c.d,,", v.split(",").length]`, `["string",true,3]`},
@@ -128,7 +127,7 @@ func TestJavaNext(t *testing.T) {
 	}
 }
 
-// A log line is filled as AM's loggers do it.
+// Placeholders in log messages are filled in as PingAM's loggers do.
 func TestLog(t *testing.T) {
 	h := newHost()
 	text := `logger.error("a {} {}", "x"); logger.error("b {}", ["y", 5]); logger.error("c \\{} {}", 1); logger.error("d \\\\{}", "z");
@@ -141,7 +140,7 @@ func TestLog(t *testing.T) {
 	}
 }
 
-// AM's engine reads what QuickJS does not.
+// Syntax that PingAM's engine (Rhino) accepts works, even where QuickJS does not support it.
 func TestSyntax(t *testing.T) {
 	for _, tc := range []struct{ name, text, want string }{
 		{"invisible marks", "var \u200br = \u00ad1 \u200e+ 'a\u200b'.length", `3`},
@@ -170,7 +169,7 @@ func TestSyntax(t *testing.T) {
 	}
 }
 
-// People are told places in what they have written, not in what is made of it.
+// Errors report the column in the original script, not in the translated one.
 func TestColumn(t *testing.T) {
 	for _, text := range []string{
 		`if (sharedState.get("username") === "bjensen") here()`, "\u200b\u200bhere()", `switch (sharedState.get("username")) { case "bjensen": here() }`,

@@ -16,7 +16,7 @@ import (
 	"sojourn/actors/script"
 )
 
-// value is what an expression of a script is worth, as JSON, or the error that it ends with.
+// value runs a script, and returns its variable r as JSON, or its error.
 func value(t *testing.T, next bool, text string) string {
 	t.Helper()
 	end := "\n;outcome = JSON.stringify([r]);"
@@ -30,7 +30,7 @@ func value(t *testing.T, next bool, text string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(r.Outcome, "["), "]")
 }
 
-// check compares a value with what AM gives, or with a part of its error.
+// check compares a value with PingAM's result. If want starts with "error: ", a substring of the error suffices.
 func check(t *testing.T, got, want string) {
 	t.Helper()
 	part, fails := strings.CutPrefix(want, "error: ")
@@ -42,7 +42,7 @@ func check(t *testing.T, got, want string) {
 	}
 }
 
-// What utils computes. Values are those of OpenJDK 17.
+// TestUtils checks the utils binding. The expected values come from OpenJDK 17.
 func TestUtils(t *testing.T) {
 	const begin = `var s = utils.crypto.subtle, b = utils.types.stringToBytes, t = utils.types.bytesToString;
 		function hex(l) { var h = ""; for (var i = 0; i < l.length; i++) h += ("0" + (l[i] & 255).toString(16)).slice(-2); return h }
@@ -73,17 +73,17 @@ func TestUtils(t *testing.T) {
 	}
 }
 
-// A script that is run again makes the same keys, and encrypts to the same texts.
+// A replayed script generates the same keys and ciphertexts.
 func TestKeysAgain(t *testing.T) {
 	const text = `var s = utils.crypto.subtle, k = s.generateKey({name: "RSA", modulusLength: 1024}), e = s.generateKey("ECDSA"), d = [1, 2];
 		var r = [k, s.encrypt("RSA", k.publicKey, d), e, s.sign("ECDSA", e.privateKey, d), s.generateKey("AES")]`
 	one, two := value(t, true, text), value(t, true, text)
 	if one != two || !json.Valid([]byte(one)) {
-		t.Errorf("%.200s\nand then %.200s", one, two)
+		t.Errorf("first run: %.200s\nsecond run: %.200s\nwant the same valid JSON", one, two)
 	}
 }
 
-// asked is what a script asks for, as it goes to clients.
+// asked runs a script, and describes its callbacks as clients receive them.
 func asked(t *testing.T, next bool, text string) string {
 	t.Helper()
 	r, err := run(t, script.Program{Name: "S", Text: text, Next: next}, newHost())
@@ -104,7 +104,7 @@ func asked(t *testing.T, next bool, text string) string {
 	return strings.Join(all, "; ")
 }
 
-// Each callback has the outputs and inputs that AM gives it.
+// Each callback has the same outputs and inputs as in PingAM.
 func TestAsked(t *testing.T) {
 	const classes = `var j = javax.security.auth.callback, am = com.sun.identity.authentication.callbacks, spi = com.sun.identity.authentication.spi, fr = org.forgerock.openam.authentication.callbacks,
 		A = org.forgerock.openam.auth.node.api.Action, P = org.forgerock.json.JsonValue; `
@@ -152,7 +152,8 @@ func TestAsked(t *testing.T) {
 	}
 }
 
-// What else AM puts into scripts. A row of the second generation begins with "2 ".
+// TestBindings checks PingAM's other script bindings. Cases whose name starts with "2 " run as next-generation
+// scripts.
 func TestBindings(t *testing.T) {
 	const begin = `function fails(f) { try { f(); return "no" } catch (e) { return String(e) } }
 		var jdk = javax.security.auth.callback, http = org.forgerock.http.protocol; `
@@ -217,7 +218,8 @@ func TestBindings(t *testing.T) {
 	}
 }
 
-// Addresses, keys and codes of Java. What is wanted here came from Rhino 1.7.14 on Java 17.
+// TestCodes checks Java's URIs, UUIDs, digests and encodings. The expected values come from Rhino 1.7.14 on Java
+// 17.
 func TestCodes(t *testing.T) {
 	const begin = `function fails(f) { try { f(); return "no" } catch (e) { return String(e) } } function b(x) { return new java.lang.String(x).getBytes() } `
 	for _, tc := range []struct{ name, text, want string }{
@@ -238,7 +240,7 @@ func TestCodes(t *testing.T) {
 	}
 }
 
-// What a script does when it suspends a journey comes after all else.
+// The function that a script passes to suspend runs after the rest of the script.
 func TestSuspendLast(t *testing.T) {
 	for _, p := range []script.Program{
 		{Name: "newer", Next: true, Text: `action.suspend("see {0}", function (at) { nodeState.putShared("at", later + at) }); var later = "x "`},
@@ -250,12 +252,12 @@ func TestSuspendLast(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := r.Shared["at"]; got != "x "+world().ResumeURI || r.Suspend == nil || r.Suspend.Message != "see "+world().ResumeURI {
-			t.Errorf("%s: left %q, suspends with %+v", p.Name, got, r.Suspend)
+			t.Errorf("%s: got the shared value %q and the suspension %+v", p.Name, got, r.Suspend)
 		}
 	}
 }
 
-// All that a mail is for get it.
+// An email is sent to each of its recipients.
 func TestMail(t *testing.T) {
 	h := newHost()
 	text := `openidm.action("external/email", "sendTemplate", {templateName: "hi", to: ["a@x", '"B, b" <b@x>'], cc: "c@x, d@x", bcc: null}); outcome = "true"`
@@ -267,7 +269,8 @@ func TestMail(t *testing.T) {
 	}
 }
 
-// A JWT that has an RSA signature is made with a JWK, and read with the public key as AM's pages give it.
+// An RSA-signed JWT is created with a JWK, and validated with the public key in the form that PingAM's
+// documentation uses.
 func TestSignedByRSA(t *testing.T) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {

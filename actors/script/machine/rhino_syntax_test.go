@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Whatever a script is, its lines stay where they are.
+// FuzzReadable checks that translation preserves the number of lines of any script.
 func FuzzReadable(f *testing.F) {
 	for _, text := range []string{
 		"for each (var x in [1, 2]) y(x)", "const a = 1; a = `${'}'}`", "v === 'a' / b / \"c\"", "switch (v) { case 'a': }", "try {} catch (e if e) {}",
@@ -15,7 +15,7 @@ func FuzzReadable(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string, next bool) {
 		if got := translateRhino(text, next); strings.Count(got, "\n") != strings.Count(text, "\n") {
-			t.Errorf("%q became %q", text, got)
+			t.Errorf("translating %q to %q changed the number of lines", text, got)
 		}
 	})
 }

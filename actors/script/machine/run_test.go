@@ -14,7 +14,7 @@ import (
 	"sojourn/actors/script/machine"
 )
 
-// host is a world outside that is made of values.
+// host is an in-memory script.Host.
 type host struct {
 	users map[string]map[string][]string
 	sent  []script.Request
@@ -102,7 +102,7 @@ func world() script.Input {
 	}
 }
 
-// importer begins most older scripts.
+// importer is the preamble of most first-generation scripts.
 const importer = `var fr = JavaImporter(org.forgerock.openam.auth.node.api, javax.security.auth.callback.TextOutputCallback,
 	com.sun.identity.authentication.callbacks.HiddenValueCallback, com.sun.identity.authentication.callbacks.ScriptTextOutputCallback,
 	javax.security.auth.callback.NameCallback, javax.security.auth.callback.PasswordCallback, javax.security.auth.callback.ConfirmationCallback,
@@ -113,8 +113,8 @@ func answered(asked callback.Callback, values ...any) (callback.Callback, callba
 	return asked, callback.Answer{Type: asked.Type, Values: values}
 }
 
-// What scripts do, in the order of how often public ones do it. A script says by its
-// outcome what it has seen.
+// TestScripts checks what scripts can do, roughly ordered by how often published scripts do it. Each script
+// reports what it observed as its outcome.
 func TestScripts(t *testing.T) {
 	hidden, hiddenAnswer := answered(callback.NewHiddenValue("h", "initial"), "typed")
 	untouched, untouchedAnswer := answered(callback.NewHiddenValue("h", "initial"), "h")
@@ -127,7 +127,7 @@ func TestScripts(t *testing.T) {
 		next       bool
 		asked      []callback.Callback
 		answers    []callback.Answer
-		want       string // the outcome, "asks TYPE TYPE", or "error: part of it"
+		want       string // the outcome, "asks TYPE TYPE", or "error: SUBSTRING"
 	}{
 		{name: "outcome", text: `outcome = "that"`, want: "that"},
 		{name: "outcome in a function", text: `function f() { outcome = "that" } f()`, want: "that"},
@@ -243,7 +243,7 @@ func run(t testing.TB, p script.Program, h script.Host) (script.Result, error) {
 	return patient().Run(t.Context(), &p, &w, h)
 }
 
-// patient limits end no script because the machine is busy.
+// patient returns limits that are generous enough for a busy machine.
 func patient() machine.Limits {
 	l := machine.DefaultLimits()
 	l.Time = time.Minute
@@ -269,7 +269,7 @@ func said(r script.Result, err error) string {
 	return r.Outcome
 }
 
-// A script that is run again with the same world does the same again.
+// A script that is replayed with the same input sends the same request.
 func TestRunsAgain(t *testing.T) {
 	p := script.Program{Name: "S", Next: true, Text: `httpClient.send("https://x/", {method: "POST", body: {id: utils.crypto.randomUUID(), at: Date.now(), r: Math.random()}}); action.goTo("a")`}
 	var bodies []string
@@ -281,11 +281,11 @@ func TestRunsAgain(t *testing.T) {
 		bodies = append(bodies, h.sent[0].Body)
 	}
 	if bodies[0] != bodies[1] || !strings.Contains(bodies[0], `"at":1772366400000`) {
-		t.Errorf("sent %s", bodies)
+		t.Errorf("sent the bodies %s, want identical ones with the input's time", bodies)
 	}
 }
 
-// What a script leaves in the state is there afterwards.
+// A script's changes to the state are returned in its result.
 func TestStateAfter(t *testing.T) {
 	h := newHost()
 	p := script.Program{Name: "S", Text: `sharedState.put("a", {b: [1, "x"]}); sharedState.remove("n"); transientState.put("password", "p"); sharedState.get("objectAttributes").put("sn", "J"); logger.message("{}", "seen"); outcome = "true"`}
@@ -311,8 +311,8 @@ func BenchmarkRun(b *testing.B) {
 	}
 }
 
-// A script that configures a node has a configuration in the place of an outcome, and the
-// variables of others are their own.
+// A configuration provider script returns its config variable instead of an outcome. In other scripts, config is
+// an ordinary variable.
 func TestConfigures(t *testing.T) {
 	for _, tc := range []struct {
 		name, text string
@@ -340,6 +340,6 @@ func TestConfigures(t *testing.T) {
 	}
 	r, err := run(t, script.Program{Name: "S", Text: `var config = {}; config.config = config; outcome = "true"`}, newHost())
 	if err != nil || r.Outcome != "true" || r.Config != nil {
-		t.Errorf("a variable of a decision: %+v, %v", r, err)
+		t.Errorf("a decision script with a variable named config: got %+v, %v; want an outcome and no configuration", r, err)
 	}
 }

@@ -29,7 +29,7 @@ func TestScript(t *testing.T) {
 	}
 	for name, tt := range map[string]struct {
 		evaluator, text string
-		want            string // one fault a line
+		want            string // one error per line
 	}{
 		"right":                  {older, `sharedState.put("a", 1); outcome = "true"`, ""},
 		"a mistake":              {older, "var a = 1;\nvar b = {c: (1 };", `script "s", line 2: SyntaxError: expecting ')'`},
@@ -69,7 +69,7 @@ func TestScript(t *testing.T) {
 	}
 }
 
-// A script that makes claims finds other things than one of a journey.
+// A claims script is checked against different bindings than a journey script.
 func TestScriptOfClaims(t *testing.T) {
 	for text, want := range map[string]string{
 		`new org.forgerock.oauth2.core.UserInfoClaims(claims, null)`: "",
@@ -85,7 +85,7 @@ func TestScriptOfClaims(t *testing.T) {
 	}
 }
 
-// Whoever may write a script may write one that names much: it costs no more for that.
+// A script that refers to thousands of missing classes produces a bounded number of errors.
 func TestMany(t *testing.T) {
 	var text strings.Builder
 	for i := range 5000 {
@@ -93,15 +93,15 @@ func TestMany(t *testing.T) {
 	}
 	faults, err := local.Check(t.Context(), stored("s", text.String(), "1.0", ""), nil)
 	if err != nil || len(faults) == 0 || len(faults) > 1000 {
-		t.Errorf("%d faults, %v", len(faults), err)
+		t.Errorf("got %d errors, %v; want 1 to 1000", len(faults), err)
 	}
 }
 
-// What is not stored yet may not say of which generation it is.
+// A draft may not specify its generation, so it is accepted if it is valid in either one.
 func TestDraft(t *testing.T) {
 	for text, right := range map[string]bool{"sharedState.get('a')": true, "action.goTo('a')": true, "action.goTo(sharedState.get('a'))": false} {
 		if faults, err := local.CheckDraft(t.Context(), tree.Script{Name: "s", Text: text}, nil); err != nil || right != (len(faults) == 0) {
-			t.Errorf("%s, of either generation: %v, %v", text, faults, err)
+			t.Errorf("%s, checked against both generations: got %v, %v", text, faults, err)
 		}
 	}
 	groovy := tree.Script{Name: "s", Language: "GROOVY", Text: "def a = 1"}

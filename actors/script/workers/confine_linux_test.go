@@ -58,12 +58,12 @@ func TestConfinedProcessCannotReachOut(t *testing.T) {
 	}
 }
 
-// Every thread of a worker has the filter, and scripts still know time zones.
+// Every thread of a worker has the seccomp filter, and scripts can still look up time zones.
 func TestWorkersAreConfined(t *testing.T) {
 	s := open(t, 1)
 	const source = `outcome = String(java.time.Instant.ofEpochMilli(0).atZone(java.time.ZoneId.of("Asia/Tokyo")).getHour())`
 	if got, err := runs(t.Context(), s, source, &host{}); err != nil || got != "9" {
-		t.Fatalf("%q, %v", got, err)
+		t.Fatalf("got %q, %v; want 9", got, err)
 	}
 	s.scheduler.mu.Lock()
 	defer s.scheduler.mu.Unlock()
@@ -101,6 +101,6 @@ func TestConfinedWorkerKnowsLocalTimeZone(t *testing.T) {
 	t.Cleanup(s.Close)
 	const source = `outcome = new Date(0).getHours() + " " + java.time.Instant.ofEpochMilli(0).atZone(java.time.ZoneId.systemDefault()).getHour()`
 	if got, err := runs(t.Context(), s, source, &host{}); err != nil || got != "9 9" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("got %q, %v; want the hour 9 twice", got, err)
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// What is heard is what was said; of anything else there is an error, and no more memory than it has bytes.
+// FuzzHear checks that any input either is rejected or decodes to a message that round-trips. One seed declares a
+// length far larger than its data.
 func FuzzHear(f *testing.F) {
 	var said bytes.Buffer
 	if err := newConn(nil, &said).send(msgJob, "outcome = 1", "", "seed"); err != nil {
@@ -25,7 +26,7 @@ func FuzzHear(f *testing.F) {
 			t.Fatal(err)
 		}
 		if back, err := newConn(&again, nil).receive(); err != nil || !reflect.DeepEqual(back, m) {
-			t.Errorf("%+v came back as %+v, %v", m, back, err)
+			t.Errorf("%+v was decoded as %+v, %v", m, back, err)
 		}
 	})
 }
@@ -33,7 +34,7 @@ func FuzzHear(f *testing.F) {
 func TestTooLong(t *testing.T) {
 	for _, raw := range [][]byte{{byte(msgResult), maxMessageFields + 1}, {byte(msgResult), 1, 0xff, 0xff, 0xff, 0xff, 0x1f}} {
 		if _, err := newConn(bytes.NewReader(raw), nil).receive(); !errors.Is(err, errMessageTooLong) {
-			t.Errorf("%x: %v", raw, err)
+			t.Errorf("%x: got %v, want errMessageTooLong", raw, err)
 		}
 	}
 }

@@ -44,19 +44,19 @@ func openFor(t testing.TB, limit time.Duration, most int) *Pool {
 	return s
 }
 
-// host answers scripts.
+// host is a script.Host that provides variables and records log lines.
 type host struct {
 	script.Host
 
-	wait chan struct{} // until it has a variable
+	wait chan struct{} // if set, Env blocks on it
 	mu   sync.Mutex
 	logs []string
 }
 
 func (h *host) Env(name string) (string, bool) {
 	if h.wait != nil {
-		<-h.wait // it was asked
-		<-h.wait // and may answer
+		<-h.wait // the script has called Env
+		<-h.wait // Env may return
 	}
 	return "value of " + name, true
 }
@@ -72,7 +72,7 @@ func runs(ctx context.Context, s *Pool, text string, h script.Host) (string, err
 	return r.Outcome, err
 }
 
-// commandWith returns Command with a further environment variable.
+// commandWith returns a variant of NewCommand with an additional environment variable.
 func commandWith(variable string) func() (*exec.Cmd, error) {
 	return func() (*exec.Cmd, error) {
 		c, err := NewCommand()
@@ -121,16 +121,16 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// Scripts that compute without end hold no other up.
+// Scripts in an endless computation do not block other scripts.
 func TestBeside(t *testing.T) {
 	s := openFor(t, time.Minute, 4)
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second) // else a fault would take long
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second) // so that a failing test ends soon
 	defer cancel()
 	var endless sync.WaitGroup
 	for range 10 {
 		endless.Go(func() {
 			if _, err := runs(ctx, s, `new Array(4294967295).indexOf(1)`, nil); err == nil || ctx.Err() == nil {
-				t.Errorf("one has ended by itself: %v", err)
+				t.Errorf("an endless script returned before it was canceled: %v", err)
 			}
 		})
 	}
@@ -143,7 +143,7 @@ func TestBeside(t *testing.T) {
 	endless.Wait()
 }
 
-// A question that takes long holds no worker.
+// A script that waits for a slow host call does not occupy a worker.
 func TestSlowAnswer(t *testing.T) {
 	s := open(t, 1)
 	h := &host{wait: make(chan struct{})}
@@ -152,13 +152,13 @@ func TestSlowAnswer(t *testing.T) {
 		_, err := runs(t.Context(), s, `outcome = systemEnv.getProperty("x")`, h)
 		done <- err
 	}()
-	h.wait <- struct{}{} // it is asked
+	h.wait <- struct{}{} // wait until the script has called Env
 	if got, err := runs(t.Context(), s, `outcome = "a"`, nil); got != "a" {
 		t.Error(got, err)
 	}
 	close(h.wait)
 	if err := <-done; !errors.Is(err, script.ErrReplay) {
-		t.Errorf("the slow one: %v", err)
+		t.Errorf("slow script: got %v, want ErrReplay", err)
 	}
 }
 
@@ -167,15 +167,15 @@ func TestLost(t *testing.T) {
 	if _, err := runs(t.Context(), s, `outcome = "a"`, nil); err != nil {
 		t.Fatal(err)
 	}
-	s.scheduler.idle[0].kill() // as the system does when memory is short
+	s.scheduler.idle[0].kill() // as the OOM killer would
 	if got, err := runs(t.Context(), s, `outcome = "a"`, nil); got != "a" {
-		t.Errorf("after its process was killed: %q, %v", got, err)
+		t.Errorf("after the worker was killed: got %q, %v", got, err)
 	}
 	s.scheduler.newCommand = func() (*exec.Cmd, error) { return exec.Command("/nothing/there"), nil }
 	s.scheduler.idle[0].kill()
 	_, err := runs(t.Context(), s, `outcome = "a"`, nil)
 	if fault, own := errors.AsType[*script.Error](err); !own || !strings.Contains(fault.Text, "cannot start a script worker") {
-		t.Errorf("without a program: %v", err)
+		t.Errorf("missing worker binary: got %v, want a script error that reports it", err)
 	}
 }
 
@@ -184,10 +184,10 @@ func TestClientGivesUp(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := runs(ctx, s, `new Array(4294967295).indexOf(1)`, nil); err == nil || errors.As(err, new(*script.Error)) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want a cancellation error, not a script error", err)
 	}
 	if got, err := runs(t.Context(), s, `outcome = "a"`, nil); got != "a" {
-		t.Errorf("the next one: %q, %v", got, err)
+		t.Errorf("the next script: got %q, %v", got, err)
 	}
 }
 
@@ -219,7 +219,7 @@ func BenchmarkRun(b *testing.B) {
 	}
 }
 
-// typical is as long as most published scripts are, and asks three times.
+// typical is as long as most published scripts, and makes three host calls.
 const typical = `
 var fr = JavaImporter(org.forgerock.openam.auth.node.api.Action, javax.security.auth.callback.TextOutputCallback);
 var names = ["esv.one", "esv.two", "esv.three"];
