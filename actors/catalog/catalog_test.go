@@ -16,10 +16,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-// pausingDocuments makes a reader of trees wait when it is told to.
+// pausingDocuments can pause a caller of ViewDocuments.
 type pausingDocuments struct {
 	*catalogtest.Store
-	pause chan struct{} // taken by a reader, who then waits for going
+	pause chan struct{} // receiving from it pauses one reader until going is closed
 	going chan struct{}
 }
 
@@ -32,7 +32,7 @@ func (d *pausingDocuments) ViewDocuments(ctx context.Context, read func(realm.Do
 	return d.Store.ViewDocuments(ctx, read)
 }
 
-// Aliases are read again when a realm has changed, and not before.
+// Aliases are reloaded after a realm is invalidated, and not before.
 func TestAliasesFollowRealms(t *testing.T) {
 	docs := &catalogtest.Store{}
 	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
@@ -51,8 +51,7 @@ func TestAliasesFollowRealms(t *testing.T) {
 	want("told", "/alpha")
 }
 
-// Who asks after a change is not given what was before it, while another one is
-// still reading.
+// After a change, a caller never gets the old tree, even while another caller is still loading the new one.
 func TestNoOldTreeDuringARead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		docs := &pausingDocuments{&catalogtest.Store{}, make(chan struct{}), make(chan struct{})}
@@ -101,8 +100,8 @@ func (d *countingDocuments) ViewDocuments(ctx context.Context, read func(realm.D
 	})
 }
 
-// What a change costs does not grow with the realm: neither the settings, which
-// every request asks for, nor a tree that is begun has others read.
+// The cost of a change does not grow with the size of the realm. Unrelated trees are read neither to load the
+// settings, which every request needs, nor to start a tree.
 func TestChangesCostNoRealm(t *testing.T) {
 	docs := &countingDocuments{Store: &catalogtest.Store{}}
 	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)

@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// A client is read once, and again when one of its realm has changed.
+// An OAuth client is cached, and is reloaded when any client in its realm changes.
 func TestClientsFollowChanges(t *testing.T) {
 	docs := &catalogtest.Store{}
 	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
@@ -28,7 +28,7 @@ func TestClientsFollowChanges(t *testing.T) {
 		}
 	}
 	if _, err := catalog.Client(t.Context(), realm.Root, "grafana"); !errors.Is(err, realm.ErrNoClient) {
-		t.Errorf("one that is not there: %v", err)
+		t.Errorf("unknown client: got %v, want ErrNoClient", err)
 	}
 	put("a")
 	catalog.Invalidate(realm.KindClient, realm.Root)
@@ -42,24 +42,25 @@ func TestClientsFollowChanges(t *testing.T) {
 	docs.Put(realm.KindClient, "grafana", `{"coreOAuth2ClientConfig":{"status":"Inactive"}}`)
 	catalog.Invalidate("", "")
 	if _, err := catalog.Client(t.Context(), realm.Root, "grafana"); !errors.Is(err, realm.ErrNoClient) {
-		t.Errorf("an inactive one: %v", err)
+		t.Errorf("inactive client: got %v, want ErrNoClient", err)
 	}
 	if has, err := catalog.AllowsClientOrigin(t.Context(), realm.Root, "https://a.example"); has || err != nil {
-		t.Errorf("the origin of none: %v", err)
+		t.Errorf("an origin that no client lists is allowed, or the check failed: %v", err)
 	}
 	if _, err := catalog.Client(t.Context(), "/nowhere", "grafana"); !errors.Is(err, journey.ErrNoRealm) {
-		t.Errorf("one of no realm: %v", err)
+		t.Errorf("unknown realm: got %v, want ErrNoRealm", err)
 	}
 }
 
-// What is asked of all clients is known of each, and what a change costs is one client.
+// The maximum token lifetime and the allowed origins cover all OAuth clients, and a change reloads only the client
+// that changed.
 func TestAllClients(t *testing.T) {
 	docs := &countingDocuments{Store: &catalogtest.Store{}}
 	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
 	life := func(want time.Duration) {
 		t.Helper()
 		if got, err := catalog.MaxTokenLifetime(t.Context(), realm.Root); got != want || err != nil {
-			t.Errorf("grants live for %s, %v; want %s", got, err, want)
+			t.Errorf("MaxTokenLifetime returned %s, %v; want %s", got, err, want)
 		}
 	}
 	docs.Put(realm.KindClient, "a", `{"coreOAuth2ClientConfig":{"refreshTokenLifetime":1209600},"advancedOAuth2ClientConfig":{"javascriptOrigins":["https://A.example/"]}}`)
@@ -69,7 +70,7 @@ func TestAllClients(t *testing.T) {
 	catalog.Invalidate(realm.KindSettings, realm.Root)
 	life(14 * 24 * time.Hour)
 	if has, err := catalog.AllowsClientOrigin(t.Context(), realm.Root, "https://a.example"); !has || err != nil {
-		t.Errorf("an origin is not known, %v", err)
+		t.Errorf("a client's origin is not allowed: %v", err)
 	}
 	before, err := catalog.Client(t.Context(), realm.Root, "b")
 	if err != nil {
@@ -83,6 +84,6 @@ func TestAllClients(t *testing.T) {
 	}
 	docs.read = 0
 	if _, err := catalog.Client(t.Context(), realm.Root, "out of thin air"); !errors.Is(err, realm.ErrNoClient) || docs.read != 0 {
-		t.Errorf("%v, and %d documents were read", err, docs.read)
+		t.Errorf("unknown client: got %v after %d document reads, want ErrNoClient without any", err, docs.read)
 	}
 }

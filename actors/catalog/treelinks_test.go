@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// awayDocuments can be out of reach.
+// awayDocuments is a store that can be made unavailable.
 type awayDocuments struct {
 	*catalogtest.Store
 	away bool
@@ -26,8 +26,8 @@ func (d *awayDocuments) Documents(ctx context.Context, kind realm.DocumentKind, 
 	return d.Store.Documents(ctx, kind, r)
 }
 
-// Trees say which pages link to them, and are believed also while the store is away. Links that
-// did not change are the same value, by which pages know that they can be sent again.
+// Trees specify which pages link to them, and the cached links are used while the store is unavailable. Unchanged
+// links keep the same pointer, which is how a page knows that it can be reused.
 func TestTreeLinks(t *testing.T) {
 	docs := &awayDocuments{Store: &catalogtest.Store{}}
 	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
@@ -60,12 +60,12 @@ func TestTreeLinks(t *testing.T) {
 		t.Errorf("without English: %q", got)
 	}
 	if catalog.TreeLinks(t.Context(), realm.Root) != first {
-		t.Error("nothing has changed, and the links have")
+		t.Error("TreeLinks returned a new value although nothing changed")
 	}
 	catalog.Invalidate(realm.KindTree, realm.Root)
 	docs.away = true
 	if catalog.TreeLinks(t.Context(), realm.Root) != first {
-		t.Error("the links are gone with the store")
+		t.Error("the cached links were not used while the store was unavailable")
 	}
 	docs.away = false
 	docs.Remove(realm.KindTree, "Both")

@@ -17,8 +17,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// A version that was replaced stays until the last journey on it has ended; one
-// that is current again stays.
+// A replaced version is retained until the last login that uses it has expired. A version that becomes current
+// again is not deleted.
 func TestVersionsGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		catalog, docs := newCatalog(t)
@@ -40,31 +40,31 @@ func TestVersionsGo(t *testing.T) {
 		}
 		one := publish("one")
 		if kept := tend(time.Hour); !kept[one].Until.IsZero() {
-			t.Fatalf("the current version is to go: %+v", kept[one])
+			t.Fatalf("the current version is scheduled for deletion: %+v", kept[one])
 		}
 		two := publish("two")
 		kept := tend(0)
 		if want := 5*time.Minute + retentionMargin; kept[one].Until.Sub(kept[one].Replaced) != want || !kept[two].Until.IsZero() {
-			t.Fatalf("replaced for %v, want %v; current %+v", kept[one].Until.Sub(kept[one].Replaced), want, kept[two])
+			t.Fatalf("the replaced version is retained for %v, want %v; the current version is %+v", kept[one].Until.Sub(kept[one].Replaced), want, kept[two])
 		}
 		if kept := tend(5 * time.Minute); len(kept) != 2 {
-			t.Fatalf("gone while a journey may be on it: %d", len(kept))
+			t.Fatalf("got %d versions, want 2 while a login may still use the old one", len(kept))
 		}
-		publish("one") // back again
+		publish("one") // roll back
 		tend(0)
 		if kept := tend(time.Hour); len(kept) != 1 || !kept[one].Until.IsZero() {
-			t.Fatalf("after a roll-back: %d kept, %+v", len(kept), kept[one])
+			t.Fatalf("after a rollback: %d versions are stored, and the current one is %+v; want one, without an expiry", len(kept), kept[one])
 		}
 		docs.Remove(realm.KindTree, "Say")
 		catalog.Invalidate(realm.KindTree, realm.Root)
 		tend(0)
 		if kept := tend(time.Hour); len(kept) != 0 {
-			t.Fatalf("of a deleted tree %d are kept", len(kept))
+			t.Fatalf("%d versions of a deleted tree remain, want 0", len(kept))
 		}
 	})
 }
 
-// The longest journey counts: by the realm, the tree, and the nodes.
+// A version is retained for the longest login timeout that the realm, the tree and its nodes allow.
 func TestVersionsStayAsLongAsJourneys(t *testing.T) {
 	const waitID = "00000000-0000-4000-8000-00000000000a"
 	tests := []struct {
@@ -96,15 +96,15 @@ func TestVersionsStayAsLongAsJourneys(t *testing.T) {
 			}
 			for _, a := range versionsOf(t, docs, "Long") {
 				if got := a.Until.Sub(a.Replaced) - retentionMargin; got != tt.want {
-					t.Errorf("kept for %v, want %v", got, tt.want)
+					t.Errorf("the version is retained for %v, want %v", got, tt.want)
 				}
 			}
 		})
 	}
 }
 
-// Publishing in a loop is bounded, and the version that was current for long is
-// the last to go.
+// The number of stored versions stays bounded when a tree is published in a loop. A version that was current for a
+// long time is deleted last.
 func TestVersionsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		catalog, docs := newCatalog(t)
@@ -137,11 +137,11 @@ func TestVersionsAreBounded(t *testing.T) {
 		stop()
 		tending.Wait()
 		if kept := len(versionsOf(t, docs, "Say")); kept > maxOldVersions+gcTriggerVersions || most > maxOldVersions+2*gcTriggerVersions {
-			t.Errorf("%d versions are kept, %d were at one time; the limit is %d", kept, most, maxOldVersions)
+			t.Errorf("%d versions are stored, and the peak was %d; the limit is %d", kept, most, maxOldVersions)
 		}
 		other := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
 		if _, err := other.PlanAtVersion(t.Context(), realm.Root, "Say", first); err != nil {
-			t.Errorf("a journey on the version that was current for long: %v", err)
+			t.Errorf("cannot load the version that was current for a long time: %v", err)
 		}
 	})
 }

@@ -19,14 +19,14 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// newCatalog is a member's, over documents of its own.
+// newCatalog returns a catalog and its empty document store.
 func newCatalog(t testing.TB) (*Catalog, *catalogtest.Store) {
 	docs := &catalogtest.Store{}
 	logger := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	return New(docs, nodes.Builtin(), realm.DefaultDeployment(), logger, time.Now), docs
 }
 
-// versionsOf are the stored versions of a tree.
+// versionsOf returns the stored versions of a tree.
 func versionsOf(t testing.TB, docs *catalogtest.Store, name string) map[string]storedVersion {
 	t.Helper()
 	found := map[string]storedVersion{}
@@ -43,7 +43,7 @@ func versionsOf(t testing.TB, docs *catalogtest.Store, name string) map[string]s
 	return found
 }
 
-// No journey begins on a version that cannot be kept.
+// A login cannot start if the version of its tree cannot be stored.
 func TestVersionNotKept(t *testing.T) {
 	catalog, docs := newCatalog(t)
 	docs.PutMessageTree("Say", "hello")
@@ -54,20 +54,20 @@ func TestVersionNotKept(t *testing.T) {
 	away := error(&unavailable.Error{Reason: "no leader"})
 	docs.WriteErr.Store(&away)
 	if err := begin(); !errors.Is(err, away) {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want the store's error", err)
 	}
 	docs.WriteErr.Store(nil)
 	if err := begin(); err != nil {
 		t.Fatal(err)
 	}
 	docs.WriteErr.Store(&away)
-	if err := begin(); err != nil { // it is there
+	if err := begin(); err != nil { // the version is already stored
 		t.Fatal(err)
 	}
 }
 
-// A version that another member is storing at the same moment may not be seen
-// yet, although it is there: the write says so.
+// A version that another member has just stored may not be visible yet. The write then reports a conflict, which
+// means that the version exists.
 func TestVersionStoredMeanwhile(t *testing.T) {
 	catalog, docs := newCatalog(t)
 	docs.PutMessageTree("Say", "hello")
@@ -94,16 +94,16 @@ func TestVersionDamaged(t *testing.T) {
 			version := journey.Version{1}
 			docs.PutRaw(realm.KindVersion, realm.Root, version.String(), tt.body)
 			if _, err := catalog.PlanAtVersion(t.Context(), realm.Root, "Login", version); !errors.Is(err, journey.ErrGone) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want ErrGone", err)
 			}
 			if !strings.Contains(log.String(), "cannot run a stored journey version") {
-				t.Errorf("the operator is told %q", log.String())
+				t.Errorf("the log does not report the damaged version: %q", log.String())
 			}
 		})
 	}
 }
 
-// Every journey of the corpus makes the same plan again from what is kept of it.
+// Every journey in the corpus compiles to the same plan from its stored version.
 func TestCorpusIsKept(t *testing.T) {
 	files, published := testenv.JourneyFiles(t, "frodo")
 	plans := 0
@@ -134,12 +134,11 @@ func TestCorpusIsKept(t *testing.T) {
 		}
 	}
 	if plans == 0 || published && plans < 50 {
-		t.Errorf("only %d plans", plans)
+		t.Errorf("only %d plans were compiled", plans)
 	}
 }
 
-// Whatever stands in a document of a version, a plan comes of it only when it
-// makes that version.
+// FuzzArchived checks that a stored version compiles only if its content matches its version ID.
 func FuzzArchived(f *testing.F) {
 	f.Add([]byte(`{"format":1,"tree":"Login","trees":{"Login":{"entryNodeId":"` + catalogtest.Success + `"}},"nodes":{}}`))
 	f.Add([]byte(`{"format":1,"tree":"Login","since":"2026-11-22T04:00:00Z","until":"x"}`))
@@ -151,7 +150,7 @@ func FuzzArchived(f *testing.F) {
 			return
 		}
 		if _, err := a.compile(realm.Root, journey.Version{1}.String(), types); err == nil {
-			t.Fatal("a plan of a version that it is not")
+			t.Fatal("a document compiled under a version ID that does not match its content")
 		}
 	})
 }

@@ -8,13 +8,13 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// Installations have stored these IDs.
+// Derived IDs must never change, because existing installations have stored them.
 func TestDerivedID(t *testing.T) {
 	if got := tree.DerivedID("Login", "Sign in"); got != "c3027a31-0135-5552-bb06-1f3adecd68b7" {
 		t.Errorf("the ID is %s", got)
 	}
 	if tree.DerivedID("a", "bc") == tree.DerivedID("ab", "c") {
-		t.Error("two nodes have one ID")
+		t.Error("two different nodes have the same ID")
 	}
 }
 

@@ -17,8 +17,8 @@ import (
 
 const corpusSize = 98
 
-// Every journey of the corpus is read, keeps all that its file says through an
-// export and a second reading, and is judged without a panic.
+// Every journey in the corpus decodes without losing data, survives an export and a second import, and is
+// validated without a panic.
 func TestCorpus(t *testing.T) {
 	files, published := testenv.JourneyFiles(t, "frodo")
 	if published && len(files) < corpusSize {
@@ -46,14 +46,13 @@ func TestCorpus(t *testing.T) {
 	for _, kind := range slices.Sorted(maps.Keys(found)) {
 		fmt.Fprintf(t.Output(), "%4d %s\n", found[kind], kind)
 	}
-	// Inner trees are missing because each file brings one journey; types of
-	// third parties are known to nobody here.
+	// Inner trees are missing because each file contains one journey. Third-party node types are unknown.
 	want := map[tree.Kind]int{
 		tree.KindMissingInner: 28, tree.KindUnknownType: 86, tree.KindUnconnectedOutcome: 12, tree.KindUnknownOutcome: 2,
 		tree.KindUnreachable: 9, tree.KindNoSuccess: 5, tree.KindMissingConfig: 2, tree.KindDangling: 1,
 	}
 	if !published {
-		want = map[tree.Kind]int{} // each file is whole
+		want = map[tree.Kind]int{} // each file is self-contained
 	}
 	if !maps.Equal(found, want) {
 		t.Errorf("found %v, want %v", found, want)
@@ -111,8 +110,7 @@ func keepsAll(t *testing.T, raw []byte, export tree.Export) {
 	}
 }
 
-// comesBack exports and imports again, by frodo's form and by the single
-// documents of the API.
+// comesBack checks the round trip through frodo's export format, and through the API's format for scripts.
 func comesBack(t *testing.T, export tree.Export) {
 	t.Helper()
 	meta := tree.ExportMeta{Origin: "http://localhost/am", Date: time.Unix(1e9, 0), Tool: "sojourn"}
@@ -142,14 +140,13 @@ func comesBack(t *testing.T, export tree.Export) {
 				t.Fatal(err)
 			}
 			if back, err := tree.DecodeScript(raw); err != nil || back.Text != s.Text || back.Name != s.Name {
-				t.Errorf("script %s changed through the API's form: %v", id, err)
+				t.Errorf("script %s changed in a round trip through the API's format: %v", id, err)
 			}
 		}
 	}
 }
 
-// corpusTypes takes the outcomes of each type from the exports themselves,
-// where they say them.
+// corpusTypes returns node types whose outcomes come from the export itself, where it lists them.
 func corpusTypes(raw []byte) tree.Types {
 	var file struct {
 		Trees map[string]struct {
@@ -173,8 +170,8 @@ func corpusTypes(raw []byte) tree.Types {
 	return types
 }
 
-// exportTypes knows AM's own types, by their names here, and the outcomes of
-// single nodes.
+// exportTypes describes every type except the third-party ones, which it recognizes by their names. It holds the
+// outcomes of each node.
 type exportTypes map[tree.NodeID][]tree.Outcome
 
 func (e exportTypes) Describe(c tree.Config) (tree.Description, bool) {
@@ -186,7 +183,7 @@ func (e exportTypes) Describe(c tree.Config) (tree.Description, bool) {
 	return tree.Description{Title: c.Title, Outcomes: e[c.ID]}, true
 }
 
-// The published files hold the same journeys as the common form of the corpus.
+// The original published files contain the same journeys as their normalized (frodo) form in the corpus.
 func TestOriginals(t *testing.T) {
 	common := map[tree.Version]bool{}
 	files, _ := testenv.JourneyFiles(t, "frodo")
@@ -218,30 +215,30 @@ func TestOriginals(t *testing.T) {
 			if common[set.Version(j.Tree.Name)] {
 				equal++
 			} else {
-				t.Log("not as in the common form:", file, j.Tree.Name, export.Ignored)
+				t.Log("differs from the normalized form:", file, j.Tree.Name, export.Ignored)
 			}
 		}
 	}
 	fmt.Fprintf(t.Output(), "%d journeys read, %d of them as in the common form; %d files refused\n", decoded, equal, refused)
-	// One is a tree without its nodes; one file brings an inner tree that its
-	// common form lacks, which makes it differ twice.
+	// Three journeys differ. One is a tree without its nodes. One file includes an inner tree that its normalized
+	// form lacks, so both of its journeys differ.
 	if published && (decoded < 50 || equal != decoded-3) || !published && equal != decoded {
-		t.Errorf("%d journeys read and %d as in the common form, want 50 and 47", decoded, equal)
+		t.Errorf("%d journeys were read and %d match the normalized form, want 50 and 47", decoded, equal)
 	}
 }
 
-// alone is the version of a journey without its inner trees.
+// alone returns the version of a journey without its inner trees.
 func alone(j tree.Journey) tree.Version {
 	return (&tree.Set{}).WithExport(tree.Export{Journeys: []tree.Journey{j}}).Version(j.Tree.Name)
 }
 
-// The folders that others have published, with a file for each object, hold the same
-// journeys as the common form of the corpus.
+// The published directories, which have one file for each object, contain the same journeys as their normalized
+// (frodo) form in the corpus.
 func TestOriginalFolders(t *testing.T) {
 	common := map[string][]tree.Version{}
 	files, published := testenv.JourneyFiles(t, "frodo")
 	if !published {
-		t.Skip("there are no folders")
+		t.Skip("requires the corpus of published journeys")
 	}
 	for _, file := range files {
 		export, err := tree.DecodeExport(read(t, file))
@@ -278,13 +275,13 @@ func TestOriginalFolders(t *testing.T) {
 			if slices.Contains(common[j.Tree.Name], alone(j)) {
 				equal++
 			} else {
-				t.Log("not as in the common form:", name, j.Tree.Name)
+				t.Log("differs from the normalized form:", name, j.Tree.Name)
 			}
 		}
 	}
-	// The common form writes the children of three pages of file-based configuration
-	// otherwise, and lacks an inner tree.
+	// Four journeys differ. The normalized form writes the children of three pages from file-based configuration
+	// differently, and lacks one inner tree.
 	if decoded < 62 || equal < decoded-4 {
-		t.Errorf("%d journeys read and %d as in the common form, want 62 and 58", decoded, equal)
+		t.Errorf("%d journeys were read and %d match the normalized form, want 62 and 58", decoded, equal)
 	}
 }

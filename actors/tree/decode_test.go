@@ -125,7 +125,7 @@ func TestDecodeTreeFaults(t *testing.T) {
 		t.Run("name "+name, func(t *testing.T) {
 			var fault *tree.NameError
 			if _, err := tree.DecodeTree(bad, []byte("{}")); !errors.As(err, &fault) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want a NameError", err)
 			}
 		})
 	}
@@ -149,27 +149,27 @@ func TestDecodeTreeStrict(t *testing.T) {
 		var fault *tree.AttributeError
 		_, err := tree.DecodeTreeStrict("T", []byte(`{"colour":1,`+node+`,`+entry+`}`))
 		if !errors.As(err, &fault) || fault.Name != "colour" || !reflect.DeepEqual(fault.Valid, tree.WritableAttributes()) {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want an AttributeError that lists the valid attributes", err)
 		}
 	})
 	t.Run("no type", func(t *testing.T) {
 		var fault *tree.ValueError
 		_, err := tree.DecodeTreeStrict("T", []byte(`{"nodes":{"`+string(n1)+`":{}},`+entry+`}`))
 		if !errors.As(err, &fault) || fault.Attribute != "nodes" || fault.At != "/"+string(n1) {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want a ValueError that points to the node", err)
 		}
 	})
 	t.Run("nodes malformed", func(t *testing.T) {
 		var fault *tree.ValueError
 		if _, err := tree.DecodeTreeStrict("T", []byte(`{"nodes":[]}`)); !errors.As(err, &fault) || fault.Attribute != "nodes" {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want a ValueError for nodes", err)
 		}
 	})
 	for name, raw := range map[string]string{"no entry": `{` + node + `}`, "entry elsewhere": `{` + node + `,"entryNodeId":"` + string(n2) + `"}`} {
 		t.Run(name, func(t *testing.T) {
 			var fault *tree.EntryError
 			if _, err := tree.DecodeTreeStrict("T", []byte(raw)); !errors.As(err, &fault) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want an EntryError", err)
 			}
 		})
 	}
@@ -192,7 +192,7 @@ func TestEncodeTree(t *testing.T) {
 	}
 }
 
-// drawTree is any tree that a file can hold.
+// drawTree generates an arbitrary tree that a file can represent.
 func drawTree(t *rapid.T) *tree.Tree {
 	text := rapid.StringMatching(`[a-z<&"é ]{0,6}`)
 	minutes := rapid.Map(rapid.IntRange(0, 1<<20), func(n int) time.Duration { return time.Duration(n) * time.Minute })
@@ -248,11 +248,11 @@ func FuzzDecodeTree(f *testing.F) {
 		}
 		second, err := tree.DecodeTree("T", one)
 		if err != nil {
-			t.Fatalf("what was written cannot be read: %v in %s", err, one)
+			t.Fatalf("the encoded tree cannot be decoded: %v in %s", err, one)
 		}
 		two, err := second.Encode()
 		if err != nil || string(one) != string(two) {
-			t.Fatalf("%v\n%s\n%s", err, one, two)
+			t.Fatalf("the second encoding failed or differs: %v\n%s\n%s", err, one, two)
 		}
 	})
 }
@@ -291,12 +291,12 @@ func TestNode(t *testing.T) {
 		`"_type":{"_id":"PageNode","collection":true,"name":"Page Node"},` +
 		`"nodes":[{"_id":"` + string(n2) + `","displayName":"Name","nodeType":"X"},{"_id":"` + string(n2) + `","displayName":"Name","nodeType":"X","nodeVersion":"1.0"}]}`
 	if err != nil || string(got) != shown {
-		t.Errorf("a page of files: %v %s\nwant %s", err, got, shown)
+		t.Errorf("page from file-based configuration: got %v %s\nwant %s", err, got, shown)
 	}
 	for name, bad := range map[string]string{"list": `[]`, "type": `{"_type":"X"}`, "type's name": `{"_type":{"_id":{}}}`, "id": `{"_id":[]}`, "twice": `{"a":1,"a":1}`} {
 		t.Run(name, func(t *testing.T) {
 			if c, err := tree.DecodeNode([]byte(bad)); err == nil {
-				t.Errorf("got %+v", c)
+				t.Errorf("got %+v, want an error", c)
 			}
 		})
 	}

@@ -17,7 +17,7 @@ func TestReach(t *testing.T) {
 	s.Trees["Other"] = &tree.Tree{Name: "Other", Enabled: true, Entry: tree.Success}
 	r, ok := s.Dependencies("Login")
 	if !ok {
-		t.Fatal("no tree")
+		t.Fatal("Dependencies did not find the tree")
 	}
 	if want := []string{"Inner", "Login"}; !slices.Equal(r.Trees, want) {
 		t.Errorf("trees %q, want %q", r.Trees, want)
@@ -32,11 +32,11 @@ func TestReach(t *testing.T) {
 		t.Errorf("inner tree: %+v", inner)
 	}
 	if _, ok := s.Dependencies("None"); ok || s.Version("None") != (tree.Version{}) {
-		t.Error("a tree that is not there has a reach")
+		t.Error("an unknown tree has dependencies or a version")
 	}
 }
 
-// The version changes with all that a run can notice, and with nothing else.
+// The version changes with everything that can affect a login, and with nothing else.
 func TestVersion(t *testing.T) {
 	attribute := func(id tree.NodeID, name, value string) func(*tree.Set) {
 		return func(s *tree.Set) { s.Nodes[id].Attributes[name] = json.RawMessage(value) }
@@ -84,7 +84,7 @@ func TestVersion(t *testing.T) {
 			before := s.Version("Login")
 			tt.change(s)
 			if changed := s.Version("Login") != before; changed != tt.matters {
-				t.Errorf("version changed: %v", changed)
+				t.Errorf("version changed: got %v, want the opposite", changed)
 			}
 		})
 	}
@@ -92,7 +92,7 @@ func TestVersion(t *testing.T) {
 		a, b := loginSet(t), loginSet(t)
 		a.Trees["Login"].MaxSession, b.Trees["Login"].MaxIdle = time.Minute, time.Minute
 		if a.Version("Login") == b.Version("Login") {
-			t.Error("two different trees have one version")
+			t.Error("two different trees have the same version")
 		}
 	})
 }
@@ -118,7 +118,7 @@ func TestVersionText(t *testing.T) {
 	}
 }
 
-// Any JSON value has the version of the same value written otherwise.
+// The version does not depend on how a JSON value is formatted.
 func TestVersionOfValues(t *testing.T) {
 	leaf := rapid.OneOf(
 		rapid.Map(rapid.StringMatching(`[a-z<>&é]{0,4}`), func(s string) any { return s }),
@@ -142,7 +142,7 @@ func TestVersionOfValues(t *testing.T) {
 			return s.Version("T")
 		}
 		if version(compact) != version(indented) {
-			t.Fatalf("%s and %s differ", compact, indented)
+			t.Fatalf("%s and %s have different versions", compact, indented)
 		}
 	})
 }

@@ -9,8 +9,7 @@ import (
 	"sojourn/actors/tree"
 )
 
-// A journey's email templates come out of an export as they went in, under the
-// ids that frodo gives them.
+// A journey's email templates survive an import and an export, under the IDs that frodo gives them.
 func TestEmailTemplates(t *testing.T) {
 	const one = `"welcome":{"_id":"emailTemplate/welcome","_rev":"1","subject":{"en":"x"},"enabled":true}`
 	raw := `{"tree":{"_id":"Mail","entryNodeId":"00000000-0000-4000-8000-000000000001","nodes":{
@@ -23,7 +22,7 @@ func TestEmailTemplates(t *testing.T) {
 	}
 	j := export.Journeys[0]
 	if names := j.EmailTemplateNames(); !slices.Equal(names, []string{"welcome"}) || len(j.EmailTemplates) != 1 {
-		t.Fatalf("named %q, has %d", names, len(j.EmailTemplates))
+		t.Fatalf("the journey refers to the templates %q and contains %d, want only welcome", names, len(j.EmailTemplates))
 	}
 	out, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, fakeTypes{"EmailTemplateNode": nil})
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// A journey in pieces: a page with a scripted node, whose script loads a library, and a
-// node that sends a mail.
+// The parts of a test journey: a page with a scripted node whose script loads a library, and a node that sends an
+// email.
 const (
 	mailID    = "00000000-0000-4000-8000-000000000003"
 	scriptID  = "00000000-0000-4000-8000-00000000000f"
@@ -30,7 +30,7 @@ const (
 	templateText = `"subject":{"en":"Hello"},"message":{"en":"Hi"}`
 )
 
-// gateSections are the journey's nodes, scripts and template in frodo's sections.
+// gateSections returns the journey's tree, nodes and scripts as sections of a frodo export.
 func gateSections(scripts string) string {
 	return `"trees":{"Gate":{"tree":{` + gateTree + `},"nodes":{` + page + `,"` + mailID + `":{` + mailNode + `}},"innerNodes":{` + child + `},"scripts":{}}},
 		"script":` + scripts
@@ -46,8 +46,8 @@ func entity(realm, kind, id, data string) string {
 	return `{"metadata":{"realm":"` + realm + `","amsterVersion":"7.0.0","entityType":"` + kind + `","entityId":"` + id + `"},"data":{"_id":"` + id + `",` + data + `}}`
 }
 
-// forms are the ways in which the same journey lies about. Files that end in ".json" are
-// added, all can be read.
+// forms returns the same journey in the directory layouts of several tools. Files that end in ".json" are added to
+// the import, and all files can be read from it.
 func forms() map[string]map[string]string {
 	const alpha = "realm/root-alpha/"
 	const conf = "realms/alpha/"
@@ -172,7 +172,7 @@ func TestFilesOfSeveralRealms(t *testing.T) {
 	}
 	_, err := gather(t, folder).Export("")
 	if several, ok := errors.AsType[*tree.AmbiguousRealmError](err); !ok || !slices.Equal(several.Realms, []realm.Name{"/alpha", "/first-second"}) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an AmbiguousRealmError with both realms", err)
 	}
 	for wanted, want := range map[realm.Name]string{"/alpha": "A", "/Alpha": "A", "/first/second": "B"} {
 		export, err := gather(t, folder).Export(wanted)
@@ -219,11 +219,11 @@ func TestFilesFaults(t *testing.T) {
 	}
 	export, err := tree.DecodeExport([]byte(`{"trees":{"Gate":{"tree":{` + gateTree + `},"scripts":{"a":{"script":"file://a.js"}}}}}`))
 	if err = errors.Join(err, export.Err()); err == nil || !strings.Contains(err.Error(), `/scripts/a: the contents are in the file "a.js", which was not included`) {
-		t.Errorf("a file that stands alone: %v", err)
+		t.Errorf("a single file that refers to another file: got %v, want an error that names it", err)
 	}
 }
 
-// Whatever lies in a folder, what is read of it can be written and read again.
+// FuzzFiles checks that whatever is imported from a directory can be exported and imported again.
 func FuzzFiles(f *testing.F) {
 	for _, folder := range forms() {
 		names := slices.Sorted(maps.Keys(folder))
@@ -234,7 +234,7 @@ func FuzzFiles(f *testing.F) {
 	f.Fuzz(func(t *testing.T, one, other string) {
 		files := tree.Files{Read: func(name string) ([]byte, error) {
 			if !fs.ValidPath(name) {
-				t.Fatalf("%q is read", name)
+				t.Fatalf("the import read the invalid path %q", name)
 			}
 			return []byte(other), nil
 		}}

@@ -14,7 +14,7 @@ import (
 	"sojourn/actors/tree"
 )
 
-// The parts of one journey, as the forms of export arrange them.
+// The parts of one journey, which each export format arranges differently.
 const (
 	treeJSON = `{"_id":"Login","_rev":"1","entryNodeId":"00000000-0000-4000-8000-000000000001","nodes":{
 		"00000000-0000-4000-8000-000000000001":{"nodeType":"PageNode","displayName":"Page","connections":{"outcome":"70e691a5-1e33-4ac3-a356-e7b6d60d92e0"}}}}`
@@ -218,7 +218,7 @@ func TestSetJourney(t *testing.T) {
 		t.Errorf("got %v, %v", slices.Sorted(maps.Keys(j.Nodes)), ok)
 	}
 	if _, ok := s.Journey("None"); ok {
-		t.Error("a journey that is not there")
+		t.Error("Journey found a journey that does not exist")
 	}
 	inner, _ := s.Journey("Inner")
 	raw, err := tree.EncodeExport([]tree.Journey{j, inner}, tree.ExportMeta{}, someTypes())
@@ -231,7 +231,7 @@ func TestSetJourney(t *testing.T) {
 	}
 	back := (&tree.Set{}).WithExport(export)
 	if back.Version("Login") != s.Version("Login") {
-		t.Error("the version changed on the way")
+		t.Error("the version changed in an export and import")
 	}
 	if report := tree.Validate(back, "Login", someTypes()); len(report) > 0 {
 		t.Error(report)
@@ -275,7 +275,7 @@ func FuzzDecodeExport(f *testing.F) {
 		set := (&tree.Set{}).WithExport(export)
 		for _, j := range export.Journeys {
 			if report := tree.Validate(set, j.Tree.Name, someTypes()); (report.Err() == nil) != !slices.ContainsFunc(report, func(p tree.Problem) bool { return p.Severity == tree.Error }) {
-				t.Fatalf("Err() of %v", report)
+				t.Fatalf("Err() does not agree with the severities in %v", report)
 			}
 		}
 		first, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, someTypes())
@@ -284,11 +284,11 @@ func FuzzDecodeExport(f *testing.F) {
 		}
 		again, err := tree.DecodeExport(first)
 		if err != nil {
-			t.Fatalf("what was written cannot be read: %v in %s", err, first)
+			t.Fatalf("the export cannot be imported: %v in %s", err, first)
 		}
 		second, err := tree.EncodeExport(again.Journeys, tree.ExportMeta{}, someTypes())
 		if err != nil || !bytes.Equal(first, second) {
-			t.Fatalf("%v\n%s\n%s", err, first, second)
+			t.Fatalf("the second export failed or differs: %v\n%s\n%s", err, first, second)
 		}
 		for _, j := range export.Journeys {
 			if set.Version(j.Tree.Name) != (&tree.Set{}).WithExport(again).Version(j.Tree.Name) {
@@ -298,7 +298,7 @@ func FuzzDecodeExport(f *testing.F) {
 	})
 }
 
-// One journey that cannot be taken keeps no other of its file out.
+// A rejected journey does not prevent the import of the other journeys in its file.
 func TestRefusedAlone(t *testing.T) {
 	journey := func(nodes string) string {
 		return `{"tree":{"entryNodeId":"` + string(n1) + `"},"nodes":{` + nodes + `}}`
@@ -324,11 +324,11 @@ func TestRefusedAlone(t *testing.T) {
 	for _, tt := range tests {
 		export, err := tree.DecodeExport(raw, strings.Fields(tt.only)...)
 		if taken, refused := names(export); err != nil || taken != tt.taken || refused != tt.refused {
-			t.Errorf("of %q: took %q, refused %q, %v", tt.only, taken, refused, err)
+			t.Errorf("importing %q: accepted %q, rejected %q, %v", tt.only, taken, refused, err)
 		}
 	}
 	if _, err := tree.DecodeExport(raw, "None"); err == nil || !strings.Contains(err.Error(), `journey "None" not found; the export contains Bad, Good, One, Other`) {
-		t.Errorf("a name that is not there: %v", err)
+		t.Errorf("unknown journey name: got %v, want an error that lists the journeys", err)
 	}
 }
 
@@ -347,10 +347,10 @@ func TestJudgeImport(t *testing.T) {
 		t.Fatalf("%d journeys, %v, %v", len(export.Journeys), err, export.Rejected)
 	}
 	if good := tree.ValidJourneys(tree.ValidateImport(&tree.Set{}, export, someTypes())); len(good) != 0 {
-		t.Errorf("%d journeys are good that need a bad one", len(good))
+		t.Errorf("%d journeys are valid although they depend on an invalid one", len(good))
 	}
 	have := &tree.Set{Trees: map[string]*tree.Tree{"Bad": {Name: "Bad", Enabled: true}}}
 	if good := tree.ValidJourneys(tree.ValidateImport(have, export, someTypes())); len(good) != 2 {
-		t.Errorf("%d journeys are good where the realm has the inner tree, want 2", len(good))
+		t.Errorf("%d journeys are valid when the realm already has the inner tree, want 2", len(good))
 	}
 }

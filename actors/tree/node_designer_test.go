@@ -9,8 +9,7 @@ import (
 	"sojourn/actors/tree"
 )
 
-// A type of the Node Designer comes with a journey, stays with its nodes, and leaves with the
-// journey again.
+// A Node Designer type is imported with a journey, stored with its nodes, and exported with the journey again.
 func TestNodeTypes(t *testing.T) {
 	const id = "00000000-0000-4000-8000-000000000001"
 	export, err := tree.DecodeExport([]byte(`{"trees":{"T":{"tree":{"entryNodeId":"` + id + `","nodes":{"` + id + `":{"nodeType":"designer-5a","connections":{}}}},
@@ -20,7 +19,7 @@ func TestNodeTypes(t *testing.T) {
 		t.Fatal(err, export.Err())
 	}
 	if got := string(export.Journeys[0].Nodes[id].Attributes[tree.TypeDefinitionAttribute]); got != `{"serviceName":"5a","script":"x"}` {
-		t.Errorf("the node has %s", got)
+		t.Errorf("the node's type definition is %s", got)
 	}
 	raw, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, someTypes())
 	if err != nil {
@@ -31,7 +30,7 @@ func TestNodeTypes(t *testing.T) {
 	}
 }
 
-// A type's definition may lie beside the journey, in each of the forms that there are.
+// A type's definition may be in a separate file from the journey, in the layout of any supported tool.
 func TestNodeTypesBeside(t *testing.T) {
 	const id = "00000000-0000-4000-8000-000000000001"
 	const journey = `{"trees":{"T":{"tree":{"entryNodeId":"` + id + `","nodes":{"` + id + `":{"nodeType":"designer-5a","connections":{}}}},
@@ -68,7 +67,7 @@ func TestNodeTypesBeside(t *testing.T) {
 			var design struct{ DisplayName, Script string }
 			raw := export.Journeys[0].Nodes[id].Attributes[tree.TypeDefinitionAttribute]
 			if err := json.Unmarshal(raw, &design); (err != nil || design.DisplayName != "Greet" || design.Script != "x") != (files == nil) {
-				t.Errorf("the type is %s", raw)
+				t.Errorf("the node's type definition is %s", raw)
 			}
 		})
 	}

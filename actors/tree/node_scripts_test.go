@@ -9,7 +9,7 @@ import (
 	"sojourn/actors/tree"
 )
 
-// What nodes run has come with the journey, also where a type brings it.
+// AllScripts returns every script that a journey's nodes run, including the scripts of Node Designer types.
 func TestRunnable(t *testing.T) {
 	const id, other = "1f0c6a52-7c1b-4a58-9d0e-000000000001", "1f0c6a52-7c1b-4a58-9d0e-000000000002"
 	export, err := tree.DecodeExport([]byte(`{"tree":{"_id":"T","entryNodeId":"` + id + `","nodes":{"` + id + `":{"nodeType":"designer-5a"},"` + other + `":{"nodeType":"ScriptedDecisionNode"}}},
@@ -21,13 +21,13 @@ func TestRunnable(t *testing.T) {
 	j := export.Journeys[0]
 	all := j.AllScripts()
 	if keys := slices.Sorted(maps.Keys(all)); !slices.Equal(keys, []string{other, "designer-5a"}) {
-		t.Errorf("there are %q", keys)
+		t.Errorf("got the script keys %q", keys)
 	}
 	if made := all[j.Nodes[id].ScriptKey()]; made.Name != "Greeting" || made.Text != "a\nb" {
 		t.Errorf("the type's script is %+v", made)
 	}
 	if own := all[j.Nodes[other].ScriptKey()]; own.Name != "Own" {
-		t.Errorf("the journey's own is %+v", own)
+		t.Errorf("the journey's own script is %+v", own)
 	}
 	if runs := (tree.Config{Type: "PageNode"}).ScriptKey(); runs != "" {
 		t.Errorf("a page runs %q", runs)

@@ -10,7 +10,7 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Node ids of the tests.
+// Node IDs for the tests.
 const (
 	n1 tree.NodeID = "00000000-0000-4000-8000-000000000001"
 	n2 tree.NodeID = "00000000-0000-4000-8000-000000000002"
@@ -18,8 +18,8 @@ const (
 	n4 tree.NodeID = "00000000-0000-4000-8000-000000000004"
 )
 
-// fakeTypes knows a few types by their outcomes. An attribute "fault" is a
-// fault, one called "stranger" is unknown.
+// fakeTypes maps type names to their outcomes. It reports an attribute named "fault" as an error, and one named
+// "stranger" as unknown.
 type fakeTypes map[string][]tree.Outcome
 
 func (f fakeTypes) Describe(c tree.Config) (tree.Description, bool) {
@@ -57,7 +57,7 @@ func read(t *testing.T, path string) []byte {
 	return raw
 }
 
-// same compares JSON texts by what they mean.
+// same compares two JSON texts, ignoring formatting and key order.
 func same(t *testing.T, what string, got, want []byte) {
 	t.Helper()
 	var a, b any

@@ -11,8 +11,7 @@ import (
 	"sojourn/actors/tree"
 )
 
-// loginSet is a tree without a fault: a page with user name and password, a
-// decision, and an inner tree after it.
+// loginSet returns a valid tree: a page with a username and a password, a decision, and then an inner tree.
 func loginSet(t *testing.T) *tree.Set {
 	t.Helper()
 	at := func(typeName string, next map[tree.Outcome]tree.NodeID) tree.Vertex {
@@ -180,7 +179,7 @@ func TestJudge(t *testing.T) {
 			report := tree.Validate(s, "Login", someTypes())
 			var got []string
 			for _, p := range report {
-				// The many copies of the large tree are of no interest here.
+				// Ignore the warnings about the unreachable nodes that were added to exceed the limit.
 				if tt.name == "too many nodes" && p.Kind == tree.KindUnreachable {
 					continue
 				}
@@ -193,7 +192,7 @@ func TestJudge(t *testing.T) {
 				t.Errorf("Err() = %v", report.Err())
 			}
 			if again := tree.Validate(s, "Login", someTypes()); again.String() != report.String() {
-				t.Errorf("a second look says otherwise:\n%s\n%s", report, again)
+				t.Errorf("a second validation gives a different report:\n%s\n%s", report, again)
 			}
 		})
 	}
@@ -218,7 +217,7 @@ warning journey "Login", node "My InnerTreeEvaluatorNode" ("00000000-0000-4000-8
 	}
 	var p tree.Problem
 	if err := report.Err(); !errors.As(err, &p) || p.Kind != tree.KindMissingInner || strings.Contains(err.Error(), "Success") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want only the error about the missing inner tree", err)
 	}
 }
 
