@@ -80,7 +80,7 @@ func TestCheck(t *testing.T) {
 func TestSessionProof(t *testing.T) {
 	x := session.Session{Created: noon(), Properties: map[string]string{session.PropertyMethods: "totp=5", session.PropertyAuthTime: "2026-03-01T11:00:00Z"}}
 	if p := account.SessionProof(x); p.Methods.String() != "totp=5" || !p.At.Equal(noon().Add(-time.Hour)) {
-		t.Errorf("%+v", p)
+		t.Errorf("got the proof %+v, want the session's methods and authentication time", p)
 	}
 }
 
@@ -100,7 +100,7 @@ func TestPolicyRequiresMFA(t *testing.T) {
 		"an IoT device":     {user("isMemberOf", "finance", identity.AttributeThing, "device"), false},
 	} {
 		if got := account.PolicyRequiresMFA(&s, tc.who); got != tc.want {
-			t.Errorf("%s: %t", name, got)
+			t.Errorf("%s: PolicyRequiresMFA returned %t, want the opposite", name, got)
 		}
 	}
 }

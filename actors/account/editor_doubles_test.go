@@ -22,7 +22,7 @@ type world struct {
 	who    identity.Identity
 	calls  []string
 	events []account.Event
-	// before runs ahead of each call. Its error is the call's.
+	// before runs before each call. If it returns an error, the call fails with that error.
 	before func(call string) error
 	// directoryPassword is the password of an LDAP user.
 	directoryPassword identity.Secret
@@ -61,7 +61,7 @@ func (w *world) wantCalls(t *testing.T, want string) {
 	}
 }
 
-// once runs f ahead of the first call that begins with prefix.
+// once runs f before the first call whose name begins with prefix.
 func (w *world) once(prefix string, f func() error) {
 	w.before = func(call string) error {
 		if !strings.HasPrefix(call, prefix) {

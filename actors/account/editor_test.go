@@ -68,15 +68,15 @@ func TestEditorSparesTheLoginThatEdits(t *testing.T) {
 		t.Fatal(err)
 	}
 	if marker := w.who.Revocation(); marker.RevokesLogin(login, time.Time{}) || !marker.RevokesLogin(identity.Digest{2}, time.Time{}) {
-		t.Errorf("marker %+v", marker)
+		t.Errorf("the marker %+v must revoke every login except the one that made the edit", marker)
 	}
 	if e := w.events[0]; e.Before.Hash != "hash of old" || e.After.Hash != "hash of new" || !e.Changes.Password || e.Actor.Login != login {
 		t.Errorf("event %+v", e)
 	}
 }
 
-// The first run of a step may have created the login's session, so a repeated step ends sessions only
-// if that run did not get so far.
+// The first run of a step may have created the login's session, so a repeated step ends sessions only if the first
+// run did not end them.
 func TestRepeatedStepEndsSessionsOnce(t *testing.T) {
 	const whole = "hash, end stored, write hash+marker+status, end all"
 	edit, by := account.Edit{Password: "new"}, account.Actor{Login: identity.Digest{1}, Step: identity.Digest{2}}
@@ -117,7 +117,7 @@ func TestPasswordResetClearsOnlyALockout(t *testing.T) {
 			w.who = identity.Apply(w.who, identity.SetStatus{Status: identity.Inactive})
 		}
 		if err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Lockout: policy}); err != nil || w.who.Locked(noon()) != tc.disabled {
-			t.Errorf("%s: %+v, %v", name, w.who, err)
+			t.Errorf("%s: after the reset, got %+v, %v; want only a disabled account to stay locked", name, w.who, err)
 		}
 	}
 }
@@ -153,7 +153,7 @@ func TestEditorConflicts(t *testing.T) {
 		w := embeddedWorld()
 		concurrently(w, setAttributes("sn", "D"))
 		if err := w.apply(t, changePassword("old"), keep); err != nil || w.who.Hash != "hash of new" || len(w.who.Attributes["sn"]) != 1 || len(w.events) != 1 {
-			t.Errorf("%+v, %d events, %v", w.who, len(w.events), err)
+			t.Errorf("got %+v, %d events, %v; want both edits and one event", w.who, len(w.events), err)
 		}
 		w.wantCalls(t, "verify, hash, write hash+marker+status, write hash+marker+status")
 	})
@@ -161,7 +161,7 @@ func TestEditorConflicts(t *testing.T) {
 		w := embeddedWorld()
 		concurrently(w, identity.SetPassword{Hash: "other"})
 		if _, wrong := errors.AsType[*account.PasswordError](w.apply(t, changePassword("old"), keep)); !wrong || w.who.Hash != "other" {
-			t.Errorf("stored is %+v", w.who)
+			t.Errorf("stored %+v, want a PasswordError and the hash of the concurrent change", w.who)
 		}
 	})
 	t.Run("the new state is authorized again", func(t *testing.T) {
@@ -174,14 +174,14 @@ func TestEditorConflicts(t *testing.T) {
 			return nil
 		}})
 		if !errors.Is(err, errInjected) || len(w.who.Attributes["webauthnDeviceProfiles"]) != 0 {
-			t.Errorf("%+v, %v", w.who, err)
+			t.Errorf("got %+v, %v; want Authorize to reject the edit", w.who, err)
 		}
 	})
 	t.Run("a conditional edit is not retried", func(t *testing.T) {
 		w, change := embeddedWorld(), setAttributes("sn", "E")
 		change.Fingerprint, change.At = w.who.Fingerprint(noon()), noon()
 		concurrently(w, setAttributes("sn", "D"))
-		for range 2 { // the second finds the conflict before it writes
+		for range 2 { // the second attempt detects the conflict before it writes
 			if err := w.apply(t, account.Edit{Change: change}, keep); !errors.Is(err, realm.ErrConflict) {
 				t.Error(err)
 			}
@@ -197,12 +197,12 @@ func TestEditorConflicts(t *testing.T) {
 			return nil
 		}
 		if err := w.apply(t, account.Edit{Revoke: true}, keep); !errors.Is(err, realm.ErrConflict) || len(w.calls) < 2 {
-			t.Errorf("%v after %d writes", err, len(w.calls))
+			t.Errorf("got %v after %d writes, want ErrConflict after several", err, len(w.calls))
 		}
 	})
 }
 
-// The marker of an LDAP user moves before the directory is written, and again afterwards.
+// The revocation marker of an LDAP user is advanced before the write to the LDAP directory, and again after it.
 func TestEditorOrdersDirectoryWrites(t *testing.T) {
 	email := setAttributes("mail", "new@example.com")
 	for name, tc := range map[string]struct {
@@ -252,12 +252,13 @@ func TestRevokeAllEndsSessionsInAnyCase(t *testing.T) {
 	w = embeddedWorld()
 	w.once("write", func() error { return errInjected })
 	if err := w.editor().RevokeAll(t.Context(), realm.Root, "demo", account.Actor{}); !errors.Is(err, errInjected) {
-		t.Errorf("a marker that was not stored: %v", err)
+		t.Errorf("storing the marker failed: got %v, want the injected error", err)
 	}
 	w.wantCalls(t, "write marker, end all")
 }
 
-// Once the directory has the new password, what the old one has opened must end, whatever fails next.
+// Once the LDAP directory has the new password, sessions and tokens from the old password must be revoked, even if
+// a later write fails.
 func TestDirectoryFailsAfterThePasswordIsStored(t *testing.T) {
 	for name, edit := range map[string]account.Edit{"reset": {Password: "new"}, "change": changePassword("old")} {
 		for _, failing := range []string{"write mail", "write marker"} {
@@ -278,7 +279,8 @@ func TestDirectoryFailsAfterThePasswordIsStored(t *testing.T) {
 	}
 }
 
-// The marker of an LDAP user is not in the directory, so sessions can be revoked while that is down.
+// The marker of an LDAP user is not stored in the LDAP directory, so sessions can be revoked during an LDAP
+// outage.
 func TestRevokeAllWhileTheDirectoryIsDown(t *testing.T) {
 	w := directoryWorld()
 	w.once("lookup", func() error { return identity.ErrUnavailable })
@@ -309,6 +311,6 @@ func TestEditConflictsWithPromotion(t *testing.T) {
 		return nil
 	}})
 	if !errors.Is(err, errInjected) || w.who.Hash != "hash of old" {
-		t.Errorf("%+v, %v", w.who, err)
+		t.Errorf("got %+v, %v; want the edit to be rejected and the password unchanged", w.who, err)
 	}
 }

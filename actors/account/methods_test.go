@@ -9,7 +9,7 @@ import (
 	"sojourn/actors/account"
 )
 
-// used returns methods that were all used at a time.
+// used returns a Methods in which each of the methods was used at the given time.
 func used(at time.Time, methods ...account.Method) account.Methods {
 	var all account.Methods
 	for _, m := range methods {

@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// onlyAnn are users of whom one is known, and nobody changes.
+// onlyAnn is a read-only repository with one user, ann.
 type onlyAnn struct{ identity.Repository }
 
 func (onlyAnn) Lookup(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
@@ -23,7 +23,7 @@ func (onlyAnn) Lookup(_ context.Context, _ realm.Name, name string) (identity.Id
 	return identity.Identity{Name: name, Attributes: map[string][]string{"mail": {"ann@example.com"}}}, nil
 }
 
-// signedIn are the properties of ann's session.
+// signedIn returns the properties of ann's session.
 func signedIn(context.Context) (map[string]string, error) {
 	return map[string]string{"level": "2"}, nil
 }
@@ -42,7 +42,7 @@ func TestClaims(t *testing.T) {
 		raw, _ := json.Marshal(told)
 		return string(raw), known, err
 	}
-	// The store would take nothing: neither what a call brings is kept there, nor anything else.
+	// The store rejects all writes, so a claims script must not record HTTP responses or anything else.
 	got, known, err := claims(`var r = httpClient.send("https://api.example.com", {method: "POST"}).get().json(); ({values: {mail: identity.getAttributeValues("mail")[0], n: r.n, level: session.getProperty("level")}})`)
 	if want := `{"level":"2","mail":"ann@example.com","n":1}`; err != nil || !known || got != want || len(s.asked) != 1 {
 		t.Errorf("%s, %t, %v, want %s", got, known, err, want)
@@ -58,9 +58,9 @@ func TestClaims(t *testing.T) {
 		}
 	}
 	if _, known, err := c.Claims(t.Context(), "/", "36863ffb-40ec-48b9-94b1-9a99f71cc3b5", script.ClaimsInput{}, signedIn); known || err != nil {
-		t.Errorf("AM's own, which is not stored: %t, %v", known, err)
+		t.Errorf("PingAM's default script, which is not stored: got known=%t, %v; want false and no error", known, err)
 	}
 	if _, _, err := c.Claims(t.Context(), "/", "2", script.ClaimsInput{}, signedIn); err == nil {
-		t.Error("a script that is not there is passed over")
+		t.Error("a missing script was ignored, want an error")
 	}
 }

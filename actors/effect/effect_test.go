@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Every effect that package node has is done by Run.
+// Run handles every effect that package node defines.
 func TestRunDoesAllEffects(t *testing.T) {
 	run, err := os.ReadFile("effect.go")
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// outbox is a Mailer that keeps what it is given.
+// outbox is a Mailer that records the messages.
 type outbox struct {
 	mu    sync.Mutex
 	mails []mail.Message
@@ -63,7 +63,7 @@ func TestSendMail(t *testing.T) {
 		t.Errorf("sent %q %q %q, %q", english.Subject, english.Body, english.From, french.Body)
 	}
 	if english.ID == "" || english.ID != french.ID {
-		t.Errorf("the same mail of a step that was run again is %q, then %q", english.ID, french.ID)
+		t.Errorf("a repeated step changed the email's ID from %q to %q", english.ID, french.ID)
 	}
 	others := []Invocation{{Journey: journey.ID{2}, Step: 2, Digest: [16]byte{3}}, {Journey: journey.ID{1}, Step: 3, Digest: [16]byte{3}}, {Journey: journey.ID{1}, Step: 2, Digest: [16]byte{4}}}
 	for _, o := range others {
@@ -76,7 +76,7 @@ func TestSendMail(t *testing.T) {
 		ids[m.ID] = true
 	}
 	if len(ids) != 1+len(others) {
-		t.Errorf("%d names for %d mails", len(ids), 1+len(others))
+		t.Errorf("got %d distinct IDs for %d emails", len(ids), 1+len(others))
 	}
 
 	for _, from := range []string{"", "Us <us@example.com>"} {
@@ -109,12 +109,12 @@ func TestSendMail(t *testing.T) {
 		}
 	}
 	if len(box.mails) != before {
-		t.Error("one of these was sent")
+		t.Error("an invalid email was sent")
 	}
 	var away *unavailable.Error
 	box.err = &unavailable.Error{Reason: "full"}
 	if _, err := send(once, to("welcome", "ann@example.com")); !errors.As(err, &away) {
-		t.Errorf("a full queue: %v", err)
+		t.Errorf("full queue: got %v, want an unavailable.Error", err)
 	}
 	e.config.Mail = nil
 	if sent, err := send(once, to("welcome", "ann@example.com")); err != nil || !strings.Contains(sent.ErrorMessage, "mail.host") {
@@ -122,22 +122,22 @@ func TestSendMail(t *testing.T) {
 	}
 	e.config.Mail, e.config.Documents = box, failingDocuments{docs}
 	if _, err := send(once, to("welcome", "ann@example.com")); !errors.As(err, &away) {
-		t.Errorf("the store is away: %v", err)
+		t.Errorf("store unavailable: got %v, want an unavailable.Error", err)
 	}
 	if len(box.mails) != before {
-		t.Error("a mail was sent in spite of that")
+		t.Error("an email was sent despite the errors")
 	}
 }
 
-// failingDocuments is a store that is away.
+// failingDocuments is a store that is unavailable.
 type failingDocuments struct{ *catalogtest.Store }
 
 func (failingDocuments) Document(context.Context, realm.DocumentKind, realm.Name, string) (realm.Document, error) {
 	return realm.Document{}, &unavailable.Error{Reason: "no quorum"}
 }
 
-// A text of a node's own is HTML where it has tags, and an operator's file has the password of
-// its server.
+// A node's own message text is sent as HTML if it contains tags. An SMTP password from the operator's file
+// overrides the one in the node.
 func TestSendText(t *testing.T) {
 	box := &outbox{}
 	value := func(name string) (string, bool) { return "of the file", name == "am.password" }
@@ -163,11 +163,11 @@ func TestSendText(t *testing.T) {
 	for webhook, want := range map[string]node.MailSent{"texts": {OK: true}, "others": {ErrorMessage: `the realm has no webhook "others" to deliver the message: create it, or change smsGatewayImplementationClass`}} {
 		sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendMessage{To: "+15550109999", Body: "x", Webhook: webhook})
 		if m := box.mails[len(box.mails)-1]; err != nil || sent != want || m.Webhook != "texts" && want.OK || m.To != "+15550109999" && want.OK {
-			t.Errorf("by %s: %+v, %v", webhook, sent, err)
+			t.Errorf("webhook %s: got %+v, %v", webhook, sent, err)
 		}
 	}
 	box.err = &mail.PermanentError{Reason: "no server"}
 	if sent, err := e.Run(t.Context(), Invocation{}, realm.Root, node.SendMessage{}); err != nil || sent != (node.MailSent{ErrorMessage: "no server"}) {
-		t.Errorf("%+v, %v", sent, err)
+		t.Errorf("got %+v, %v; want a permanent failure to be reported in ErrorMessage", sent, err)
 	}
 }

@@ -14,15 +14,15 @@ import (
 	"sojourn/internal/realm"
 )
 
-// What a node has asked once is not asked again when its step is: neither after an answer, nor
-// when the member ended before it, unless that does no harm.
+// A repeated step does not repeat a node's recorded HTTP request. If the member crashed before the response
+// arrived, only a safe request (GET) is sent again.
 func TestCallServer(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	for name, tt := range map[string]struct {
 		method string
 		once   bool
-		dies   bool // amid the first call
-		asked  int  // by both members
+		dies   bool // whether the member crashes during the first request
+		asked  int  // the number of requests from both members
 		fault  string
 	}{
 		"answered":               {"POST", true, false, 1, ""},
@@ -53,14 +53,14 @@ func TestCallServer(t *testing.T) {
 				return got, err
 			}
 			if first, err := call(); errors.Is(err, errPower) != tt.dies || err == nil && first.Response.Body != `{"n":1}` {
-				t.Fatalf("at first: %+v, %v", first, err)
+				t.Fatalf("first run: got %+v, %v", first, err)
 			}
 			again, err := call()
 			if err != nil || again.ErrorMessage != tt.fault || (again.Response.Status == 200) != (tt.fault == "") || len(s.asked) != tt.asked {
-				t.Errorf("again: %+v, %v, asked %q", again, err, s.asked)
+				t.Errorf("second run: got %+v, %v after the requests %q", again, err, s.asked)
 			}
 			if kept := len(store.stored) > 0; kept != tt.once {
-				t.Errorf("something is kept: %v", kept)
+				t.Errorf("request recorded: got %v, want the opposite", kept)
 			}
 		})
 	}
@@ -69,7 +69,7 @@ func TestCallServer(t *testing.T) {
 		e.config.Scripts.config.SendRequest = func(context.Context, script.Request) (script.Response, error) { return script.Response{}, fault }
 		got, err := e.Run(t.Context(), Invocation{Expires: at}, realm.Root, node.SendHTTPRequest{Timeout: time.Second, RecordResponse: true})
 		if called, _ := got.(node.HTTPResult); err != nil || called.ErrorMessage == "" || !strings.Contains(fault.Error(), called.ErrorMessage) {
-			t.Errorf("%v: %+v, %v", fault, got, err)
+			t.Errorf("the request fails with %v: got %+v, %v; want the cause in ErrorMessage", fault, got, err)
 		}
 	}
 }

@@ -12,7 +12,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// onceOnly is a provider that takes a code once. The member that brings it may lose its power then.
+// onceOnly is an identity provider that accepts a code only once. If dies is set, the member crashes while it
+// redeems the code.
 type onceOnly struct {
 	IdentityProviderClient
 
@@ -44,7 +45,7 @@ func TestCodeIsRedeemedOnce(t *testing.T) {
 		redeem()
 		at = at.Add(time.Minute)
 		if again := redeem(); again.Interrupted != dies || (again.Subject == "1") == dies || p.secrets[0] != "s3cret" {
-			t.Errorf("the first member dies: %t; another finds %+v, and the provider was sent %q", dies, again, string(p.secrets[0]))
+			t.Errorf("first member crashes: %t; the second member got %+v, and the identity provider received the secret %q", dies, again, string(p.secrets[0]))
 		}
 	}
 }

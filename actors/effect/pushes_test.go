@@ -19,7 +19,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// pushing is a store with a gateway, and a phone behind that.
+// pushing is a test fixture with a token store, a push gateway and a phone.
 type pushing struct {
 	*Pushes
 
@@ -43,7 +43,7 @@ func newPushing(t *testing.T) *pushing {
 	return p
 }
 
-// ask is a step of a journey, which draws a challenge.
+// ask sends a push message with the challenge, as the given step of a login.
 func (p *pushing) ask(step uint32, challenge string) node.PushResult {
 	m := factor.PushMessage{User: "ann", Challenge: []byte(challenge), Until: time.Now().Add(time.Hour)}
 	m.Device.Secret = factor.Secret(base64.StdEncoding.EncodeToString(p.phone.Secret))
@@ -66,11 +66,11 @@ func (p *pushing) says(in realm.Name, sent map[string]string, more map[string]an
 func TestStepThatIsRunAgainSendsTheSameMessage(t *testing.T) {
 	p := newPushing(t)
 	if first, again := p.ask(1, "one"), p.ask(1, "two"); first.Message.ID != again.Message.ID || len(p.sent) != 2 || p.sent[0]["message"] != p.sent[1]["message"] {
-		t.Errorf("sent: %v", p.sent)
+		t.Errorf("sent %v, want the same message twice", p.sent)
 	}
 	for _, stored := range p.store.stored {
 		if strings.Contains(string(stored.Body), base64.StdEncoding.EncodeToString(p.phone.Secret)) {
-			t.Error("the store has the phone's secret")
+			t.Error("the store contains the phone's secret")
 		}
 	}
 }
@@ -79,11 +79,11 @@ func TestOneAnswerCounts(t *testing.T) {
 	p := newPushing(t)
 	p.ask(1, "one")
 	if err := p.says("/other", p.sent[0], nil); !errors.Is(err, factor.ErrNoPendingPush) {
-		t.Errorf("in another realm: %v", err)
+		t.Errorf("response in another realm: got %v, want ErrNoPendingPush", err)
 	}
 	p.store.down = true
 	if err := p.says(realm.Root, p.sent[0], nil); err == nil || errors.Is(err, factor.ErrNoPendingPush) {
-		t.Errorf("while the store is away: %v", err)
+		t.Errorf("store unavailable: got %v, want the store's error", err)
 	}
 	p.store.down = false
 	var taken atomic.Int32
@@ -96,7 +96,7 @@ func TestOneAnswerCounts(t *testing.T) {
 		})
 	}
 	if all.Wait(); taken.Load() != 1 {
-		t.Errorf("%d answers were taken", taken.Load())
+		t.Errorf("%d responses were accepted, want 1", taken.Load())
 	}
 }
 
@@ -106,7 +106,7 @@ func TestNobodyIsAskedWithoutEnd(t *testing.T) {
 		p.ask(step, "c")
 	}
 	if len(p.sent) != maxUnapprovedPushes {
-		t.Fatalf("%d were sent", len(p.sent))
+		t.Fatalf("%d push messages were sent, want maxUnapprovedPushes", len(p.sent))
 	}
 	if err := p.says(realm.Root, p.sent[0], nil); err != nil || p.ask(100, "c").ErrorMessage != "" {
 		t.Errorf("after an approval: %v, %d sent", err, len(p.sent))
@@ -129,7 +129,7 @@ func (o *phoneOwner) Update(_ context.Context, _ realm.Name, _ string, change id
 	return o.who, nil
 }
 
-// A recorded refresh message cannot move a phone back to a device token that it has left.
+// Replaying a refresh message cannot restore a phone's previous device token.
 func TestRefreshCannotBeReplayed(t *testing.T) {
 	p := newPushing(t)
 	device := factor.Device{UUID: "1"}.WithExtraField(factor.FieldMechanismID, "m").WithExtraField(factor.FieldPushAddress, "first")
@@ -145,7 +145,7 @@ func TestRefreshCannotBeReplayed(t *testing.T) {
 		want         error
 	}{
 		{"second", "second", nil},
-		{"second", "second", nil}, // the phone has lost the response
+		{"second", "second", nil}, // a retry after a lost response
 		{"third", "third", nil},
 		{"second", "third", factor.ErrNoPendingPush},
 		{"first", "third", factor.ErrNoPendingPush}, // as in its registration message

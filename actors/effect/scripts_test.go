@@ -19,7 +19,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// tokens are those of a replicated store.
+// tokens is an in-memory fake of the replicated token store.
 type tokens struct {
 	mu     sync.Mutex
 	stored map[token.ID]token.Token
@@ -57,10 +57,10 @@ func (s *tokens) PutToken(ctx context.Context, p token.Put) (token.Token, bool, 
 	return now, true, nil
 }
 
-// server is another server, which notes what it was asked.
+// server is a fake HTTP server that records its requests.
 type server struct {
 	asked []string
-	dies  func(n int) error // what happens to the member at the Nth request, nil for nothing
+	dies  func(n int) error // called with each request's number; an error simulates a crash of the member
 }
 
 func (s *server) Call(_ context.Context, r script.Request) (script.Response, error) {
@@ -73,11 +73,11 @@ func (s *server) Call(_ context.Context, r script.Request) (script.Response, err
 	return script.Response{Status: 200, Headers: map[string][]string{}, Body: fmt.Sprintf(`{"n":%d}`, len(s.asked))}, nil
 }
 
-// member is one that runs scripts, with the store of all.
+// member returns a Runner that runs scripts, and shares store with the other members.
 func member(t *testing.T, store *tokens, s *server, at time.Time) *Runner {
 	t.Helper()
 	limits := machine.DefaultLimits()
-	limits.Time = time.Minute // on a busy machine, with the race detector
+	limits.Time = time.Minute // enough for a busy machine with the race detector
 	scripts, err := NewScripts(ScriptsConfig{
 		SendRequest: s.Call, Tokens: store, Key: []byte("key"), Run: limits.Run,
 		Variable: func(string) (string, bool) { return "", false }, Secret: func(string) (string, bool) { return "", false },
@@ -95,13 +95,13 @@ func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
 var errPower = errors.New("power is gone")
 
-// visits runs a script at a member, which may lose its power meanwhile.
+// visits runs a script on a member. It returns a simulated crash as an error.
 func visits(t *testing.T, e *Runner, text string, at time.Time, seed byte) (r node.ScriptResult, err error) {
 	t.Helper()
 	return visitsFor(t.Context(), e, text, at, seed)
 }
 
-// visitsFor is visits for a client that may give up.
+// visitsFor is like visits, with a context that the client may cancel.
 func visitsFor(ctx context.Context, e *Runner, text string, at time.Time, seed byte) (r node.ScriptResult, err error) {
 	defer func() {
 		if lost := recover(); lost != nil {
@@ -123,20 +123,20 @@ const two = `
 	var b = httpClient.send("https://a/2", {method: "POST", body: {after: a.status, n: a.status == 200 ? a.json().n : 0, r: Math.random(), at: Date.now()}}).get();
 	action.goTo(a.status + "-" + b.status)`
 
-// Whatever moment a member ends at, another one goes on where the first was: no answered
-// call is made again, and one of which nobody knows is not either.
+// Whenever a member crashes, another member resumes the script. It repeats neither a POST that has a response nor
+// a POST whose outcome is unknown.
 func TestScriptGoesOn(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	calm := &server{}
 	want, err := visits(t, member(t, &tokens{stored: map[token.ID]token.Token{}}, calm, at), two, at, 1)
 	if err != nil || want.Err != nil || want.Result.Outcome != "200-200" || len(calm.asked) != 3 {
-		t.Fatalf("undisturbed: %+v, %v, asked %q", want, err, calm.asked)
+		t.Fatalf("without a crash: got %+v, %v after the requests %q", want, err, calm.asked)
 	}
 	for n, tt := range map[int]struct {
 		outcome string
-		asked   []string // by both members
+		asked   []string // the requests of both members
 	}{
-		1: {"200-200", []string{calm.asked[0], "GET", "POST https://a/1", "POST https://a/2"}}, // a GET does no harm
+		1: {"200-200", []string{calm.asked[0], "GET", "POST https://a/1", "POST https://a/2"}}, // a GET is safe to repeat
 		2: {"502-200", []string{calm.asked[0], calm.asked[1], "POST https://a/2"}},
 		3: {"200-502", calm.asked},
 	} {
@@ -148,7 +148,7 @@ func TestScriptGoesOn(t *testing.T) {
 			return nil
 		}}
 		if _, err := visits(t, member(t, store, s, at), two, at, 1); !errors.Is(err, errPower) {
-			t.Fatalf("call %d: the member did not end: %v", n, err)
+			t.Fatalf("call %d: the member did not crash: %v", n, err)
 		}
 		s.dies = nil
 		got, err := visits(t, member(t, store, s, at.Add(time.Minute)), two, at.Add(time.Minute), 2)
@@ -156,39 +156,39 @@ func TestScriptGoesOn(t *testing.T) {
 			t.Errorf("call %d: got %+v, %v, want %s", n, got, err, tt.outcome)
 		}
 		if !slices.EqualFunc(s.asked, tt.asked, strings.HasPrefix) {
-			t.Errorf("call %d: asked\n%s\nwant\n%s", n, strings.Join(s.asked, "\n"), strings.Join(tt.asked, "\n"))
+			t.Errorf("call %d: got the requests\n%s\nwant\n%s", n, strings.Join(s.asked, "\n"), strings.Join(tt.asked, "\n"))
 		}
 	}
 }
 
-// A step that is run again after it has ended makes no call, and comes to the same.
+// Repeating a completed step sends no POST again, and has the same outcome.
 func TestScriptTwice(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	store, s := &tokens{stored: map[token.ID]token.Token{}}, &server{}
 	for range 2 {
 		if got, err := visits(t, member(t, store, s, at), two, at, 1); err != nil || got.Result.Outcome != "200-200" {
-			t.Fatalf("%+v, %v", got, err)
+			t.Fatalf("got %+v, %v; want the outcome 200-200", got, err)
 		}
 	}
 	if posts := strings.Count(strings.Join(s.asked, "\n"), "POST"); posts != 2 {
-		t.Errorf("%d calls were made: %q", posts, s.asked)
+		t.Errorf("got %d POST requests, want 2: %q", posts, s.asked)
 	}
 	got, err := visits(t, member(t, store, s, at), `httpClient.send("https://a/other", {method: "POST"}); action.goTo("a")`, at, 1)
 	if err != nil || got.Err == nil || !strings.Contains(got.Err.Error(), "made a different call") {
-		t.Errorf("one that changes its mind: %+v, %v", got, err)
+		t.Errorf("a script that sends a different request when it is repeated: got %+v, %v; want a script error", got, err)
 	}
 	store.down = true
 	if _, err := visits(t, member(t, store, s, at), two, at, 1); err == nil {
-		t.Error("a call was made that nobody could remember")
+		t.Error("the script succeeded although its requests could not be recorded")
 	}
 }
 
-// Members may end one after the other: what nobody knew of a call stays unknown, at the time
-// at which that was found.
+// Several members may crash in turn. A request with an unknown outcome stays unknown in later runs, which replay
+// the time at which the lost response was detected.
 func TestScriptGoesOnTwice(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	store, s := &tokens{stored: map[token.ID]token.Token{}}, &server{}
-	for n, dies := range []int{2, 3} { // amid the first POST, and then amid the second
+	for n, dies := range []int{2, 3} { // during the first POST, and then during the second
 		s.dies = func(call int) error {
 			if call == dies {
 				return errPower
@@ -197,18 +197,18 @@ func TestScriptGoesOnTwice(t *testing.T) {
 		}
 		now := at.Add(time.Duration(n) * time.Minute)
 		if _, err := visits(t, member(t, store, s, now), two, now, byte(n)); !errors.Is(err, errPower) {
-			t.Fatalf("member %d did not end: %v", n, err)
+			t.Fatalf("member %d did not crash: %v", n, err)
 		}
 	}
 	s.dies = nil
 	later := at.Add(time.Hour)
 	got, err := visits(t, member(t, store, s, later), two, later, 9)
 	if err != nil || got.Err != nil || got.Result.Outcome != "502-502" || len(s.asked) != 3 {
-		t.Errorf("the third member: %+v, %v, asked %q", got, err, s.asked)
+		t.Errorf("third member: got %+v, %v after the requests %q; want 502-502 after 3 requests", got, err, s.asked)
 	}
 }
 
-// A client that gives up amid a call has its answer when it asks again.
+// If the client cancels during a script's HTTP request, its retry uses the response to that request.
 func TestScriptOutlivesItsClient(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	store, s := &tokens{stored: map[token.ID]token.Token{}}, &server{}
@@ -220,19 +220,19 @@ func TestScriptOutlivesItsClient(t *testing.T) {
 		return nil
 	}
 	if _, err := visitsFor(ctx, member(t, store, s, at), two, at, 1); err == nil {
-		t.Fatal("the script went on without its client")
+		t.Fatal("the script continued after the client canceled")
 	}
 	got, err := visits(t, member(t, store, s, at), two, at, 2)
 	if err != nil || got.Err != nil || got.Result.Outcome != "200-200" {
-		t.Errorf("asked again: %+v, %v", got, err)
+		t.Errorf("retry: got %+v, %v; want the outcome 200-200", got, err)
 	}
 	if len(s.asked) != 3 {
-		t.Errorf("asked %q", s.asked)
+		t.Errorf("got the requests %q, want 3", s.asked)
 	}
 }
 
-// A script that is ended because its call takes long finds the answer when it is run again, and
-// is heard in the log once.
+// A script that is stopped during a slow HTTP request gets the response when it is replayed. Its log lines are
+// written only once.
 func TestScriptWaitsElsewhere(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	calm := &server{}
@@ -250,17 +250,17 @@ func TestScriptWaitsElsewhere(t *testing.T) {
 	}
 	r, err := visits(t, e, `logger.info("before"); `+two, at, 1)
 	if err != nil || r.Err != nil || r.Result.Outcome != "200-200" {
-		t.Fatalf("%+v, %v", r, err)
+		t.Fatalf("got %+v, %v; want the outcome 200-200", r, err)
 	}
 	if runs != 4 || len(calm.asked) != 3 || strings.Count(log.String(), "before") != 1 {
-		t.Errorf("%d runs made the calls %q, and said\n%s", runs, calm.asked, &log)
+		t.Errorf("%d runs sent the requests %q, want 4 runs, 3 requests and one log line; log:\n%s", runs, calm.asked, &log)
 	}
 }
 
 var errLeft = errors.New("left")
 
-// leaves is a Host that makes a script's call and does not answer it: the first one of the first
-// run, the second one of the second.
+// leaves is a Host that sends one of the script's requests but withholds the response: the first request in the
+// first run, the second request in the second run, and so on.
 type leaves struct {
 	script.Host
 

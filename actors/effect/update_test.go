@@ -10,7 +10,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// changed has a user whom somebody else has just changed.
+// changed is a repository in which every update conflicts with a concurrent change.
 type changed struct {
 	identity.Repository
 	who identity.Identity
@@ -24,7 +24,7 @@ func (c changed) Update(context.Context, realm.Name, string, identity.Change) (i
 	return identity.Identity{}, realm.ErrConflict
 }
 
-// A change that came too late shows what is stored, and is no fault of the store.
+// An update that conflicts returns the stored user, and is not reported as a store error.
 func TestUpdateTooLate(t *testing.T) {
 	e, err := New(Config{Users: changed{who: identity.Identity{Name: "demo", LoginCount: 3}}, Meter: &Meters{}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -32,6 +32,6 @@ func TestUpdateTooLate(t *testing.T) {
 	}
 	result, err := e.Run(t.Context(), Invocation{}, realm.Root, node.Update{User: "demo", Change: identity.CompareAndSet{Fingerprint: identity.Digest{1}}})
 	if found, ok := result.(node.UserResult); err != nil || !ok || !found.OK || found.Identity.LoginCount != 3 {
-		t.Errorf("got %+v, %v", result, err)
+		t.Errorf("got %+v, %v; want the stored user", result, err)
 	}
 }

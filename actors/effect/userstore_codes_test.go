@@ -15,7 +15,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// app is demo's, and counts the codes that are compared with its own.
+// app is the authenticator app of the user demo. It counts how many codes are compared with the correct one.
 type app struct {
 	code     string
 	compared *atomic.Int64
@@ -77,8 +77,8 @@ func TestParallelGuessesAtACode(t *testing.T) {
 	}
 }
 
-// Who knows the password gets no more guesses at the code by it, and none by having the account
-// locked from elsewhere in between.
+// Entering the correct password does not reset the limit on code guesses, and neither does locking the account
+// from another IP address between guesses.
 func TestAPasswordGivesNoMoreGuessesAtACode(t *testing.T) {
 	const limit = 5
 	g := newGuessers(t, 1)

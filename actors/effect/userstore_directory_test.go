@@ -19,8 +19,7 @@ import (
 	"sojourn/internal/users/userstore/userstoretest"
 )
 
-// Codes of people in a directory are guessed at no more often than others, and a right one makes
-// up for those that were wrong.
+// LDAP users have the same limit on code guesses as other users, and a correct code resets the count.
 func TestCodesOfADirectory(t *testing.T) {
 	const limit = 5
 	g := newGuessers(t, 2)
@@ -44,18 +43,18 @@ func TestCodesOfADirectory(t *testing.T) {
 	}
 	for n := range limit - 1 {
 		if verdict := guess(n, "000000"); verdict != identity.Mismatch {
-			t.Errorf("wrong code %d: %d", n, verdict)
+			t.Errorf("wrong code %d: got verdict %d, want Mismatch", n, verdict)
 		}
 	}
 	if verdict := guess(10, phone.code); verdict != identity.Match {
-		t.Errorf("right code: %d", verdict)
+		t.Errorf("correct code: got verdict %d, want Match", verdict)
 	}
 	phone.compared.Store(0)
 	var all sync.WaitGroup
 	for n := range 300 {
 		all.Go(func() {
 			if verdict := guess(100+n, "000000"); verdict == identity.Match {
-				t.Errorf("guess %d was right", n)
+				t.Errorf("wrong guess %d was accepted", n)
 			}
 		})
 	}
@@ -65,7 +64,7 @@ func TestCodesOfADirectory(t *testing.T) {
 	}
 	once := effect.Invocation{Journey: journey.ID{9}, Expires: time.Now().Add(time.Minute)}
 	if result, err := g.effects[0].Run(t.Context(), once, "/", node.VerifyProof{User: "nobody", Proof: phone, Lockout: limited(limit)}); err != nil || result.(node.ProofResult).Verdict != identity.Unknown {
-		t.Errorf("nobody's code: %+v, %v", result, err)
+		t.Errorf("code for an unknown user: got %+v, %v", result, err)
 	}
 }
 
@@ -80,14 +79,14 @@ func TestDirectoryMarkerMovesWhileTheDirectoryIsDown(t *testing.T) {
 	}
 	entries.Err = nil
 	if who, err := users.Lookup(t.Context(), realm.Root, "demo"); err != nil || !who.Revocation().RevokesToken(time.Time{}) {
-		t.Errorf("%+v, %v", who, err)
+		t.Errorf("got %+v, %v; want a marker that revokes tokens", who, err)
 	}
 	if err := users.MoveDirectoryMarker(t.Context(), "/other", "demo", identity.Revocation{}); !errors.Is(err, identity.ErrUnavailable) {
 		t.Errorf("in a realm without a directory: %v", err)
 	}
 }
 
-// mailOnly is a directory in which only the attribute mail is writable, and one address is not.
+// mailOnly is an LDAP directory in which only the mail attribute is writable. It rejects refused@example.com.
 type mailOnly struct {
 	identity.Repository
 	identity.DirectoryPasswords

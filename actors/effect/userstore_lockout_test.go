@@ -19,7 +19,7 @@ import (
 func TestParallelWrongGuesses(t *testing.T) {
 	const limit = 5
 	g := newGuessers(t, 3)
-	slow := password.Params{Memory: 8 << 10, Time: 2, Threads: 1} // so that checks meet
+	slow := password.Params{Memory: 8 << 10, Time: 2, Threads: 1} // slow enough for the checks to overlap
 	hash, err := password.Hash(horse, slow, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -46,12 +46,11 @@ func TestParallelWrongGuesses(t *testing.T) {
 		t.Errorf("%d checks, %d refused; stored %+v, %v", g.checked(), locked.Load(), who, err)
 	}
 	if verdict, _ := g.login(t.Context(), 2000, horse, limited(limit)); verdict != identity.Locked || g.checked() != limit {
-		t.Errorf("the right password of a locked account: %d, after %d checks", verdict, g.checked())
+		t.Errorf("correct password for a locked account: got verdict %d after %d checks, want Locked without another check", verdict, g.checked())
 	}
 }
 
-// A name that no user has is locked as one that is there, after as many checks, and counts by
-// itself.
+// An unknown username is locked after as many failures as an existing one. Each name has its own counter.
 func TestUnknownNamesAreLocked(t *testing.T) {
 	for _, duration := range []time.Duration{0, time.Hour} {
 		g, policy := newGuessers(t, 2), limited(3)
@@ -61,16 +60,16 @@ func TestUnknownNamesAreLocked(t *testing.T) {
 			for i, user := range []string{"demo", "nobody"} {
 				verdict, who, err := g.loginOf(t.Context(), user, 2*n+i, "wrong", policy)
 				if who.Locked(time.Now()) {
-					who.Failures.Count = 0 // nobody is told
+					who.Failures.Count = 0 // the count is not shown for a locked account
 				}
 				told[i] = fmt.Sprint(verdict == identity.Locked, who.Locked(time.Now()), who.Status == identity.Inactive, who.Failures.Count, err)
 			}
 			if told[0] != told[1] || strings.HasPrefix(told[0], "true") != (n >= 3) {
-				t.Errorf("guess %d: %s for a user, %s for nobody", n+1, told[0], told[1])
+				t.Errorf("guess %d: got %s for an existing user, and %s for an unknown user", n+1, told[0], told[1])
 			}
 		}
 		if verdict, _, err := g.loginOf(t.Context(), "somebody else", 100, "wrong", policy); verdict != identity.Unknown || err != nil {
-			t.Errorf("another name: %d, %v", verdict, err)
+			t.Errorf("another unknown name: got verdict %d, %v; want Unknown", verdict, err)
 		}
 	}
 }
@@ -81,36 +80,36 @@ func TestParallelRightPasswords(t *testing.T) {
 	for n := range 1000 {
 		all.Go(func() {
 			if verdict, err := g.login(t.Context(), n, horse, limited(2)); err != nil || verdict != identity.Match {
-				t.Errorf("verdict %d, %v", verdict, err)
+				t.Errorf("got verdict %d, %v; want Match", verdict, err)
 			}
 		})
 	}
 	all.Wait()
 	if who, err := g.store.Identity(t.Context(), "/", "demo"); err != nil || who.Permits != nil || who.Failures.Count != 0 {
-		t.Errorf("stored %+v, %v", who, err)
+		t.Errorf("stored %+v, %v; want no permits and no failures", who, err)
 	}
 }
 
-// Without the lockout a login takes no permit and the store is not asked.
+// With lockout disabled, a login needs no permit and writes nothing to the store.
 func TestGuessesWithoutLockoutCostNothing(t *testing.T) {
 	g := newGuessers(t, 1)
 	off := limited(1)
 	off.Enabled = false
 	if verdict, err := g.login(t.Context(), 1, horse, off); err != nil || verdict != identity.Match {
-		t.Errorf("verdict %d, %v", verdict, err)
+		t.Errorf("got verdict %d, %v; want Match", verdict, err)
 	}
 	if g.store.LastUpdate != nil || g.checked() != 0 {
-		t.Errorf("the store was told %+v", g.store.LastUpdate)
+		t.Errorf("the store received the update %+v, want no update and no permit", g.store.LastUpdate)
 	}
 }
 
-// A guess that was found wrong is not checked again when its step is.
+// A wrong password is not checked again when its step is repeated.
 func TestAWrongGuessIsCheckedOnce(t *testing.T) {
 	g := newGuessers(t, 2)
 	for range 3 {
 		verdict, err := g.login(t.Context(), 1, "wrong", limited(3))
 		if err != nil || verdict != identity.Mismatch {
-			t.Errorf("verdict %d, %v", verdict, err)
+			t.Errorf("got verdict %d, %v; want Mismatch", verdict, err)
 		}
 	}
 	if who, _ := g.store.Identity(t.Context(), "/", "demo"); g.checked() != 1 || who.Failures.Count != 1 || who.Permits != nil {
@@ -118,7 +117,7 @@ func TestAWrongGuessIsCheckedOnce(t *testing.T) {
 	}
 }
 
-// What counts in the store counts once for each name, and again for another.
+// An effect that increments a stored counter does so once for each distinct Invocation, however often it is run.
 func TestEffectsCountOnce(t *testing.T) {
 	g := newGuessers(t, 2)
 	until := time.Now().Add(time.Minute)
@@ -129,7 +128,7 @@ func TestEffectsCountOnce(t *testing.T) {
 		{Journey: journey.ID{2}, Step: 2, Index: 1, Expires: until},
 		{Journey: journey.ID{2}, Step: 2, Index: 1, Digest: [16]byte{1}, Expires: until},
 	} {
-		for i := range 4 { // at the owner, and again where the journey went
+		for i := range 4 { // alternate between two members, as after a failover
 			effect := node.Update{User: "demo", Change: identity.CountLogin{}}
 			if _, err := g.effects[i%2].Run(t.Context(), once, "/", effect); err != nil {
 				t.Error(err)
@@ -137,11 +136,11 @@ func TestEffectsCountOnce(t *testing.T) {
 		}
 	}
 	if who, _ := g.store.Identity(t.Context(), "/", "demo"); who.LoginCount != 5 {
-		t.Errorf("5 logins, each made 4 times, are counted as %d", who.LoginCount)
+		t.Errorf("5 logins, each run 4 times, are counted as %d", who.LoginCount)
 	}
 }
 
-// Passes of a retry limit at the same time are exactly as many as it says.
+// A retry limit allows exactly the configured number of passes, even if they are concurrent.
 func TestParallelRetries(t *testing.T) {
 	const limit, passes = 7, 1000
 	g := newGuessers(t, 3)
@@ -152,7 +151,7 @@ func TestParallelRetries(t *testing.T) {
 		all.Go(func() {
 			once := effect.Invocation{Journey: journey.ID{byte(n >> 8), byte(n)}, Expires: time.Now().Add(time.Minute)}
 			var first node.UserResult
-			for i := range 2 { // each step is run twice, and comes out the same
+			for i := range 2 { // run each step twice, and expect the same result
 				result, err := g.effects[(n+i)%3].Run(t.Context(), once, "/", node.Update{User: "demo", Change: retry})
 				if err != nil {
 					t.Error(err)
@@ -171,7 +170,7 @@ func TestParallelRetries(t *testing.T) {
 		})
 	}
 	all.Wait()
-	// After each reject the counter begins again.
+	// The counter restarts after each rejection.
 	if want := int64(passes - passes/(limit+1)); passed.Load() != want {
 		t.Errorf("%d of %d passed, want %d", passed.Load(), passes, want)
 	}

@@ -19,7 +19,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// sam is an account that a journey makes.
+// sam returns an effect that creates the account sam.
 func sam(password identity.Secret) node.CreateObject {
 	return node.CreateObject{Object: node.Object{
 		Name: "sam", Password: password, Attributes: map[string][]string{"mail": {"sam@example.com"}, "city": nil},
@@ -30,7 +30,7 @@ func onceOf(n byte) effect.Invocation {
 	return effect.Invocation{Journey: journey.ID{n}, Step: 1, Expires: time.Now().Add(time.Minute)}
 }
 
-// found runs an effect and returns who was found, or nobody.
+// found runs an effect, and returns the user in its result and whether there is one.
 func found(t *testing.T, e *effect.Runner, once effect.Invocation, what any) (identity.Identity, bool) {
 	t.Helper()
 	result, err := e.Run(t.Context(), once, "/", what)
@@ -41,42 +41,42 @@ func found(t *testing.T, e *effect.Runner, once effect.Invocation, what any) (id
 	return f.Identity, f.OK
 }
 
-// A step that is run again, here or at another member, finds the account that it has
-// made; no other journey gets it, or its password.
+// A repeated step finds the account that it created, on any member. Another login can neither take over the
+// account nor change its password.
 func TestAnAccountIsMadeOnce(t *testing.T) {
 	g := newGuessers(t, 2)
 	first, ok := found(t, g.effects[0], onceOf(1), sam(horse))
 	if !ok || first.AccountID() == "" || first.Status != identity.Active || first.Attributes["mail"][0] != "sam@example.com" {
-		t.Fatalf("made %+v, %v", first, ok)
+		t.Fatalf("creating the account returned %+v, %v", first, ok)
 	}
 	if _, there := first.Attributes["city"]; there {
 		t.Error("an attribute without a value is stored")
 	}
 	if again, ok := found(t, g.effects[1], onceOf(1), sam(horse)); !ok || !reflect.DeepEqual(again, first) {
-		t.Errorf("run again it is %+v, %v; was %+v", again, ok, first)
+		t.Errorf("the repeated step returned %+v, %v; want %+v", again, ok, first)
 	}
 	if _, ok := found(t, g.effects[1], onceOf(2), sam("another password")); ok {
-		t.Error("another journey has made an account that exists")
+		t.Error("another login created an account that already exists")
 	}
 	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "Sam", horse, identity.Guess{}); err != nil || verdict != identity.Match {
-		t.Errorf("verdict %d, %v", verdict, err)
+		t.Errorf("got verdict %d, %v; want the first password to match", verdict, err)
 	}
 }
 
-// Of two journeys that make one name at the same time, one does.
+// If two logins create the same username concurrently, only one succeeds.
 func TestAnAccountMadeMeanwhileStays(t *testing.T) {
 	g := newGuessers(t, 2)
 	g.store.BeforeWrite = func() {
 		g.store.BeforeWrite = nil
 		if _, ok := found(t, g.effects[1], onceOf(2), sam("another password")); !ok {
-			t.Error("the faster one has made nothing")
+			t.Error("the faster login did not create the account")
 		}
 	}
 	if _, ok := found(t, g.effects[0], onceOf(1), sam(horse)); ok {
-		t.Error("the slower one has replaced an account")
+		t.Error("the slower login replaced the account")
 	}
 	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "sam", "another password", identity.Guess{}); err != nil || verdict != identity.Match {
-		t.Errorf("verdict %d, %v", verdict, err)
+		t.Errorf("got verdict %d, %v; want the faster login's password to match", verdict, err)
 	}
 }
 
@@ -88,12 +88,12 @@ func TestWhatIsNoAccount(t *testing.T) {
 		"a password that none can have": {Name: "sam", Password: "a\x00b"},
 	} {
 		if _, ok := found(t, g.effects[0], onceOf(1), node.CreateObject{Object: o}); ok {
-			t.Errorf("%s: it is made", name)
+			t.Errorf("%s: the account was created, want a rejection", name)
 		}
 	}
 	g.store.Err = identity.ErrUnavailable
 	if _, err := g.effects[0].Run(t.Context(), onceOf(1), "/", sam(horse)); !errors.Is(err, identity.ErrUnavailable) {
-		t.Errorf("without a store: %v", err)
+		t.Errorf("store unavailable: got %v, want ErrUnavailable", err)
 	}
 }
 
@@ -116,11 +116,11 @@ func TestPatchObject(t *testing.T) {
 		t.Errorf("patched %+v, %v", who, ok)
 	}
 	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "demo", "new password", identity.Guess{}); err != nil || verdict != identity.Match {
-		t.Errorf("verdict %d, %v", verdict, err)
+		t.Errorf("got verdict %d, %v; want the new password to match", verdict, err)
 	}
 	g.store.LastUpdate = nil
 	if _, ok := patch(demo, node.Object{Name: "Demo", Status: identity.Active, Attributes: map[string][]string{"mail": {"d@example.com"}, "sn": nil}}); !ok || g.store.LastUpdate != nil {
-		t.Errorf("what is so already: %v, written as %+v", ok, g.store.LastUpdate)
+		t.Errorf("patch without changes: got ok=%v and the write %+v, want success without a write", ok, g.store.LastUpdate)
 	}
 	city := map[string][]string{"city": {"Bonn"}}
 	for name, refused := range map[string]node.PatchObject{
@@ -129,22 +129,21 @@ func TestPatchObject(t *testing.T) {
 		"not a password": {User: demo, Object: node.Object{Password: identity.Secret(strings.Repeat("x", identity.MaxPasswordBytes+1)), Attributes: city}},
 	} {
 		if _, ok := found(t, g.effects[0], onceOf(1), refused); ok || g.store.LastUpdate != nil {
-			t.Errorf("%s: %v, written as %+v", name, ok, g.store.LastUpdate)
+			t.Errorf("%s: got ok=%v and the write %+v, want a rejection without a write", name, ok, g.store.LastUpdate)
 		}
 	}
-	// The journey has met an earlier account of this name.
+	// The login refers to an earlier account with the same name.
 	once, state := onceOf(1), journey.State{Account: &journey.AccountRef{Name: identity.Key("demo"), ID: "gone"}}
 	once.Authorize = func(who identity.Identity, changes account.Changes) error {
 		return state.AuthorizeChange(nil, journey.Env{}, who, changes)
 	}
 	_, err := g.effects[0].Run(t.Context(), once, "/", node.PatchObject{User: demo, Object: node.Object{Password: "theirs", Attributes: city}})
 	if !journey.IsRefusal(err) || g.store.LastUpdate != nil {
-		t.Errorf("a later account of the name: %v, written as %+v", err, g.store.LastUpdate)
+		t.Errorf("re-created account: got %v and the write %+v, want a rejection without a write", err, g.store.LastUpdate)
 	}
 }
 
-// What a step has changed is told once, though it is run again, here and elsewhere, and finds
-// the same work done.
+// A step's change to a user is reported once, even if the step is repeated on the same member or on another one.
 func TestARepeatedStepChangesAUserOnce(t *testing.T) {
 	g := newGuessers(t, 2)
 	once := onceOf(1)
@@ -172,13 +171,13 @@ func TestARepeatedStepChangesAUserOnce(t *testing.T) {
 			node.Update{User: "demo", Change: identity.CountFailure{At: now, Policy: limited(1)}},
 			sam(horse),
 		} {
-			once.Index = uint32(n) //nolint:gosec // there are few
+			once.Index = uint32(n) //nolint:gosec // the index is small
 			if _, err := e.Run(t.Context(), once, "/", wanted); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	if want := map[string]int{"demo by sam": 1, "demo by ": 1, "sam by sam": 1}; !maps.Equal(told, want) {
-		t.Errorf("told %v, want %v", told, want)
+		t.Errorf("reported the changes %v, want %v", told, want)
 	}
 }

@@ -35,7 +35,7 @@ func TestEmbeddedChangePassword(t *testing.T) {
 		old, next identity.Secret
 		want      identity.Verdict
 		err       error
-		opens     identity.Secret // what opens the account of demo then
+		opens     identity.Secret // demo's password after the change
 	}{
 		"right old password":   {"demo", horse, "next", identity.Match, nil, "next"},
 		"wrong old password":   {"demo", "wrong", "next", identity.Mismatch, nil, horse},
@@ -51,7 +51,7 @@ func TestEmbeddedChangePassword(t *testing.T) {
 				t.Fatalf("verdict %d, %v; want %d, %v", verdict, err, tc.want, tc.err)
 			}
 			if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", tc.opens, identity.Guess{}); err != nil || verdict != identity.Match {
-				t.Fatalf("%q then: verdict %d, %v", string(tc.opens), verdict, err)
+				t.Fatalf("login with %q afterward: got verdict %d, %v; want Match", string(tc.opens), verdict, err)
 			}
 		})
 	}
@@ -61,7 +61,7 @@ func TestEmbeddedChangePassword(t *testing.T) {
 		e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
 		verdict, err := changePassword(t, e, "demo", horse, "next")
 		if err != nil || verdict != identity.Mismatch || users.Hash("demo") != other {
-			t.Fatalf("verdict %d, %v", verdict, err)
+			t.Fatalf("got verdict %d, %v; want Mismatch, and the concurrent change to be stored", verdict, err)
 		}
 	})
 }
@@ -73,7 +73,7 @@ func TestEmbeddedMustChange(t *testing.T) {
 	for name, change := range map[string]func(*userstore.Embedded) error{
 		"changed": func(e *userstore.Embedded) error {
 			if _, err := changePassword(t, e, "demo", horse, horse); !errors.Is(err, identity.ErrPassword) {
-				t.Errorf("the same one: %v", err)
+				t.Errorf("reusing the old password: got %v, want ErrPassword", err)
 			}
 			_, err := changePassword(t, e, "demo", horse, "next")
 			return err
@@ -87,18 +87,18 @@ func TestEmbeddedMustChange(t *testing.T) {
 			e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
 			for range 2 {
 				if verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); err != nil || verdict != identity.Expired || who.Name != "demo" {
-					t.Fatalf("the old one: verdict %d, %v", verdict, err)
+					t.Fatalf("old password: got verdict %d, %v; want Expired", verdict, err)
 				}
 			}
 			if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", "wrong", identity.Guess{}); err != nil || verdict != identity.Mismatch {
-				t.Fatalf("a wrong one: verdict %d, %v", verdict, err)
+				t.Fatalf("wrong password: got verdict %d, %v; want Mismatch", verdict, err)
 			}
 			if err := change(e); err != nil {
 				t.Fatal(err)
 			}
 			verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", "next", identity.Guess{})
 			if err != nil || verdict != identity.Match || who.MustChangePassword() || len(who.Attributes["sn"]) != 1 {
-				t.Fatalf("the new one, %s at %T: verdict %d, %v, %+v", name, users, verdict, err, who)
+				t.Fatalf("new password (%s, store %T): got verdict %d, %v, %+v", name, users, verdict, err, who)
 			}
 		}
 	}

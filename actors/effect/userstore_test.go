@@ -48,7 +48,7 @@ func newEmbedded(t *testing.T, c userstore.EmbeddedConfig) *userstore.Embedded {
 	return e
 }
 
-// guessers are members with one store between them, whose journeys log demo in.
+// guessers is a set of members that share one store, which contains the user demo.
 type guessers struct {
 	store   *userstoretest.Users
 	members []*userstore.Embedded
@@ -70,18 +70,18 @@ func newGuessers(t *testing.T, members int) *guessers {
 	return g
 }
 
-// login checks a password as the nth journey, at a member.
+// login checks demo's password as login number n, on one of the members.
 func (g *guessers) login(ctx context.Context, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, error) {
 	verdict, _, err := g.loginOf(ctx, "demo", n, password, lockout)
 	return verdict, err
 }
 
-// loginOf is login for anybody, with what is known of the user after a failure.
+// loginOf is like login for any username. After a failure, it also returns the user's state.
 func (g *guessers) loginOf(ctx context.Context, user string, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, identity.Identity, error) {
 	return g.loginBy(ctx, n, node.Authenticate{User: user, Password: password, Lockout: lockout})
 }
 
-// loginBy is loginOf by any check.
+// loginBy is like loginOf for any effect that checks a credential.
 func (g *guessers) loginBy(ctx context.Context, n int, check any) (identity.Verdict, identity.Identity, error) {
 	e := g.effects[n%len(g.effects)]
 	once := effect.Invocation{Journey: journey.ID{byte(n >> 8), byte(n)}, Step: 1, Expires: time.Now().Add(5 * time.Minute)}

@@ -83,7 +83,7 @@ func TestRemovalSurvivesAFailureAtEveryWrite(t *testing.T) {
 			store.failFrom, store.applyFailed = store.writes+1+fault/2, fault%2 == 1
 			_, err := remove(t, s, "staff", newName)
 			store.failFrom, finished = 0, err == nil
-			if fault == 0 { // not even the mark was stored
+			if fault == 0 { // the first write, which marks the group for removal, was not stored
 				expectGroups(t, s, "other:1 staff:3 ")
 				continue
 			}
@@ -187,7 +187,7 @@ func TestRenameKeepsWhatTheSettingsGrant(t *testing.T) {
 	} {
 		s, _ := newService(map[string][]string{"ann": {"staff"}})
 		if _, _, err := s.Rename(t.Context(), realm.Root, &tt.settings, "staff", "team", always, operator); (err == nil) != tt.allowed {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Rename returned %v", name, err)
 		}
 	}
 }

@@ -36,7 +36,8 @@ func must[T any](value T, err error) T {
 
 func newKey() *ecdsa.PrivateKey { return must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
 
-// world answers at addresses, and notes what it was asked there. Nothing leaves the process.
+// world is a fake identity provider. It has a response for each URL, and records the requests. It does not use the
+// network.
 type world struct {
 	key *ecdsa.PrivateKey
 
@@ -81,7 +82,7 @@ func (w *world) call(ctx context.Context, r script.Request) (script.Response, er
 	return script.Response{Status: status, Headers: map[string][]string{"Content-Type": {"application/json"}}, Body: string(must(json.Marshal(answer)))}, nil
 }
 
-// idToken is a good one of an issuer's, but for some claims.
+// idToken returns a valid ID token from issuer. The claims in but override the defaults.
 func idToken(key any, algorithm jose.SignatureAlgorithm, issuer string, but map[string]any) string {
 	claims := map[string]any{"iss": issuer, "sub": "1", "aud": "shop", "nonce": "n", "exp": time.Now().Add(time.Hour).Unix()}
 	maps.Copy(claims, but)
@@ -161,13 +162,13 @@ func TestIDTokens(t *testing.T) {
 			}
 			v, err := all.Redeem(t.Context(), r)
 			if said := fmt.Sprint(err); tt.want == "" && v.Subject != "1" || tt.want != "" && (v.Subject != "" || !strings.Contains(said, tt.want)) || strings.Contains(said, "s3cret") {
-				t.Errorf("%q, %v", v.Subject, err)
+				t.Errorf("Redeem returned the subject %q and the error %v", v.Subject, err)
 			}
 		})
 	}
 }
 
-// Each template finds what its provider's documentation has.
+// Each identity provider template extracts the profile from responses in that provider's documented format.
 func TestTemplates(t *testing.T) {
 	const graph, github = "https://graph.microsoft.com/v1.0/me", "https://api.github.com/user"
 	tenant, tenantTokens := realm.MicrosoftEndpoints("t1")
@@ -206,11 +207,11 @@ func TestTemplates(t *testing.T) {
 			maps.Copy(w.answers, tt.answers)
 			v, err := all.Redeem(t.Context(), r)
 			if got := fmt.Sprint(v.Profile); err != nil || got != "map["+tt.want+"]" {
-				t.Errorf("%s, %v", got, err)
+				t.Errorf("got the profile %s, %v", got, err)
 			}
 			sent := must(url.ParseQuery(w.asked[cmp.Or(r.Provider.TokenURL, r.Provider.Issuer+"/token")].Body))
 			if sent.Get("code_verifier") != "v" || sent.Get("client_secret") != "s3cret" || sent.Get("redirect_uri") != "https://login.example/return" {
-				t.Errorf("it was sent %v", sent)
+				t.Errorf("the token endpoint received %v", sent)
 			}
 		})
 	}
@@ -265,7 +266,7 @@ func TestAppleSecret(t *testing.T) {
 	var said jwt.Claims
 	err := errors.Join(secret.Claims(key.Public(), &said), said.Validate(jwt.Expected{Issuer: "T", Subject: "shop", AnyAudience: jwt.Audience{r.Provider.Issuer}}))
 	if err != nil || secret.Headers[0].KeyID != "K" {
-		t.Errorf("%+v, %v", said, err)
+		t.Errorf("the client secret has the claims %+v: %v", said, err)
 	}
 }
 
@@ -277,12 +278,13 @@ func TestAccessTokensOfOthers(t *testing.T) {
 		w.answers[r.Provider.IntrospectionURL] = map[string]any{"data": map[string]any{"app_id": app, "is_valid": true}}
 		w.answers["https://graph.facebook.com/me"] = map[string]any{"id": "1"}
 		if _, err := all.Redeem(t.Context(), r); (err == nil) != takes {
-			t.Errorf("one of %s: %v", app, err)
+			t.Errorf("access token of the application %s: got %v, want only the tokens of shop to be accepted", app, err)
 		}
 	}
 }
 
-// Those who wait for a provider are bounded in number and time, and others do not wait at all.
+// Logins that wait for an unresponsive identity provider are limited in number and duration. Logins through other
+// identity providers do not wait.
 func TestHanging(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, all := newWorld()
@@ -294,14 +296,14 @@ func TestHanging(t *testing.T) {
 		for range maxConcurrentLogins {
 			waiting.Go(func() {
 				if _, err := all.Redeem(t.Context(), hangs); err == nil || time.Since(began) != stepTimeout {
-					t.Errorf("after %v: %v", time.Since(began), err)
+					t.Errorf("Redeem returned after %v with %v, want an error after stepTimeout", time.Since(began), err)
 				}
 			})
 		}
 		synctest.Wait()
 		_, full := all.Redeem(t.Context(), hangs)
 		if _, err := all.Redeem(t.Context(), other); err != nil || full == nil || time.Since(began) != 0 {
-			t.Errorf("after %v one more: %v; at another provider: %v", time.Since(began), full, err)
+			t.Errorf("after %v: the login over the limit got %v, want an immediate error; a login at another identity provider got %v", time.Since(began), full, err)
 		}
 		waiting.Wait()
 		w.gives(office, nil)
@@ -310,7 +312,7 @@ func TestHanging(t *testing.T) {
 		time.Sleep(2 * metadataTTL)
 		w.answers[office+"/.well-known/openid-configuration"] = errors.New("away")
 		if _, err := all.Authorize(t.Context(), hangs.Authorize); err != nil {
-			t.Errorf("what its discovery has said does not hold while that is away: %v", err)
+			t.Errorf("the cached discovery document was not used while the endpoint was down: %v", err)
 		}
 	})
 }
@@ -324,7 +326,7 @@ func FuzzProfile(f *testing.F) {
 		}
 		v, _ := IdentityFromClaims(node.RedeemCredential{Authorize: node.Authorize{Provider: provider(realm.TypeApple, "")}, User: user}, claims)
 		if claims[claimEmailVerified] == false && (v.Profile[claimEmail] != nil || v.Raw[claimEmail] != nil) {
-			t.Errorf("%v", v.Profile)
+			t.Errorf("an unverified email address was not removed from the profile %v", v.Profile)
 		}
 	})
 }

@@ -33,13 +33,13 @@ func TestCheck(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			if err := tt.q.Validate(); (err == nil) != tt.ok {
-				t.Errorf("%v", err)
+				t.Errorf("unexpected result from Validate: %v", err)
 			}
 		})
 	}
 }
 
-// The life of a transaction: begun by whom it is for, decided once.
+// A transaction can be started only by the user or session that it is for, and is decided only once.
 func TestLife(t *testing.T) {
 	mine, other := session.Session{ID: session.ID{1}}, session.Session{ID: session.ID{2}}
 	mine.Principal.Username, other.Principal.Username = "Demo", "other"
@@ -76,7 +76,7 @@ func TestLife(t *testing.T) {
 		}
 	}
 	if named.RequiredUser(nil) != "demo" || named.RequiredUser(&mine) != "Demo" || open.RequiredUser(nil) != "" {
-		t.Error("the wrong user may authorise")
+		t.Error("RequiredUser returned the wrong user")
 	}
 
 	properties := map[string]string{"a": "b"}
@@ -85,20 +85,20 @@ func TestLife(t *testing.T) {
 		t.Errorf("approved: %+v, %v", approved, ok)
 	}
 	if again, ok := approved.Complete(false, nil, "b"); ok || again.Result != transaction.Approved {
-		t.Errorf("denied after that: %+v, %v", again, ok)
+		t.Errorf("denial after the approval: got %+v, %v; want it to be ignored", again, ok)
 	}
 	if again, ok := approved.Complete(true, nil, "a"); !ok || again.Properties["a"] != "b" {
 		t.Errorf("approved again by the same attempt: %+v, %v", again, ok)
 	}
 	if _, ok := approved.Complete(true, nil, "b"); ok {
-		t.Error("approved again by another attempt")
+		t.Error("another attempt could approve the transaction again")
 	}
 	if denied, ok := open.Complete(false, nil, "a"); !ok || denied.State != transaction.Completed || denied.Result != transaction.Denied {
 		t.Errorf("denied: %+v, %v", denied, ok)
 	}
 	patient := transaction.New("/alpha", transaction.Request{Tree: "Pay", Retry: true})
 	if denied, ok := patient.Complete(false, nil, "a"); !ok || denied.State == transaction.Completed || denied.Result != transaction.Unknown {
-		t.Errorf("denied, to be tried again: %+v, %v", denied, ok)
+		t.Errorf("denial with retries allowed: got %+v, %v; want the transaction to stay open", denied, ok)
 	}
 }
 
@@ -111,15 +111,15 @@ func TestIDs(t *testing.T) {
 		t.Errorf("read back as %s, %v", again, err)
 	}
 	if key := id.StoreKey(); key == [16]byte(id) {
-		t.Error("the store has the id")
+		t.Error("the store key reveals the ID")
 	}
 	for _, text := range []string{"", "x", strings.ToUpper(id.String()), id.String() + "0", "ffffffffffff-ffff-4fff-bfff-ffffffff", strings.ReplaceAll(id.String(), "-", "")} {
 		if _, err := transaction.ParseID(text); !errors.Is(err, transaction.ErrUnknown) {
-			t.Errorf("%q was read", text)
+			t.Errorf("ParseID(%q) did not return ErrUnknown", text)
 		}
 	}
 	if _, err := transaction.NewID(bytes.NewReader(nil)); err == nil {
-		t.Error("an id without randomness")
+		t.Error("NewID succeeded without random bytes")
 	}
 }
 
