@@ -19,14 +19,14 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// hashers are one for each kernel that this processor has.
+// hashers returns one Hasher for each kernel that this CPU supports.
 func hashers(tb testing.TB) map[string]*Hasher {
 	tb.Helper()
 	all := map[string]*Hasher{}
 	for _, k := range kernels() {
 		all[k.name] = newHasher(Config{Log: slog.New(slog.DiscardHandler)}, []*kernel{k})
 		if all[k.name].Kernel() != k.name {
-			tb.Fatalf("kernel %s does not prove itself", k.name)
+			tb.Fatalf("kernel %s failed its self-test", k.name)
 		}
 	}
 	for _, h := range all {
@@ -35,7 +35,7 @@ func hashers(tb testing.TB) map[string]*Hasher {
 	return all
 }
 
-// TestExamples are those of RFC 9106, section 5.
+// TestExamples checks the test vectors of RFC 9106, section 5.
 func TestExamples(t *testing.T) {
 	in := input{
 		password: bytes.Repeat([]byte{1}, 32), salt: bytes.Repeat([]byte{2}, 16),
@@ -54,7 +54,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// request is a key that somebody wants.
+// request holds the inputs of one key derivation.
 type request struct {
 	password, salt []byte
 	time, memory   uint32
@@ -62,7 +62,7 @@ type request struct {
 	keyLen         uint32
 }
 
-// compare wants every hasher to derive what golang.org/x/crypto does.
+// compare checks that every hasher derives the same keys as golang.org/x/crypto.
 func (q request) compare(t *testing.T, all map[string]*Hasher) {
 	t.Helper()
 	id := argon2.IDKey(q.password, q.salt, q.time, q.memory, q.threads, q.keyLen)
@@ -77,7 +77,7 @@ func (q request) compare(t *testing.T, all map[string]*Hasher) {
 	}
 }
 
-// TestAgainstCrypto compares keys of random parameters.
+// TestAgainstCrypto compares keys with those of golang.org/x/crypto, for random parameters.
 func TestAgainstCrypto(t *testing.T) {
 	all := hashers(t)
 	r := rand.New(rand.NewPCG(3, 4))
@@ -109,10 +109,10 @@ func FuzzAgainstCrypto(f *testing.F) {
 	all := hashers(f)
 	f.Add([]byte("password"), []byte("somesalt"), uint16(64), uint8(1), uint8(0), uint8(32))
 	f.Add([]byte{}, []byte{}, uint16(0), uint8(0), uint8(1), uint8(0))
-	f.Add([]byte("x"), []byte("y"), uint16(1036), uint8(32), uint8(0), uint8(64)) // segments longer than a list of addresses
+	f.Add([]byte("x"), []byte("y"), uint16(1036), uint8(32), uint8(0), uint8(64)) // segments that need more than one address block
 	f.Add([]byte("x"), []byte("y"), uint16(65), uint8(0), uint8(2), uint8(95))
 	f.Fuzz(func(t *testing.T, password, salt []byte, memory uint16, time, threads, keyLen uint8) {
-		if memory %= 2048; time%32 > 0 { // most are cheap
+		if memory %= 2048; time%32 > 0 { // keep most inputs cheap
 			memory %= 64
 		}
 		request{password, salt, 1 + uint32(time%3), uint32(memory), 1 + threads%4, 1 + uint32(keyLen)}.compare(t, all)
@@ -131,18 +131,18 @@ func TestParametersAreChecked(t *testing.T) {
 			"too long a key":  {time: 1, memory: 64, threads: 1, keyLen: 1<<32 - 1},
 		} {
 			if key, err := h.IDKey(t.Context(), nil, nil, q.time, q.memory, q.threads, q.keyLen); err == nil {
-				t.Errorf("%s: %s: a key of %d bytes", name, what, len(key))
+				t.Errorf("%s: %s: got a key of %d bytes, want an error", name, what, len(key))
 			}
 		}
 	}
 }
 
-// TestWrongKernel breaks the fastest kernel in several ways: each time it is found at
-// the start, the next one takes its place, and keys are right.
+// TestWrongKernel breaks the fastest kernel in several ways. Each time, the self-test at startup must detect it
+// and fall back to the next kernel, so that keys are correct.
 func TestWrongKernel(t *testing.T) {
 	have := kernels()
 	if len(have) == 0 {
-		t.Skip("this processor has no kernel")
+		t.Skip("no kernel supports this CPU")
 	}
 	good := have[0]
 	for name, wrong := range map[string]kernel{
@@ -198,8 +198,8 @@ func TestKernelsAreTurnedOff(t *testing.T) {
 	}
 }
 
-// TestAtOnce hashes at once, of several sizes, while garbage is collected and memory
-// given back.
+// TestAtOnce computes hashes of several sizes concurrently, while the garbage collector runs and idle buffers are
+// freed.
 func TestAtOnce(t *testing.T) {
 	for name, h := range hashers(t) {
 		var group sync.WaitGroup
@@ -225,8 +225,7 @@ func TestAtOnce(t *testing.T) {
 	}
 }
 
-// TestOthersHaveTheirTurn: with one processor, another goroutine runs between the
-// slices of a hash.
+// TestOthersHaveTheirTurn checks that with GOMAXPROCS=1, another goroutine runs between the slices of a hash.
 func TestOthersHaveTheirTurn(t *testing.T) {
 	all := hashers(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
@@ -246,7 +245,7 @@ func TestOthersHaveTheirTurn(t *testing.T) {
 			t.Error(err)
 		}
 		if n := turns.Load() - before; n < 2*slicesPerPass-1 {
-			t.Errorf("%s: %d turns while two passes are made", name, n)
+			t.Errorf("%s: the other goroutine ran only %d times during two passes", name, n)
 		}
 	}
 	stop()
@@ -265,17 +264,17 @@ func TestContextEndsTheWait(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(gone)
 	if _, err := h.IDKey(ctx, []byte("password"), []byte("somesalt"), 1, 64, 1, 32); !errors.Is(err, gone) {
-		t.Errorf("with all cores taken: %v", err)
+		t.Errorf("with all slots in use: got %v, want the context's cause", err)
 	}
 	h.memory.releaseSlot()
-	for range 20 { // nobody has to wait
+	for range 20 { // a canceled context does not matter if there is no wait
 		if _, err := h.IDKey(ctx, []byte("password"), []byte("somesalt"), 1, 64, 1, 32); err != nil {
-			t.Fatalf("with a core that is free: %v", err)
+			t.Fatalf("with a free slot: got %v, want no error", err)
 		}
 	}
 }
 
-// BenchmarkHash derives keys with the parameters of new passwords, one after the other.
+// BenchmarkHash derives keys sequentially, with the parameters that new passwords get.
 func BenchmarkHash(b *testing.B) {
 	for name, h := range hashers(b) {
 		b.Run(name, func(b *testing.B) {

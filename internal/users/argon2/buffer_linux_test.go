@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestMemoryLimit: what pieces take the heap may not have, until they are given back.
-// It keeps something, however many they are.
+// TestMemoryLimit checks that buffers are subtracted from the Go memory limit until they are freed, and that the
+// limit stays positive however large they are.
 func TestMemoryLimit(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	t.Cleanup(func() { debug.SetMemoryLimit(before) })
@@ -21,17 +21,17 @@ func TestMemoryLimit(t *testing.T) {
 		m := newBufferPool(2)
 		one := take(t, m, size/blockSize)
 		if got := debug.SetMemoryLimit(-1); got != tt.one {
-			t.Errorf("of %d the heap may have %d beside a piece, want %d", tt.limit, got, tt.one)
+			t.Errorf("from an initial limit of %d, one buffer leaves %d, want %d", tt.limit, got, tt.one)
 		}
 		two := take(t, m, size/blockSize)
 		if got := debug.SetMemoryLimit(-1); got != tt.two {
-			t.Errorf("of %d the heap may have %d beside two pieces, want %d", tt.limit, got, tt.two)
+			t.Errorf("from an initial limit of %d, two buffers leave %d, want %d", tt.limit, got, tt.two)
 		}
 		m.put(one)
 		m.put(two)
 		m.close()
 		if got := debug.SetMemoryLimit(-1); got != tt.limit {
-			t.Errorf("of %d the heap may have %d in the end", tt.limit, got)
+			t.Errorf("the initial limit %d was not restored: got %d", tt.limit, got)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// What golang.org/x/crypto makes a block with, and XORs one into a block with.
+// processBlock and processBlockXOR are the compression functions of golang.org/x/crypto.
 
 //go:linkname processBlock golang.org/x/crypto/argon2.processBlock
 func processBlock(out, in1, in2 *block)
@@ -16,7 +16,7 @@ func processBlock(out, in1, in2 *block)
 //go:linkname processBlockXOR golang.org/x/crypto/argon2.processBlockXOR
 func processBlockXOR(out, in1, in2 *block)
 
-// inPlace is a block with its words in the order of kernels.
+// inPlace returns a copy of b with its words in the order that the kernels use.
 func inPlace(b *block) (out block) {
 	for word := range uint32(blockWords) {
 		out[wordIndex(word)] = b[word]
@@ -24,7 +24,7 @@ func inPlace(b *block) (out block) {
 	return out
 }
 
-// TestBlocks compares blocks of random ones with those of golang.org/x/crypto.
+// TestBlocks compares each kernel with golang.org/x/crypto on random blocks.
 func TestBlocks(t *testing.T) {
 	for _, k := range kernels() {
 		t.Run(k.name, func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestBlocks(t *testing.T) {
 					q := inPlace(&ref)
 					k.fill(&got, &p, &q, &q, true)
 					processBlockXOR(&want, &prev, &ref)
-				case 2: // out is also what is referred to
+				case 2: // out is also the reference block
 					k.fill(&got, &p, &got, &got, false)
 					processBlock(&want, &prev, &want)
 				}
@@ -60,7 +60,7 @@ func TestBlocks(t *testing.T) {
 	}
 }
 
-// BenchmarkBlock makes blocks of ones that the first cache has.
+// BenchmarkBlock measures the compression of blocks that are in the L1 cache.
 func BenchmarkBlock(b *testing.B) {
 	for _, k := range kernels() {
 		b.Run(k.name, func(b *testing.B) {

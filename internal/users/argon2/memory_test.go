@@ -25,8 +25,8 @@ func take(t *testing.T, m *bufferPool, blocks int) *buffer {
 	return p
 }
 
-// TestMemoryIsKept for the next hash, the piece used last before others, and given back
-// when no hash has used it for a while.
+// TestMemoryIsKept checks that buffers are reused, the most recently used one first, and are freed after they have
+// been idle for a while.
 func TestMemoryIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newBufferPool(2)
@@ -37,18 +37,18 @@ func TestMemoryIsKept(t *testing.T) {
 			time.Sleep(bufferIdleTimeout / 2)
 			p := take(t, m, 32)
 			if p != second {
-				t.Error("another piece than the last one")
+				t.Error("the pool did not return the most recently used buffer")
 			}
 			m.put(p)
 		}
 		synctest.Wait()
 		if n := m.pieces(); n != 1 {
-			t.Errorf("%d pieces are kept while one is used", n)
+			t.Errorf("the pool has %d buffers, want only the one that is being reused", n)
 		}
 		time.Sleep(bufferIdleTimeout)
 		synctest.Wait()
 		if n := m.pieces(); n != 0 {
-			t.Errorf("%d pieces are kept while none is used", n)
+			t.Errorf("the pool has %d buffers after the idle timeout, want 0", n)
 		}
 	})
 }
@@ -57,13 +57,13 @@ func TestLargeMemoryIsNotKept(t *testing.T) {
 	m := newBufferPool(1)
 	defer m.close()
 	m.put(take(t, m, 64))
-	m.put(take(t, m, maxPooledBlocks)) // in place of the small one
+	m.put(take(t, m, maxPooledBlocks)) // replaces the small buffer
 	if n := m.pieces(); n != 1 {
-		t.Errorf("%d pieces, want 1", n)
+		t.Errorf("the pool has %d buffers, want 1", n)
 	}
 	m.put(take(t, m, maxPooledBlocks+1))
 	if n := m.pieces(); n != 0 {
-		t.Errorf("%d pieces, want none", n)
+		t.Errorf("the pool has %d buffers, want 0", n)
 	}
 }
 
@@ -74,6 +74,6 @@ func TestClosedMemoryIsGivenBack(t *testing.T) {
 	m.close()
 	m.put(used)
 	if n := m.pieces(); n != 0 {
-		t.Errorf("%d pieces are kept", n)
+		t.Errorf("the closed pool has %d buffers, want 0", n)
 	}
 }

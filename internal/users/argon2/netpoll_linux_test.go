@@ -8,13 +8,13 @@ import (
 	"testing"
 )
 
-// TestNetworkHasItsTurn: with one processor, two goroutines that wait for each other's
-// bytes go on between the slices of a hash.
+// TestNetworkHasItsTurn checks that with GOMAXPROCS=1, two goroutines that exchange bytes over pipes make progress
+// between the slices of a hash.
 func TestNetworkHasItsTurn(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	var rounds atomic.Int64
 	var both sync.WaitGroup
-	var ends [2][2]*os.File // where each reads and writes
+	var ends [2][2]*os.File // each goroutine's read end and write end
 	for i := range ends {
 		r, w, err := os.Pipe()
 		if err != nil {
@@ -24,7 +24,7 @@ func TestNetworkHasItsTurn(t *testing.T) {
 	}
 	for _, end := range ends {
 		both.Go(func() {
-			defer end[1].Close() // which ends the other one
+			defer end[1].Close() // this stops the other goroutine
 			for b := make([]byte, 1); ; rounds.Add(1) {
 				if _, err := end[0].Read(b); err != nil {
 					return

@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// What others store beside ours survives a change, also what cannot be read.
+// Storing a device preserves unknown fields and other devices, even devices that cannot be parsed.
 func TestPutKeepsOthers(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	who := identity.Identity{Name: "demo", Attributes: map[string][]string{
@@ -28,7 +28,7 @@ func TestPutKeepsOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !change.Matches(who) {
-			t.Fatalf("the change %+v does not hold", change)
+			t.Fatalf("the change %+v does not match the user", change)
 		}
 		who = identity.Apply(who, change)
 	}
@@ -51,16 +51,16 @@ func TestRecoveryCodes(t *testing.T) {
 	}{
 		{codes[3][1:], "a", false, false},
 		{typed, "a", true, true},
-		{codes[3], "a", true, false}, // the step is run again
+		{codes[3], "a", true, false}, // a repeated step
 		{codes[3], "b", false, false},
 		{codes[4], "a", true, true},
 		{d.RecoveryCodes[5], "a", false, false},
 	} {
 		if used, changed := d.UseRecoveryCode(c.code, c.attempt); used != c.used || changed != c.changed {
-			t.Errorf("%s by %s: used %v, changed %v", c.code, c.attempt, used, changed)
+			t.Errorf("code %s, attempt %s: got used=%v, changed=%v", c.code, c.attempt, used, changed)
 		}
 	}
 	if text := strings.Join(d.RecoveryCodes, " "); slices.ContainsFunc(codes, func(code string) bool { return strings.Contains(text, code) }) {
-		t.Error("a code is stored as it is")
+		t.Error("a recovery code is stored in plain text")
 	}
 }

@@ -11,12 +11,12 @@ import (
 	"sojourn/internal/users/factor"
 )
 
-// secretOf is the secret of the standards' examples: digits, in so many bytes.
+// secretOf returns the secret of the RFCs' test vectors: ASCII digits, repeated to size bytes.
 func secretOf(size int) factor.Secret {
 	return factor.Secret(hex.EncodeToString([]byte(strings.Repeat("1234567890", 7)[:size])))
 }
 
-// The codes of RFC 4226, appendix D.
+// TestCountedCodes checks the HOTP test vectors of RFC 4226, appendix D.
 func TestCountedCodes(t *testing.T) {
 	d := factor.Device{UUID: "1", Generator: factor.Generator{Secret: secretOf(20)}}
 	for i, code := range strings.Fields("755224 287082 359152 969429 338314 254676 287922 162583 399871 520489") {
@@ -27,7 +27,7 @@ func TestCountedCodes(t *testing.T) {
 	}
 }
 
-// The codes of RFC 6238, appendix B.
+// TestTimedCodes checks the TOTP test vectors of RFC 6238, appendix B.
 func TestTimedCodes(t *testing.T) {
 	for at, codes := range map[int64]string{
 		59:          "94287082 46119246 90693936",
@@ -41,14 +41,14 @@ func TestTimedCodes(t *testing.T) {
 			rule := factor.OTPPolicy{Hash: []factor.Hash{factor.SHA1, factor.SHA256, factor.SHA512}[i], Period: 30}
 			d := factor.Device{Generator: factor.Generator{Secret: secretOf([]int{20, 32, 64}[i])}}
 			if used, _ := d.UseCode(code, "a", rule, time.Unix(at, 0)); !used {
-				t.Errorf("%s at %d is refused", code, at)
+				t.Errorf("the code %s was rejected at the time %d", code, at)
 			}
 		}
 	}
 }
 
-// Each case is a device, and what becomes of a code that its app shows at 1111111111 or for
-// the counter 3.
+// Each case submits a code to a device in a given state, and checks the device's new state. The codes are those
+// for the time 1111111111 and for the counter 3.
 func TestCodesThatAreTaken(t *testing.T) {
 	const timed, counted, now = "050471", "969429", 1111111111
 	timing := factor.OTPPolicy{Period: 30, WindowSteps: 2, MaxDrift: 5}
@@ -57,7 +57,7 @@ func TestCodesThatAreTaken(t *testing.T) {
 		rule factor.OTPPolicy
 		at   int64
 		is   factor.Generator
-		want factor.Generator // zero: refused
+		want factor.Generator // zero if the code must be rejected
 	}{
 		"just now":               {timed, timing, now, factor.Generator{}, factor.Generator{LastLogin: 1111111110}},
 		"typed with a space":     {"050 471", timing, now, factor.Generator{}, factor.Generator{LastLogin: 1111111110}},
@@ -87,18 +87,18 @@ func TestCodesThatAreTaken(t *testing.T) {
 		if c.want == (factor.Generator{}) {
 			c.want = c.is
 			if used || changed || d.RecoveryCodes != nil {
-				t.Errorf("%s: it was taken", name)
+				t.Errorf("%s: the code was accepted or changed the device, want a rejection", name)
 			}
 		} else if !used || !changed {
-			t.Errorf("%s: it was refused", name)
+			t.Errorf("%s: the code was rejected", name)
 		}
 		if c.want.Secret = d.Secret; d.Generator != c.want {
-			t.Errorf("%s: stands at %+v, want %+v", name, d.Generator, c.want)
+			t.Errorf("%s: the device's state is %+v, want %+v", name, d.Generator, c.want)
 		}
 	}
 }
 
-// A step that is run again finds its own login, and nobody else does.
+// A used code is accepted again only for the same attempt, that is, when its step is repeated.
 func TestACodeIsUsedOnce(t *testing.T) {
 	rule, now := factor.OTPPolicy{HOTP: true, LookAhead: 9}, time.Unix(1, 0)
 	d := factor.Device{UUID: "1", Generator: factor.Generator{Secret: secretOf(20)}}
@@ -116,15 +116,15 @@ func TestACodeIsUsedOnce(t *testing.T) {
 		{"755224", "a", false, false},
 	} {
 		if used, changed := d.UseCode(c.code, c.attempt, rule, now); used != c.used || changed != c.changed {
-			t.Errorf("%s by %s: used %v, changed %v", c.code, c.attempt, used, changed)
+			t.Errorf("code %s, attempt %s: got used=%v, changed=%v", c.code, c.attempt, used, changed)
 		}
 	}
 	if len(d.RecoveryCodes) != 11 {
-		t.Errorf("beside 10 recovery codes and a receipt there are %q", d.RecoveryCodes)
+		t.Errorf("got %q, want 10 recovery codes and the record of the last used code", d.RecoveryCodes)
 	}
 }
 
-// A device as an AM has written it, in clear, gives codes, and keeps all that was there.
+// An unencrypted device profile that PingAM wrote accepts its codes, and keeps its fields when it is stored again.
 func TestDevicesOfAM(t *testing.T) {
 	const written = `{"uuid":"7f3c","recoveryCodes":["q7Rt-2bXk9w","4d1f0c77aa"],"sharedSecret":"31323334353637383930 31323334353637383930",` +
 		`"deviceName":"OATH Device","lastLogin":0,"counter":3,"checksumDigit":false,"truncationOffset":0,"clockDriftSeconds":0}`
@@ -133,7 +133,7 @@ func TestDevicesOfAM(t *testing.T) {
 		t.Fatal(err)
 	}
 	if used, _ := d.UseCode("969429", "a", factor.OTPPolicy{HOTP: true}, time.Unix(1, 0)); !used {
-		t.Error("its code is refused")
+		t.Error("the device's code was rejected")
 	}
 	for i, c := range []struct {
 		code string
@@ -157,6 +157,6 @@ func TestDevicesOfAM(t *testing.T) {
 		}
 	}
 	if printed := fmt.Sprintf("%v %+v %#v", d, d, d); strings.Contains(printed, "3132") {
-		t.Errorf("the secret is printed: %s", printed)
+		t.Errorf("formatting the device reveals the secret: %s", printed)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// What is no profile stays, and so does what others keep in one.
+// Replacing device profiles preserves values that are not profiles, and unknown fields within a profile.
 func TestPutProfiles(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	const plain, other = `{"identifier":"a","lastSelectedDate":1799999999123,"later":{"n":[1]}}`, `{"identifier":"b"}`
@@ -27,7 +27,7 @@ func TestPutProfiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if matched, ok := change.(identity.CompareAndSet); !ok || !matched.Matches(who) {
-		t.Fatalf("the change %+v does not hold", change)
+		t.Fatalf("the change %+v does not match the user", change)
 	}
 	who = identity.Apply(who, change)
 	want := []string{"sealed", `{"alias":"nobody's"}`, `{"alias":"Phone","identifier":"a","lastSelectedDate":1799999999123,"later":{"n":[1]}}`}
@@ -35,6 +35,6 @@ func TestPutProfiles(t *testing.T) {
 		t.Errorf("stored\n%s, want\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	if change.(identity.CompareAndSet).Matches(who) {
-		t.Error("it holds for a user who has changed")
+		t.Error("the change still matches after the user has changed")
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/users/factor/phonetest"
 )
 
-// asked is a message that waits for a phone.
+// asked returns a pending push message and the phone that it is for.
 func asked(tb testing.TB, challenge string) (factor.PushMessage, phonetest.Phone) {
 	tb.Helper()
 	phone := phonetest.Phone{Mechanism: "m", Secret: []byte(strings.Repeat("p", 32))}
@@ -40,7 +40,7 @@ func TestPushAnswers(t *testing.T) {
 	for name, tt := range map[string]struct {
 		tokens   []string
 		at       int64
-		want     error // of the last
+		want     error // the error for the last token
 		approved bool
 	}{
 		"yes, and again":           {tokens: []string{yes, yes}, approved: true},
@@ -69,11 +69,11 @@ func TestMoved(t *testing.T) {
 	m, phone := asked(t, "one")
 	says := map[string]any{"deviceId": "new"}
 	if _, moved, err := factor.VerifyPushRefresh([]factor.Device{m.Device}, "m", phone.Sign(says)); err != nil || moved.ExtraField(factor.FieldPushAddress) != "new" {
-		t.Errorf("%+v, %v", moved, err)
+		t.Errorf("got the device %+v, %v; want the new push address", moved, err)
 	}
 	phone.Secret = []byte(strings.Repeat("q", 32))
 	if _, _, err := factor.VerifyPushRefresh([]factor.Device{m.Device}, "m", phone.Sign(says)); !errors.Is(err, factor.ErrNoPendingPush) {
-		t.Errorf("by another phone: %v", err)
+		t.Errorf("signed by another phone: got %v, want ErrNoPendingPush", err)
 	}
 }
 
@@ -82,7 +82,7 @@ func FuzzPushAnswer(f *testing.F) {
 	f.Add(phone.Sign(map[string]any{"response": "a", "challengeResponse": 42}))
 	f.Fuzz(func(t *testing.T, token string) {
 		if now, _ := m.ApplyResponse(token, time.Unix(0, 0)); now.ResponseHash != "" {
-			t.Errorf("%q counts", token)
+			t.Errorf("the token %q was accepted as a response", token)
 		}
 	})
 }

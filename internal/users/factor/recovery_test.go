@@ -62,14 +62,14 @@ func TestReplaceRecoveryCodes(t *testing.T) {
 	before := slices.Clone(who.Attributes[string(factor.OATH)])
 	codes, attributes, err := factor.ReplaceRecoveryCodes(who, rand.Reader)
 	if err != nil || len(codes) != 10 || len(attributes) != 3 || !slices.Equal(who.Attributes[string(factor.OATH)], before) {
-		t.Fatalf("%d codes in %d attributes, %v; or the given account was changed", len(codes), len(attributes), err)
+		t.Fatalf("got %d codes in %d attributes, %v; want 10 in 3, and the input account unchanged", len(codes), len(attributes), err)
 	}
 	who = identity.Apply(who, identity.SetAttributes{Attributes: attributes})
 	if stored := who.Attributes[string(factor.WebAuthn)]; len(stored) != 2 || stored[0] != "encrypted" || strings.Contains(stored[1], codes[0]) {
 		t.Errorf("stored is %q", stored)
 	}
 	if valid, _ := useCode(t, &who, codes[0], "first"); !valid {
-		t.Error("a new code is refused")
+		t.Error("a new code was rejected")
 	}
 	for kind, own := range old {
 		alone := identity.Identity{Attributes: map[string][]string{string(kind): who.Attributes[string(kind)]}}
@@ -80,6 +80,6 @@ func TestReplaceRecoveryCodes(t *testing.T) {
 		}
 	}
 	if _, _, err := factor.ReplaceRecoveryCodes(who, strings.NewReader("short")); err == nil {
-		t.Error("codes were drawn without enough random bytes")
+		t.Error("codes were generated without enough random bytes")
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// TestMeant: a reference is to the account that it was made for, and one of the first
-// release, which has no id, to whichever was there at the time.
+// TestMeant checks that an account reference matches only the account that it was created for. A reference from
+// the first release has no ID, and matches the account that existed at the reference's time.
 func TestMeant(t *testing.T) {
 	noon := time.Date(2026, 12, 19, 12, 0, 0, 0, time.UTC)
 	made := func(seed byte, at time.Time) identity.Identity {
@@ -38,13 +38,13 @@ func TestMeant(t *testing.T) {
 		"one of long ago, imported over":      {first.InheritID(old), "", noon.Add(-time.Hour), true},
 	} {
 		if got := tc.of.MatchesAccountRef(tc.account, tc.at); got != tc.want {
-			t.Errorf("%s: %t", name, got)
+			t.Errorf("%s: MatchesAccountRef returned %t, want the opposite", name, got)
 		}
 	}
 	if again, err := first.WithNewID(nil, noon); err != nil || again.AccountID() != first.AccountID() {
-		t.Errorf("made twice it is %q, %v", again.AccountID(), err)
+		t.Errorf("a second WithNewID returned the ID %q, %v; want the existing ID", again.AccountID(), err)
 	}
 	if len(first.Attributes) != 2 || first.Profile() != nil {
-		t.Errorf("shown: %v", first.Profile())
+		t.Errorf("want two internal attributes and an empty profile, got the profile %v", first.Profile())
 	}
 }

@@ -101,27 +101,27 @@ func TestLocked(t *testing.T) {
 func TestStatusAndFailures(t *testing.T) {
 	locked := failAt(Identity{}, realm.Lockout{Failures: 1, Duration: time.Hour}, 0)
 	if got := Apply(locked, SetStatus{Active}); got.Locked(noon()) || got.Failures != (Failures{}) {
-		t.Errorf("activating keeps the lock: %+v", got)
+		t.Errorf("activating the account did not clear the lock: %+v", got)
 	}
 	if got := Apply(locked, SetStatus{Inactive}); got.Failures != (Failures{}) || got.Status != Inactive {
-		t.Errorf("inactivating keeps the lock: %+v", got)
+		t.Errorf("disabling the account did not clear the lock: %+v", got)
 	}
 	if got := Apply(locked, ClearFailures{}); got.Failures != (Failures{}) {
-		t.Errorf("clearing: %+v", got)
+		t.Errorf("ClearFailures did not clear the lock: %+v", got)
 	}
 	inactive := Identity{Status: Inactive}
 	if got := Apply(inactive, ClearFailures{}); got.Status != Inactive {
-		t.Errorf("clearing failures activates")
+		t.Errorf("ClearFailures activated a disabled account")
 	}
 }
 
-// An account that wrong passwords have made inactive is told from one that somebody has disabled,
-// whatever was counted before, also by what members store that know nothing of the difference.
+// LockedOut distinguishes an account that wrong passwords have deactivated from one that was disabled on purpose,
+// whatever failures were counted before. This also applies to accounts that an earlier release has disabled.
 func TestLockedOut(t *testing.T) {
 	endless := realm.Lockout{Failures: 3, Window: time.Hour}
 	timed := endless
 	timed.Duration = time.Minute
-	older := func(i Identity) Identity { // disables as earlier releases do
+	older := func(i Identity) Identity { // disables the account as earlier releases do, without clearing the failures
 		i.Status = Inactive
 		return i
 	}
@@ -139,25 +139,25 @@ func TestLockedOut(t *testing.T) {
 		"locked, and then disabled":           {Apply(failAt(Identity{}, endless, 0, 1, 2), SetStatus{Inactive}), false},
 	} {
 		if got := tc.who.LockedOut(endless); got != tc.want {
-			t.Errorf("%s: %t, of %+v", name, got, tc.who.Failures)
+			t.Errorf("%s: LockedOut returned %t for the failures %+v", name, got, tc.who.Failures)
 		}
 	}
 	if failAt(Identity{}, endless, 0, 1, 2).LockedOut(realm.Lockout{}) {
-		t.Error("locked out where nothing locks")
+		t.Error("LockedOut is true under a policy without lockout")
 	}
 }
 
 func TestReplaceHashKeepsANewerPassword(t *testing.T) {
 	if got := Apply(Identity{Hash: "old"}, ReplaceHash{From: "old", To: "new"}); got.Hash != "new" {
-		t.Errorf("hash %q", string(got.Hash))
+		t.Errorf("got the hash %q, want the new one", string(got.Hash))
 	}
 	if got := Apply(Identity{Hash: "changed meanwhile"}, ReplaceHash{From: "old", To: "new"}); got.Hash != "changed meanwhile" {
-		t.Errorf("hash %q", string(got.Hash))
+		t.Errorf("got the hash %q, want the concurrently changed one", string(got.Hash))
 	}
 }
 
-// TestChangesShareNothing applies random changes and wants that what was there
-// before is untouched, and that every change equals a naive model on fields.
+// TestChangesShareNothing applies random changes, and checks that the original Identity is not modified and that
+// the result matches a simple model.
 func TestChangesShareNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before := Identity{
@@ -190,15 +190,15 @@ func TestChangesShareNothing(t *testing.T) {
 			}
 		}
 		if now.LoginCount != logins || !maps.Equal(now.Retries, counters) || !maps.EqualFunc(now.Attributes, model, slices.Equal) {
-			t.Fatalf("now %+v, model %d %v %v", now, logins, counters, model)
+			t.Fatalf("got %+v, want the model's %d %v %v", now, logins, counters, model)
 		}
 		if !reflect.DeepEqual(before.Attributes, attributes) || !maps.Equal(before.Retries, retries) {
-			t.Fatalf("the value before changed: %+v", before)
+			t.Fatalf("the original Identity was modified: %+v", before)
 		}
 	})
 }
 
-// TestLockedAccountsAreNotCounted: a lock does not grow by what it refuses.
+// TestLockedAccountsAreNotCounted checks that failures on a locked account do not extend the lock.
 func TestLockedAccountsAreNotCounted(t *testing.T) {
 	at := time.Unix(1000, 0)
 	count := CountFailure{At: at, Policy: realm.Lockout{Failures: 2, Duration: time.Minute, Multiplier: 2}}

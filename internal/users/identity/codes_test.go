@@ -27,7 +27,7 @@ func TestCodePolicy(t *testing.T) {
 	}
 }
 
-// settleWrong reports a wrong guess as this release does: it counts at once.
+// settleWrong reports a wrong guess as this release does: the failure is counted immediately.
 func (g *guesser) settleWrong(s *store, p realm.Lockout, run uint64) SettlePermit {
 	c := SettlePermit{Journey: g.journey, CheckID: run, Outcome: Wrong, Count: &CountFailure{At: noon(), Policy: p}}
 	s.update(Once{Key: g.key, Change: c})
@@ -40,31 +40,32 @@ func TestSettleCountsAWrongGuessOnce(t *testing.T) {
 	g.reserve(s, policy, 1, noon())
 	for range 2 {
 		if c := g.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || s.now.Permits != nil || !c.WasCounted(s.now) {
-			t.Errorf("stored is %+v", s.now)
+			t.Errorf("stored %+v, want one counted failure and no permits", s.now)
 		}
 	}
 	if p := g.reserve(s, policy, 2, noon()); p != KnownWrong {
-		t.Errorf("the same guess again has the permission %d", p)
+		t.Errorf("repeating the guess got the result %d, want KnownWrong", p)
 	}
 }
 
-// A guess whose permit has expired still counts, and does not return the permit of a later check.
+// A guess whose permit has expired still counts, and does not release the permit of a later check.
 func TestSettleAfterThePermitExpired(t *testing.T) {
 	s, policy := newStore(), realm.Lockout{Enabled: true, Failures: 3}
 	slow, next := guesser{journey: Digest{1}, key: Digest{1}}, guesser{journey: Digest{1}, key: Digest{2}, attempt: Attempt{Step: 2}}
 	slow.reserve(s, policy, 1, noon().Add(-2*PermitTTL))
 	next.reserve(s, policy, 2, noon())
 	if slow.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || len(s.now.Permits) != 1 || s.now.Permits[0].CheckID != 2 {
-		t.Errorf("stored is %+v", s.now)
+		t.Errorf("stored %+v, want one failure and the later check's permit", s.now)
 	}
 }
 
-// A leader of release 0.3.0 ignores Count. Counted must show that, so that the guess is counted another way.
+// A Raft leader of release 0.3.0 ignores Count. WasCounted must then return false, so that the caller counts the
+// guess another way.
 func TestSettleAtAnOlderLeader(t *testing.T) {
 	s, g := newStore(), guesser{journey: Digest{1}, key: Digest{1}}
 	g.reserve(s, realm.Lockout{Enabled: true, Failures: 3}, 1, noon())
 	if g.settle(s, 1, Wrong); (SettlePermit{Journey: g.journey}).WasCounted(s.now) {
-		t.Errorf("it counts as counted: %+v", s.now)
+		t.Errorf("WasCounted is true although no failure was counted: %+v", s.now)
 	}
 }
 
@@ -96,7 +97,7 @@ func TestEachWrongGuessCounts(t *testing.T) {
 			move(1)
 		}
 		if checks != policy.Failures || !s.now.Locked(noon()) || s.now.Permits != nil {
-			rt.Fatalf("%d checks with a limit of %d; stored is %+v", checks, policy.Failures, s.now)
+			rt.Fatalf("got %d checks with a limit of %d; stored %+v", checks, policy.Failures, s.now)
 		}
 	})
 }

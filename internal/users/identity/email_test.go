@@ -46,8 +46,8 @@ func TestEmailOwner(t *testing.T) {
 	}
 }
 
-// Whatever writes the rule accepts, a verified address resolves to its account: no other account has
-// it verified or as a name.
+// After any sequence of writes that CheckEmailClaim accepts, a verified email address belongs to one account: no
+// other account has it as a verified address or as its username.
 func TestAcceptedClaimsKeepAddressesUnique(t *testing.T) {
 	values := []string{"a@x", "A@x", "b@x", "c@x", "ann", "bob"}
 	rapid.Check(t, func(t *rapid.T) {

@@ -81,7 +81,7 @@ func TestProvidersGrantAndWithdrawOnlyTheirOwnGroups(t *testing.T) {
 			}
 			granted, _ := identity.GrantGroups(latest[provider], nil, roles)
 			if again := user.SyncProviderGroups(provider, granted); again != nil {
-				t.Fatalf("the same login again writes %v", again)
+				t.Fatalf("repeating the same login writes %v, want no change", again)
 			}
 		}
 	})

@@ -68,7 +68,7 @@ func TestKey(t *testing.T) {
 		})
 	}
 	if Key("anna") == Key("änna") {
-		t.Fatal("an accent makes another name")
+		t.Fatal("names that differ by an accent have the same key")
 	}
 }
 

@@ -14,7 +14,7 @@ func TestNewPasswords(t *testing.T) {
 		password Secret
 		user     string
 		rules    realm.PasswordPolicy
-		want     string // is in the error, empty for none
+		want     string // a substring of the error, or empty for no error
 	}{
 		"a sentence":                      {"Correct horse, 7 of them", "ann", rules, ""},
 		"eight letters of two bytes":      {"äöüäöüäö", "ann", rules, ""},
@@ -42,24 +42,24 @@ func TestNewPasswords(t *testing.T) {
 				return
 			}
 			if !errors.Is(err, ErrPassword) || !strings.Contains(err.Error(), tt.want) {
-				t.Errorf("%v, want %q", err, tt.want)
+				t.Errorf("got %v, want %q", err, tt.want)
 			}
 			if tt.password != "" && tt.password != "a" && strings.Contains(strings.ToLower(err.Error()), strings.ToLower(string(tt.password))) {
-				t.Errorf("it repeats the password: %v", err)
+				t.Errorf("the error contains the password: %v", err)
 			}
 		})
 	}
 }
 
-// The list is looked up by lines in small letters.
+// The lookup requires the list to have one lowercase password per line, and a newline at both ends.
 func TestCommonPasswords(t *testing.T) {
 	lines := strings.Split(strings.Trim(commonPasswords, "\n"), "\n")
 	if len(lines) < 3500 || commonPasswords[0] != '\n' || commonPasswords[len(commonPasswords)-1] != '\n' {
-		t.Errorf("%d lines", len(lines))
+		t.Errorf("the list has %d lines, want at least 3500 and a newline at both ends", len(lines))
 	}
 	for _, line := range lines {
 		if line == "" || line != strings.ToLower(strings.TrimSpace(line)) {
-			t.Errorf("%q", line)
+			t.Errorf("the line %q is empty, or is not lowercase and trimmed", line)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// store is the obvious one: it makes changes one after the other and remembers
-// what Once asks it to.
+// store is a minimal model of the user store. It applies changes in order, and records the result of each Once
+// change for replays.
 type store struct {
 	now  Identity
 	made map[Digest][]byte
@@ -34,12 +34,12 @@ func (s *store) update(c Change) Identity {
 	return s.now
 }
 
-// guesser is a journey with one guess, which any number of attempts may check.
+// guesser is a login with one password guess, which may be checked any number of times.
 type guesser struct {
 	journey, key Digest
 	attempt      Attempt
 	right        bool
-	runs         []uint64 // granted attempts whose verdict the store has not heard
+	runs         []uint64 // the IDs of granted checks that are not settled yet
 	ended        bool
 }
 
@@ -59,9 +59,8 @@ func (g *guesser) fail(s *store, p realm.Lockout, at time.Time) {
 	g.ended = true
 }
 
-// Whatever is run twice, lost, or never heard of again: wrong passwords are
-// checked no more often than the limit says, and what is counted and what is
-// held never come to more.
+// Even if checks are repeated and their verdicts are lost or late, wrong passwords are checked no more often than
+// the limit allows. Counted failures and held permits together never exceed the limit.
 func TestChecksNeverExceedTheLimit(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		policy := realm.Lockout{Enabled: true, Failures: rapid.IntRange(1, 5).Draw(rt, "limit"), Window: time.Hour}
@@ -94,11 +93,11 @@ func TestChecksNeverExceedTheLimit(t *testing.T) {
 				n := rapid.IntRange(0, len(g.runs)-1).Draw(rt, "run")
 				g.settle(s, g.runs[n], Wrong)
 				g.runs = append(g.runs[:n:n], g.runs[n+1:]...)
-			case what == 4 && len(g.runs) > 0: // its verdict is lost, or late
+			case what == 4 && len(g.runs) > 0: // the verdict is lost or late
 				g.fail(s, policy, at)
 			}
 			if held := s.now.Failures.Count + countChecks(s.now.Permits); s.now.Failures.Until.IsZero() && held > policy.Failures {
-				rt.Fatalf("%d held of %d: %+v", held, policy.Failures, s.now)
+				rt.Fatalf("failures and permits add up to %d with a limit of %d: %+v", held, policy.Failures, s.now)
 			}
 		}
 		if checked > policy.Failures {
@@ -107,7 +106,7 @@ func TestChecksNeverExceedTheLimit(t *testing.T) {
 	})
 }
 
-// Right passwords all pass, in whatever order they come, and leave nothing.
+// Correct passwords all get a permit eventually, in any order, and leave no state behind.
 func TestRightPasswordsAllPass(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		policy := realm.Lockout{Enabled: true, Failures: rapid.IntRange(1, 4).Draw(rt, "limit")}
@@ -127,7 +126,7 @@ func TestRightPasswordsAllPass(t *testing.T) {
 					checking = append(checking, g)
 					waiting = append(waiting[:n:n], waiting[n+1:]...)
 				case p != PermitsExhausted || len(checking) < policy.Failures:
-					rt.Fatalf("%v with %d of %d permits taken", p, len(checking), policy.Failures)
+					rt.Fatalf("got the result %v with %d of %d permits in use", p, len(checking), policy.Failures)
 				}
 				continue
 			}
@@ -147,7 +146,7 @@ func TestPermits(t *testing.T) {
 	expect := func(t *testing.T, got, want ReserveResult) {
 		t.Helper()
 		if got != want {
-			t.Fatalf("permission %d, want %d", got, want)
+			t.Fatalf("got the reserve result %d, want %d", got, want)
 		}
 	}
 	t.Run("a journey keeps its permit for its next guess", func(t *testing.T) {
@@ -179,7 +178,7 @@ func TestPermits(t *testing.T) {
 		expect(t, same.reserve(s, policy, 2, noon()), PermitGranted)
 		same.settle(s, 2, Wrong)
 		if countChecks(s.now.Permits) != 1 {
-			t.Errorf("two checks of the same answers: %+v", s.now.Permits)
+			t.Errorf("the same answers hold more than one check: %+v", s.now.Permits)
 		}
 		beside := &guesser{journey: one.journey, key: Digest{1, 3}, attempt: Attempt{Answers: Digest{1}}}
 		expect(t, beside.reserve(s, policy, 3, noon()), PermitGranted)
@@ -290,18 +289,18 @@ func TestPermits(t *testing.T) {
 	})
 }
 
-// A limit that is lowered below what was counted lets the next guess lock the account, and
-// holds nobody up.
+// If the limit is lowered below the current failure count, the next guess still gets a permit instead of waiting.
+// If that guess is wrong, it locks the account.
 func TestALowerLimit(t *testing.T) {
 	i := Identity{Failures: Failures{Count: 3, Since: noon()}}
 	c := ReservePermit{Journey: Digest{1}, CheckID: 1, At: noon(), Policy: realm.Lockout{Enabled: true, Failures: 2}}
 	if p := c.Result(Apply(i, c)); p != PermitGranted {
-		t.Errorf("permission %d", p)
+		t.Errorf("got the reserve result %d, want PermitGranted", p)
 	}
 }
 
-// Who guesses wrongly elsewhere keeps nobody out where the user is known. There the user's
-// own wrong passwords do, as many as anywhere.
+// Wrong guesses from other IP addresses do not lock a user out at a known address. Wrong passwords from the known
+// address still do, with the same limit.
 func TestOthersLockNobodyOut(t *testing.T) {
 	for name, policy := range map[string]realm.Lockout{
 		"for some time":          {Enabled: true, Failures: 3, Window: time.Hour, Duration: time.Minute, Multiplier: 2},
@@ -349,13 +348,13 @@ func TestOthersLockNobodyOut(t *testing.T) {
 				}
 			}
 			if s.now.Status == Inactive || !s.now.Failures.Until.Before(noon().Add(2*time.Hour)) {
-				t.Errorf("an administrator is kept out for good: %+v", s.now)
+				t.Errorf("an administrator is locked out permanently: %+v", s.now)
 			}
 		})
 	}
 }
 
-// TestPlaceOf has the addresses that stand for one connection.
+// TestPlaceOf checks which client IP addresses share a rate limit key.
 func TestPlaceOf(t *testing.T) {
 	for client, want := range map[string]string{
 		"203.0.113.7": "203.0.113.7", "::ffff:203.0.113.7": "203.0.113.7", "2001:db8:1:2:3:4:5:6": "2001:db8:1:2::/64",
@@ -367,8 +366,8 @@ func TestPlaceOf(t *testing.T) {
 	}
 }
 
-// Whatever others do in between, a change that is asked for again is told what
-// it was told, and changes nothing.
+// A repeated Once change returns its original result and changes nothing, whatever other changes were made in
+// between.
 func TestOnceIsTheSameAgain(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		policy := realm.Lockout{Enabled: true, Failures: 3, Duration: time.Hour, Multiplier: 1}
@@ -392,16 +391,16 @@ func TestOnceIsTheSameAgain(t *testing.T) {
 				continue
 			}
 			if !reflect.DeepEqual(s.now, before) {
-				rt.Fatalf("%T made again left %+v of %+v", c, s.now, before)
+				rt.Fatalf("repeating %T gave %+v, want the unchanged %+v", c, s.now, before)
 			}
 			switch c.(type) {
 			case CountRetry:
 				if (first.Retries["n"] > 0) != (now.Retries["n"] > 0) {
-					rt.Fatalf("passed %v, then %v", first.Retries, now.Retries)
+					rt.Fatalf("the retry counts were %v at first, but %v when repeated", first.Retries, now.Retries)
 				}
 			case CountFailure:
 				if first.Status != now.Status || first.Failures.Count != now.Failures.Count || !first.Failures.Until.Equal(now.Failures.Until) {
-					rt.Fatalf("told %+v, then %+v", first.Failures, now.Failures)
+					rt.Fatalf("the failures were %+v at first, but %+v when repeated", first.Failures, now.Failures)
 				}
 			}
 		}

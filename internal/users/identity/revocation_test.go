@@ -31,16 +31,16 @@ func TestRevocationFormat(t *testing.T) {
 	}
 }
 
-// A member whose clock is behind still revokes what saw the marker before.
+// Even on a member whose clock is behind, a new marker revokes the logins and tokens that saw the previous marker.
 func TestRevocationMovesWithAnyClock(t *testing.T) {
 	first := Revocation{}.Next(noon(), Digest{}, false)
 	for _, offset := range []time.Duration{-time.Hour, 0, time.Nanosecond, time.Hour} {
 		next := withMarker(first.Next(noon().Add(offset), Digest{}, false).Values()...).Revocation()
 		if !next.RevokesLogin(Digest{1}, first.Logins) || !next.RevokesToken(first.Logins) {
-			t.Errorf("offset %s: %+v spares what is older", offset, next)
+			t.Errorf("offset %s: %+v does not revoke earlier logins and tokens", offset, next)
 		}
 		if next.RevokesLogin(Digest{1}, next.Logins) || next.RevokesToken(next.Logins) {
-			t.Errorf("offset %s: %+v revokes what is newer", offset, next)
+			t.Errorf("offset %s: %+v revokes later logins or tokens", offset, next)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func FuzzSearchTerms(f *testing.F) {
 		user := Identity{Name: "x", Attributes: map[string][]string{"mail": {name}, "cn": {name}}}
 		for _, term := range user.SearchTerms() {
 			if len(term) > 3*maxSearchTermBytes || strings.ContainsAny(term, "\x00\x01") {
-				t.Errorf("term %q", term)
+				t.Errorf("the search term %q is too long or contains a separator byte", term)
 			}
 		}
 		if _, found := user.FirstSearchTerm(SearchKey(name)); !found {

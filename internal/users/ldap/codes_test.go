@@ -16,8 +16,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// scripted is a directory with one entry, uid=demo, that answers every bind
-// with one result code. It stands for directories other than OpenLDAP.
+// scripted starts a fake LDAP server with one entry, uid=demo, and returns its address. It answers every bind with
+// the given result code, to simulate servers other than OpenLDAP.
 func scripted(t *testing.T, code uint16, diagnostic string, attributes map[string]string) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -38,7 +38,7 @@ func scripted(t *testing.T, code uint16, diagnostic string, attributes map[strin
 	return l.Addr().String()
 }
 
-// answer serves one connection until the client hangs up.
+// answer serves one connection until the client disconnects.
 func answer(c net.Conn, code uint16, diagnostic string, attributes map[string]string) {
 	defer c.Close()
 	for {
@@ -90,7 +90,8 @@ func result(kind ber.Tag, code uint16, diagnostic string) *ber.Packet {
 	return p
 }
 
-// TestBindResults: only what is about password or account becomes a verdict.
+// TestBindResults checks that only result codes about the password or the account become a verdict. All other
+// codes mean that the LDAP directory is unavailable.
 func TestBindResults(t *testing.T) {
 	for name, tc := range map[string]struct {
 		code   uint16
@@ -176,7 +177,7 @@ func TestLockedTime(t *testing.T) {
 		"for a time":           {"20260301120000Z", time.Minute, t0.Add(time.Minute), true},
 		"with a fraction":      {"20260301120000.123456Z", time.Minute, t0.Add(time.Minute), true},
 		"until it is reset":    {"20260301120000Z", 0, endless, true},
-		"by the administrator": {"000001010000Z", time.Minute, time.Time{}, true}, // it is the status
+		"by the administrator": {"000001010000Z", time.Minute, time.Time{}, true}, // this value is reported as the account status instead
 		"no time":              {"soon", time.Minute, time.Time{}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -188,7 +189,7 @@ func TestLockedTime(t *testing.T) {
 	}
 }
 
-// Active Directory closes an account by one bit of several.
+// Active Directory disables an account with one bit of userAccountControl. The other bits must be preserved.
 func TestAccountControl(t *testing.T) {
 	c := Config{NameAttribute: "sAMAccountName", StatusAttribute: "inetUserStatus", Writable: []string{"userAccountControl"}}
 	for value, want := range map[string]struct {
@@ -203,7 +204,7 @@ func TestAccountControl(t *testing.T) {
 		}
 		c.writeStatus(e, identity.Status(want.to), func(attribute string, values []string) {
 			if attribute != "userAccountControl" || !slices.Equal(values, []string{want.now}) {
-				t.Errorf("%s becomes %s: %s %v", value, want.to, attribute, values)
+				t.Errorf("changing %s to %s wrote %s %v", value, want.to, attribute, values)
 			}
 		})
 	}
@@ -218,7 +219,7 @@ func TestAddress(t *testing.T) {
 	} {
 		hostPort, host, encrypted := parseServerURL(server)
 		if got := fmt.Sprint(hostPort, " ", host, " ", encrypted); got != want {
-			t.Errorf("address(%s) = %s, want %s", server, got, want)
+			t.Errorf("parseServerURL(%s) = %s, want %s", server, got, want)
 		}
 	}
 }

@@ -14,7 +14,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// listed are the servers that an operator lets trees name. Those behind a "~" are covered by a pattern.
+// listed is an operator's allowlist of the LDAP servers that journeys may use. A "~" prefix marks a server that is
+// allowed only through a pattern.
 type listed []string
 
 func (l listed) AllowsHost(host, port string) bool {
@@ -29,7 +30,7 @@ func (listed) DialContext(ctx context.Context, network, address string) (net.Con
 	return new(net.Dialer).DialContext(ctx, network, address)
 }
 
-// toDirectory is the directory as a tree names it.
+// toDirectory returns the server's settings as a journey's node specifies them.
 func (s *slapd) toDirectory() identity.Directory {
 	return identity.Directory{
 		Servers: "ldap://" + s.plain, BindDN: "cn=service,dc=example,dc=com", BindPassword: "service secret",
@@ -53,7 +54,7 @@ func TestDirectories(t *testing.T) {
 		edit func(*identity.Directory)
 		user string
 		want identity.Verdict
-		err  string // of a directory that is not asked
+		err  string // the expected error if the settings are rejected
 	}{
 		"in clear":            {func(*identity.Directory) {}, "demo@example.com", identity.Match, ""},
 		"StartTLS":            {func(d *identity.Directory) { d.StartTLS = true }, "demo", identity.Match, ""},
@@ -77,16 +78,17 @@ func TestDirectories(t *testing.T) {
 			case tc.err == "" && (err != nil || verdict != tc.want):
 				t.Errorf("verdict %d, %v; want %d", verdict, err, tc.want)
 			case tc.err != "" && (!refused || !strings.Contains(fault.Message, tc.err)):
-				t.Errorf("%v, want %q", err, tc.err)
+				t.Errorf("got %v, want %q", err, tc.err)
 			}
 		})
 	}
 	if len(all.open) != 7 {
-		t.Errorf("%d are open, want 7", len(all.open))
+		t.Errorf("%d repositories are open, want 7", len(all.open))
 	}
 }
 
-// TestDirectoriesEnd: connections end when nobody asks a directory any more, and never under somebody.
+// TestDirectoriesEnd checks that the connections to an LDAP directory are closed when it is idle, and never while
+// it is in use.
 func TestDirectoriesEnd(t *testing.T) {
 	s := startSlapd(t)
 	all := NewDirectories(DirectoriesConfig{Allowlist: listed{s.plain}})
@@ -101,12 +103,12 @@ func TestDirectoriesEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	first := all.open[to]
-	all.closeIfIdle(to, first) // as after a minute
+	all.closeIfIdle(to, first) // as the idle timer does after a minute
 	if len(all.open) != 0 || kept(first.servicePool) != 0 {
-		t.Errorf("%d are open, with %d connections", len(all.open), kept(first.servicePool))
+		t.Errorf("%d repositories are open with %d idle connections, want none", len(all.open), kept(first.servicePool))
 	}
 
-	// One that is asked outlives the end that comes late, and others make room for each other.
+	// A repository that is in use survives a late idle timer, while other repositories evict each other.
 	err := all.WithRepository(to, func(users identity.DirectoryRepository) error {
 		all.closeIfIdle(to, all.open[to])
 		other := to
@@ -120,10 +122,10 @@ func TestDirectoriesEnd(t *testing.T) {
 		return err
 	})
 	if err != nil || len(all.open) > maxDirectories {
-		t.Errorf("%d are open, %v", len(all.open), err)
+		t.Errorf("%d repositories are open, %v; want at most maxDirectories and no error", len(all.open), err)
 	}
 
-	// Many at once ask one.
+	// Concurrent callers share one repository.
 	var asked sync.WaitGroup
 	for range 50 {
 		asked.Go(func() {
@@ -134,10 +136,10 @@ func TestDirectoriesEnd(t *testing.T) {
 	}
 	asked.Wait()
 	if m := all.open[to].Metrics(); m.Busy != 0 || m.Opened > 2*maxConnections {
-		t.Errorf("%+v", m)
+		t.Errorf("got the metrics %+v, want no busy connections and a bounded number opened", m)
 	}
 	all.Close()
 	if err := ask(to); !errors.Is(err, identity.ErrUnavailable) {
-		t.Errorf("after the end: %v", err)
+		t.Errorf("after Close: got %v, want ErrUnavailable", err)
 	}
 }

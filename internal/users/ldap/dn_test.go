@@ -10,7 +10,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// TestUniversalIDIsDN has go-ldap read what package realm writes.
+// TestUniversalIDIsDN checks that go-ldap parses the universal IDs of package realm as valid DNs.
 func TestUniversalIDIsDN(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		username := strings.ToLower(rapid.StringOfN(rapid.OneOf(rapid.RuneFrom([]rune(` #+,;<=>"\ab`)), rapid.Rune()), 1, 20, -1).Draw(t, "username"))

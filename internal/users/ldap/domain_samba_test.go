@@ -140,7 +140,7 @@ func TestActiveDirectoryState(t *testing.T) {
 	}
 	dc.Set(sambatest.DN("expired"), "accountExpires", "0")
 	if code := dc.Bind("expired", sambatest.Password); code != "533" {
-		t.Errorf("an account that was disabled while it was expired gives %q after its extension", code)
+		t.Errorf("an account that was disabled while expired gives the code %q after its expiry is removed, want 533", code)
 	}
 
 	now := time.Now()
@@ -184,7 +184,7 @@ func TestActiveDirectoryPasswords(t *testing.T) {
 	change("bob", firstPassword, secondPassword, identity.Match, 0)
 
 	if _, err := d.ResetPassword(t.Context(), realm.Root, "bob", firstPassword); !errors.Is(err, identity.ErrReadOnly) {
-		t.Errorf("reset without the right: %v", err)
+		t.Errorf("reset without permission: got %v, want ErrReadOnly", err)
 	}
 	writer := openAsWriter(t, dc, "unicodePwd")
 	if _, err := writer.ResetPassword(t.Context(), realm.Root, "bob", "Sh0rt"); identity.PolicyViolation(err).MinLength != 7 {
@@ -202,7 +202,7 @@ func TestActiveDirectoryPasswords(t *testing.T) {
 	}
 	for _, err := range []error{set(identity.AttributeReset), set("unicodePwd", encodeUnicodePassword(firstPassword))} {
 		if !errors.Is(err, identity.ErrReadOnly) {
-			t.Errorf("a way around the forced change: %v", err)
+			t.Errorf("bypassing the forced password change: got %v, want ErrReadOnly", err)
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestActiveDirectoryGroups(t *testing.T) {
 	dc.AddMember(sambatest.DN("Tier1"), sambatest.DN("HelpDesk")) // a cycle
 	dc.AddGroup("Everybody", "Domain Users")
 	dc.Add(sambatest.DN("News"), sambatest.Attributes{"objectClass": {"group"}, "sAMAccountName": {"News"}, "groupType": {"2"}, "member": {sambatest.DN("bob")}})
-	dc.AddMember(sambatest.DN("HelpDesk"), sambatest.DN("News")) // a distribution group passes nothing on
+	dc.AddMember(sambatest.DN("HelpDesk"), sambatest.DN("News")) // membership is not inherited through a distribution group
 	dc.Add("OU=Lab,"+sambatest.BaseDN, sambatest.Attributes{"objectClass": {"organizationalUnit"}})
 	dc.Add("CN=HelpDesk,OU=Lab,"+sambatest.BaseDN, sambatest.Attributes{"objectClass": {"group"}, "sAMAccountName": {"LabDesk"}, "member": {sambatest.DN("bob")}})
 
@@ -256,7 +256,7 @@ func TestActiveDirectoryGroups(t *testing.T) {
 		t.Errorf("direct groups, with short names in one container: %v", got)
 	}
 
-	err := d.servicePool.do(t.Context(), func(c *conn) error { // Samba splits values only on request
+	err := d.servicePool.do(t.Context(), func(c *conn) error { // Samba returns ranged values only on request
 		e, err := d.readEntry(t.Context(), c, sambatest.DN("bob"), anyEntryFilter, "memberOf;range=0-0")
 		if err != nil || !slices.ContainsFunc(e.Attributes, func(a *ldap.EntryAttribute) bool { return a.Name == "memberOf;range=0-0" }) {
 			t.Fatalf("no range: %+v, %v", e, err)

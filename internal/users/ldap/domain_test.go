@@ -81,7 +81,7 @@ func TestPresetRefusesOtherServers(t *testing.T) {
 func TestRepeatedRangeFails(t *testing.T) {
 	c := silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", map[string]string{"uid": "demo", "memberOf;range=0-0": "cn=a"}))
 	if user, err := open(t, c).Lookup(t.Context(), realm.Root, "demo"); !errors.Is(err, identity.ErrUnavailable) {
-		t.Errorf("%+v, %v", user, err)
+		t.Errorf("got %+v, %v; want ErrUnavailable", user, err)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Groups are part of a user, as they give roles, and so is what may be written.
+// A user's attributes include the groups, because they grant roles, and all writable attributes.
 func TestGroups(t *testing.T) {
 	s := startSlapd(t)
 	root, err := ldap.DialURL("ldap://" + s.plain)

@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// TestServerGoesAndComes kills the directory between and during requests.
+// TestServerGoesAndComes kills the LDAP server between and during requests.
 func TestServerGoesAndComes(t *testing.T) {
 	s := startSlapd(t)
 	c := s.config()
@@ -24,20 +24,20 @@ func TestServerGoesAndComes(t *testing.T) {
 		return verdict, err
 	}
 	if verdict, err := login(); err != nil || verdict != identity.Match {
-		t.Fatalf("verdict %d, %v", verdict, err)
+		t.Fatalf("got verdict %d, %v; want Match", verdict, err)
 	}
 	s.kill()
 	for range 3 {
 		if _, err := login(); !errors.Is(err, identity.ErrUnavailable) {
-			t.Fatalf("server gone: %v", err)
+			t.Fatalf("server down: got %v, want ErrUnavailable", err)
 		}
 	}
 	s.start()
 	if verdict, err := login(); err != nil || verdict != identity.Match {
-		t.Fatalf("server back: verdict %d, %v", verdict, err)
+		t.Fatalf("server restarted: got verdict %d, %v; want Match", verdict, err)
 	}
 
-	// While requests run, each answer is right or unavailable.
+	// While the server restarts, each login either succeeds or fails with ErrUnavailable.
 	stop := make(chan struct{})
 	var all sync.WaitGroup
 	for range 4 {
@@ -49,7 +49,7 @@ func TestServerGoesAndComes(t *testing.T) {
 				default:
 				}
 				if verdict, err := login(); err == nil && verdict != identity.Match || err != nil && !errors.Is(err, identity.ErrUnavailable) {
-					t.Errorf("verdict %d, %v", verdict, err)
+					t.Errorf("got verdict %d, %v; want Match or ErrUnavailable", verdict, err)
 					return
 				}
 			}
@@ -62,11 +62,11 @@ func TestServerGoesAndComes(t *testing.T) {
 	close(stop)
 	all.Wait()
 	if verdict, err := login(); err != nil || verdict != identity.Match {
-		t.Fatalf("afterwards: verdict %d, %v", verdict, err)
+		t.Fatalf("after the restarts: got verdict %d, %v; want Match", verdict, err)
 	}
 }
 
-// TestSecondServer goes to the next server where the first is gone.
+// TestSecondServer checks the failover to the next server when the first is down.
 func TestSecondServer(t *testing.T) {
 	s := startSlapd(t)
 	c := s.config()
@@ -74,15 +74,15 @@ func TestSecondServer(t *testing.T) {
 	d := open(t, c)
 	for range 3 {
 		if verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); err != nil || verdict != identity.Match {
-			t.Fatalf("verdict %d, %v", verdict, err)
+			t.Fatalf("got verdict %d, %v; want Match", verdict, err)
 		}
 	}
 	if m := d.Metrics(); m.Failed > 2 {
-		t.Errorf("the dead server was asked again and again: %+v", m)
+		t.Errorf("the server that is down was tried repeatedly: %+v", m)
 	}
 }
 
-// silent accepts connections and never answers.
+// silent starts a server that accepts connections and never responds, and returns its address.
 func silent(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -111,8 +111,8 @@ func silentConfig(t *testing.T, addr string) Config {
 	}
 }
 
-// TestSilentServer: a server that takes requests and does not answer costs the
-// timeout, and no longer than the caller waits.
+// TestSilentServer checks that a request to an unresponsive server fails at the timeout, or earlier if the caller
+// cancels.
 func TestSilentServer(t *testing.T) {
 	addr := silent(t)
 	t.Run("timeout", func(t *testing.T) {
@@ -132,7 +132,7 @@ func TestSilentServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(start); took > 10*time.Second {
-			t.Fatalf("waited %s", took)
+			t.Fatalf("the canceled Lookup returned only after %s", took)
 		}
 	})
 	t.Run("overloaded", func(t *testing.T) {

@@ -9,31 +9,30 @@ import (
 	"github.com/go-ldap/ldap/v3"
 )
 
-// kept is how many connections wait in a pool for reuse.
+// kept returns the number of idle connections in a pool.
 func kept(p *pool) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.idle)
 }
 
-// TestPoolKeepsOnlyWhatIsSound: a connection whose operation was cut short may
-// still get the answer to it, or a deadline, and serves nobody else.
+// TestPoolKeepsOnlyWhatIsSound checks that a connection is not reused after its operation was interrupted, because
+// a late response or a deadline could still affect it.
 func TestPoolKeepsOnlyWhatIsSound(t *testing.T) {
 	p := open(t, silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))).bindPool
 	if err := p.do(t.Context(), func(*conn) error { return nil }); err != nil || kept(p) != 1 {
-		t.Fatalf("kept %d after a request, %v", kept(p), err)
+		t.Fatalf("got %d idle connections after a request, %v; want 1", kept(p), err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	err := p.do(ctx, func(c *conn) error {
 		return c.do(ctx, time.Minute, func() error { cancel(); return nil })
 	})
 	if err != nil || kept(p) != 0 {
-		t.Fatalf("kept %d after a request that was cancelled, %v", kept(p), err)
+		t.Fatalf("got %d idle connections after a canceled request, %v; want 0", kept(p), err)
 	}
 }
 
-// TestPoolDropsTheOld makes a new connection when the kept one was idle for too
-// long.
+// TestPoolDropsTheOld checks that the pool replaces a connection that has been idle for too long.
 func TestPoolDropsTheOld(t *testing.T) {
 	c := silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))
 	c.IdleTimeout = time.Nanosecond
@@ -44,12 +43,12 @@ func TestPoolDropsTheOld(t *testing.T) {
 		}
 	}
 	if n := p.dialer.opened.Load(); n != 2 {
-		t.Fatalf("opened %d connections", n)
+		t.Fatalf("opened %d connections, want 2", n)
 	}
 }
 
-// TestPoolCloseWaits closes while a connection is in use: Close waits for it,
-// and it is hung up rather than kept.
+// TestPoolCloseWaits checks that closing the pool waits for a connection that is in use, and then closes that
+// connection.
 func TestPoolCloseWaits(t *testing.T) {
 	p := open(t, silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))).bindPool
 	entered, release, closed, done := make(chan struct{}), make(chan struct{}), make(chan struct{}), make(chan error, 1)
@@ -63,12 +62,12 @@ func TestPoolCloseWaits(t *testing.T) {
 	}
 	select {
 	case <-closed:
-		t.Error("closed while a connection was in use")
+		t.Error("close returned while a connection was in use")
 	default:
 	}
 	close(release)
 	<-closed
 	if err := <-done; err != nil || kept(p) != 0 {
-		t.Fatalf("kept %d, %v", kept(p), err)
+		t.Fatalf("got %d idle connections after close, %v; want 0", kept(p), err)
 	}
 }

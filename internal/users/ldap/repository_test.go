@@ -83,7 +83,7 @@ func TestAuthenticate(t *testing.T) {
 	}
 }
 
-// TestLockout has the directory lock an account, and end the lock.
+// TestLockout checks that the LDAP server's own lockout is reported, and that the account can be unlocked.
 func TestLockout(t *testing.T) {
 	s := startSlapd(t)
 	d := open(t, s.config())
@@ -104,7 +104,7 @@ func TestLockout(t *testing.T) {
 		t.Fatalf("locked account: %+v, %v", who, err)
 	}
 	if _, err := d.Update(t.Context(), realm.Root, "guessed", identity.SetStatus{Status: identity.Active}); !errors.Is(err, identity.ErrReadOnly) {
-		t.Fatalf("unlock where it is not writable: %v", err)
+		t.Fatalf("unlock without a writable attribute: got %v, want ErrReadOnly", err)
 	}
 	c := s.config()
 	c.Writable = []string{"pwdAccountLockedTime"}
@@ -244,7 +244,7 @@ func TestUpdate(t *testing.T) {
 		all.Wait()
 		who, err := d.Lookup(t.Context(), realm.Root, "demo")
 		if left := who.Attributes["telephoneNumber"]; err != nil || first.Load() != 1 || len(left) != 2 || slices.Contains(left, "+1 555") {
-			t.Errorf("%d were first, and left %q, %v", first.Load(), left, err)
+			t.Errorf("%d concurrent updates succeeded and left %q, %v; want exactly one", first.Load(), left, err)
 		}
 	})
 	s.write("rootpassword", "rootsecret")
@@ -275,8 +275,8 @@ func TestUpdate(t *testing.T) {
 	})
 }
 
-// Users are listed in order, a page at a time, and the directory is asked for those alone
-// who may fit.
+// Users are listed in name order, one page at a time. The filter is passed to the LDAP server, so that it returns
+// only users who may match.
 func TestUsers(t *testing.T) {
 	d := open(t, startSlapd(t).config())
 	all, err := d.Users(t.Context(), "/alpha", filter.Constant(true), "", 1000)
@@ -294,7 +294,7 @@ func TestUsers(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(all, paged) {
-		t.Errorf("in pages: %v, at once: %v", paged, all)
+		t.Errorf("listing in pages gives %v, listing at once gives %v", paged, all)
 	}
 	for text, want := range map[string]string{
 		`uid eq "DEMO"`: "demo", `_id sw "sca" or username eq "bjensen"`: "BJensen scarter", `uid co "*"`: "star*", `uid eq "x)(uid=*"`: "", `!(uid eq "demo") and uid sw "de"`: "demo",
@@ -318,7 +318,7 @@ func TestUsers(t *testing.T) {
 func TestChangePassword(t *testing.T) {
 	s := startSlapd(t)
 	if _, _, err := open(t, s.config()).ChangePassword(t.Context(), realm.Root, "scarter", horse, "next password", identity.Guess{}); !errors.Is(err, identity.ErrReadOnly) {
-		t.Fatalf("where it is not writable: %v", err)
+		t.Fatalf("password not writable: got %v, want ErrReadOnly", err)
 	}
 	c := s.config()
 	c.Writable = []string{"userPassword"}
@@ -388,7 +388,7 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// TestMisconfigured: the operator's mistakes are outages, not wrong passwords.
+// TestMisconfigured checks that configuration errors are reported as outages, not as wrong passwords.
 func TestMisconfigured(t *testing.T) {
 	s := startSlapd(t)
 	for name, spoil := range map[string]func(*Config){
@@ -419,7 +419,7 @@ func TestMisconfigured(t *testing.T) {
 	})
 }
 
-// TestConcurrent wants right verdicts from connections that many share.
+// TestConcurrent checks that verdicts are correct when many logins share a few connections.
 func TestConcurrent(t *testing.T) {
 	s := startSlapd(t)
 	c := s.config()
@@ -460,7 +460,7 @@ func TestNewRefuses(t *testing.T) {
 		"path":               {func(c *Config) { c.Servers = []string{"ldaps://localhost/dc=x"} }, "must not have a user, a path or a query"},
 		"plaintext":          {func(c *Config) { c.Servers = []string{"ldap://localhost"} }, "passwords unencrypted"},
 		"StartTLS on ldaps":  {func(c *Config) { c.StartTLS = true }, "already uses TLS"},
-		"no verification":    {func(c *Config) { c.TLS = &tls.Config{InsecureSkipVerify: true} }, "verification"}, //nolint:gosec // what must be refused
+		"no verification":    {func(c *Config) { c.TLS = &tls.Config{InsecureSkipVerify: true} }, "verification"}, //nolint:gosec // New must reject this setting
 		"no base":            {func(c *Config) { c.BaseDN = "" }, "base DN"},
 		"base":               {func(c *Config) { c.BaseDN = "example.com" }, "base DN"},
 		"decoy":              {func(c *Config) { c.DecoyDN = "nobody" }, "decoy DN"},

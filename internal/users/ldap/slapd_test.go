@@ -50,7 +50,7 @@ access to attrs=cn by dn.exact="cn=service,dc=example,dc=com" read
 access to * by dn.exact="cn=service,dc=example,dc=com" write by self write
 `
 
-// slapd is OpenLDAP's server in a folder of its own, on loopback ports.
+// slapd is an OpenLDAP server with its own temporary directory, on loopback ports.
 type slapd struct {
 	t     *testing.T
 	dir   string
@@ -60,9 +60,8 @@ type slapd struct {
 	cmd   *exec.Cmd
 }
 
-// startSlapd gives a directory with the users of testdata/users.ldif. A test
-// that needs one fails where slapd is not installed: LDAP is not left untested
-// unseen.
+// startSlapd starts an LDAP server with the users in testdata/users.ldif. If slapd is not installed, it fails the
+// test instead of skipping it, so that LDAP is never silently left untested.
 func startSlapd(t *testing.T) *slapd {
 	t.Helper()
 	return startSlapdWith(t, "", "")
@@ -108,7 +107,7 @@ func (s *slapd) write(name, text string) {
 	}
 }
 
-// password is Config.BindPassword for a file.
+// password returns a Config.BindPassword function that reads the named file.
 func (s *slapd) password(name string) func() (string, error) {
 	return func() (string, error) {
 		text, err := os.ReadFile(s.path(name))
@@ -116,8 +115,7 @@ func (s *slapd) password(name string) func() (string, error) {
 	}
 }
 
-// start runs the server and returns when it takes connections, which is a
-// moment after it says so.
+// start runs the server and waits until it accepts connections, which is shortly after it logs its start.
 func (s *slapd) start() {
 	s.t.Helper()
 	s.cmd = exec.Command("/usr/sbin/slapd", "-d", "none", "-f", s.path("slapd.conf"),
@@ -139,10 +137,10 @@ func (s *slapd) start() {
 			return
 		}
 	}
-	s.t.Fatalf("slapd ended: %v", s.cmd.Wait())
+	s.t.Fatalf("slapd exited: %v", s.cmd.Wait())
 }
 
-// waitFor returns when something listens.
+// waitFor waits until addr accepts connections.
 func (s *slapd) waitFor(addr string) {
 	s.t.Helper()
 	again := time.NewTicker(5 * time.Millisecond)
@@ -159,17 +157,17 @@ func (s *slapd) waitFor(addr string) {
 	s.t.Fatalf("slapd does not listen: %v", err)
 }
 
-// kill ends the server as a power cut would. It may be called again.
+// kill stops the server abruptly, like a power failure. It is safe to call more than once.
 func (s *slapd) kill() {
 	if s.cmd == nil {
 		return
 	}
 	_ = s.cmd.Process.Kill()
-	_ = s.cmd.Wait() // reports the kill
+	_ = s.cmd.Wait() // the error only reports the kill
 	s.cmd = nil
 }
 
-// config is for plain connections as the service account.
+// config returns a configuration for unencrypted connections as the service account.
 func (s *slapd) config() Config {
 	s.write("password", "service secret\n")
 	return Config{
@@ -205,7 +203,7 @@ func freePort(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// certify makes a CA and a certificate of the server for 127.0.0.1.
+// certify creates a CA, and a server certificate for 127.0.0.1.
 func (s *slapd) certify() {
 	s.t.Helper()
 	s.roots = x509.NewCertPool()
@@ -220,8 +218,7 @@ func (s *slapd) certify() {
 	s.roots.AddCert(ca)
 }
 
-// issue signs a certificate, by itself where there is no parent, and writes it
-// and its key.
+// issue signs a certificate, and writes it and its key to files. If parent is nil, the certificate is self-signed.
 func (s *slapd) issue(c, parent *x509.Certificate, parentKey *ecdsa.PrivateKey, name string) (*x509.Certificate, *ecdsa.PrivateKey) {
 	s.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

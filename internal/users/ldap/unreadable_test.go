@@ -31,7 +31,7 @@ access to dn.base="cn=Subschema" by * none
 `
 )
 
-// describeApps tells how a user's authenticator apps look to a journey.
+// describeApps returns how a user's authenticator apps appear to a journey.
 func describeApps(who identity.Identity) string {
 	switch {
 	case len(who.Attributes[oath]) == 0:
@@ -124,7 +124,7 @@ func TestCheckAccessReportsReadOnlyAuthenticators(t *testing.T) {
 	}
 }
 
-// A server that hides its schema and refuses every Compare gives no reason to lock users out.
+// Users can still log in if the server hides its schema and refuses every Compare request.
 func TestUnknownSchemaKeepsWorking(t *testing.T) {
 	c := silentConfig(t, scripted(t, 0, "", map[string]string{"uid": "demo"}))
 	c.Timeout = 5 * time.Second

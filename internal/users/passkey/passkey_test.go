@@ -76,27 +76,27 @@ func TestCeremonies(t *testing.T) {
 				t.Fatalf("%s: %v", algorithm, err)
 			}
 			if want := map[bool]string{false: "NONE", true: "SELF"}[packed]; made.Key.Algorithm != algorithm || made.Attestation != want {
-				t.Errorf("%s: made %+v of %+v", algorithm, made, made.Key)
+				t.Errorf("%s: registered the credential %+v with the key %+v", algorithm, made, made.Key)
 			}
 			posted := read(t, a.Authenticate(asked()))
 			if count, err := party().Authenticate(posted, challenge, stored(t, made)); err != nil || count != 1 {
 				t.Errorf("%s: count %d, %v", algorithm, count, err)
 			}
 			if _, handle := posted.ClaimedCredential(); passkey.UsernameFromHandle(handle) != "demo" {
-				t.Errorf("%s is a handle of %q", handle, passkey.UsernameFromHandle(handle))
+				t.Errorf("the user handle %s decodes to %q, want demo", handle, passkey.UsernameFromHandle(handle))
 			}
 		}
 	}
 }
 
-// Each case is a good ceremony but for one thing.
+// Each case is a valid ceremony with one defect.
 func TestRefused(t *testing.T) {
 	other := strings.Replace(challenge, "3", "4", 1)
 	for name, c := range map[string]struct {
 		change    func(*passkeytest.Authenticator, *passkey.RelyingParty)
 		challenge string
 		algorithm string
-		makes     bool // only a new credential is refused
+		makes     bool // only registration must fail
 	}{
 		"another challenge": {challenge: other},
 		"another page": {change: func(a *passkeytest.Authenticator, _ *passkey.RelyingParty) {
@@ -126,16 +126,16 @@ func TestRefused(t *testing.T) {
 				c.change(a, &p)
 			}
 			if _, err := p.Register(read(t, a.Register(asked())), c.challenge, algorithms(t, c.algorithm)); err == nil {
-				t.Error("registered")
+				t.Error("the registration was accepted")
 			}
 			if _, err := p.Authenticate(read(t, a.Authenticate(asked())), c.challenge, stored(t, good)); err == nil && !c.makes {
-				t.Error("logged in")
+				t.Error("the authentication was accepted")
 			}
 		})
 	}
 }
 
-// liar signs something else than it is asked to.
+// liar is a signer that signs a different digest than it is given.
 type liar struct{ crypto.Signer }
 
 func (l liar) Sign(random io.Reader, digest []byte, how crypto.SignerOpts) ([]byte, error) {
@@ -152,15 +152,15 @@ func TestForged(t *testing.T) {
 	}
 	a.Key, a.Packed = liar{a.Key}, true
 	if _, err := party().Register(read(t, a.Register(asked())), challenge, algorithms(t, "ES256")); err == nil {
-		t.Error("a forged statement was taken")
+		t.Error("a forged attestation statement was accepted")
 	}
 	if _, err := party().Authenticate(read(t, a.Authenticate(asked())), challenge, stored(t, made)); err == nil {
-		t.Error("a forged signature was taken")
+		t.Error("a forged signature was accepted")
 	}
 	thief := passkeytest.New(8)
 	thief.ID = a.ID
 	if _, err := party().Authenticate(read(t, thief.Authenticate(asked())), challenge, stored(t, made)); err == nil {
-		t.Error("another key has logged in")
+		t.Error("a different key with the same credential ID was accepted")
 	}
 }
 
@@ -211,7 +211,7 @@ func FuzzPosted(f *testing.F) {
 	f.Add(a.Authenticate(asked()))
 	made, err := party().Register(passkey.Response{}, challenge, nil)
 	if err == nil {
-		f.Fatalf("registered %+v", made)
+		f.Fatalf("an empty response was registered as %+v", made)
 	}
 	device := factor.Device{UUID: "1", CredentialID: "B8gD", Key: &factor.Key{Type: "EC", Algorithm: "ES256", Curve: "P-256"}}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -221,7 +221,7 @@ func FuzzPosted(f *testing.F) {
 		}
 		_, _ = party().Register(posted, challenge, []int{-7})
 		if _, err := party().Authenticate(posted, challenge, device); err == nil {
-			t.Error("a key that is none has signed")
+			t.Error("a response was accepted for a device without a valid key")
 		}
 	})
 }
@@ -233,6 +233,6 @@ func TestHandles(t *testing.T) {
 		}
 	}
 	if got := passkey.UsernameFromHandle("YmplbnNlbg=="); got != "bjensen" {
-		t.Errorf("a padded handle is %q", got)
+		t.Errorf("a padded handle decodes to %q, want bjensen", got)
 	}
 }

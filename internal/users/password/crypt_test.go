@@ -25,7 +25,7 @@ func TestCryptHashes(t *testing.T) {
 		}
 		for _, h := range []identity.Hash{hash, wrapped} {
 			if !NeedsCryptSupport(h) {
-				t.Errorf("%.24s is offered to release 0.3.0", string(h))
+				t.Errorf("NeedsCryptSupport(%.24s) is false, but release 0.3.0 cannot verify the hash", string(h))
 			}
 			for secret, want := range map[identity.Secret]bool{"correct horse": true, "wrong": false, "*": false, identity.Secret(strings.Repeat("x", 1000)): false} {
 				if ok, err := Verify(h, secret); err != nil || ok != want {
@@ -35,7 +35,7 @@ func TestCryptHashes(t *testing.T) {
 		}
 	}
 	if NeedsCryptSupport("{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=") {
-		t.Error("{SHA} needs support for crypt(3)")
+		t.Error("NeedsCryptSupport is true for {SHA}")
 	}
 }
 

@@ -13,22 +13,20 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Passwords that the vectors below were made of.
+// The passwords of the test vectors below.
 const (
 	ascii   identity.Secret = "correct horse"
 	letters identity.Secret = "pässwörd 日本"
 )
 
-// vector is a hash and the password that it was made of.
+// vector is a hash and its password.
 type vector struct {
 	hash     identity.Hash
 	password identity.Secret
 }
 
-// vectors were made by other implementations: argon2(1) of the reference
-// implementation, passlib, Python's bcrypt and hashlib, Apache's htpasswd. The
-// one of "password" is published in forgeops and came from a ForgeRock
-// directory.
+// vectors returns hashes from other implementations: the reference argon2(1), passlib, Python's bcrypt and
+// hashlib, and Apache's htpasswd. The hash of "password" comes from ForgeRock DS, and is published in forgeops.
 func vectors() map[string]vector {
 	return map[string]vector{
 		"argon2id":             {"$argon2id$v=19$m=64,t=1,p=1$c29tZXNhbHQwMTIz$aT6A/yHGvRfIFC8zAbsla8fC0mnDvwzqy9gd7lrdNLQ", ascii},
@@ -71,12 +69,12 @@ func TestVerifyKnownAnswers(t *testing.T) {
 	}
 }
 
-// TestVerifyReadsTheWholeDigest flips each character of each vector's digest:
-// none may match any more.
+// TestVerifyReadsTheWholeDigest changes each of the last 16 characters of each vector, and checks that the
+// password no longer matches.
 func TestVerifyReadsTheWholeDigest(t *testing.T) {
 	for name, v := range vectors() {
 		if strings.Contains(string(v.hash), "m=19456") || strings.Contains(string(v.hash), "}10000:") {
-			continue // the same code at a higher price
+			continue // slow, and other vectors cover the same code
 		}
 		t.Run(name, func(t *testing.T) {
 			text := []byte(v.hash)
@@ -157,13 +155,13 @@ func TestCheckRefuses(t *testing.T) {
 				t.Fatalf("Check = %v, want %v", err, tc.want)
 			}
 			if strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), digest) {
-				t.Fatalf("the error tells the secret: %v", err)
+				t.Fatalf("the error reveals the secret: %v", err)
 			}
 			if _, verifyErr := Verify(tc.hash, ascii); !errors.Is(verifyErr, tc.want) {
 				t.Fatalf("Verify = %v, want %v", verifyErr, tc.want)
 			}
 			if took := time.Since(start); took > time.Second {
-				t.Fatalf("refusing took %s", took)
+				t.Fatalf("the rejection took %s, want less than a second", took)
 			}
 		})
 	}
@@ -191,8 +189,8 @@ func TestVerifyRefusesPasswords(t *testing.T) {
 	}
 }
 
-// TestPasswordsOfOtherSystems: a letter with an accent is one character on one system
-// and two on another.
+// TestPasswordsOfOtherSystems checks Unicode normalization: an accented letter is one code point on some systems
+// and two on others.
 func TestPasswordsOfOtherSystems(t *testing.T) {
 	p := Params{Memory: 64, Time: 1, Threads: 1}
 	const composed, decomposed, other identity.Secret = "p\u00e4ssw\u00f6rd", "pa\u0308sswo\u0308rd", "passw\u00f6rd"
@@ -209,8 +207,8 @@ func TestPasswordsOfOtherSystems(t *testing.T) {
 	}
 }
 
-// TestBcryptReads72Bytes: so do those who make such hashes, cutting a letter in two if
-// need be.
+// TestBcryptReads72Bytes checks that bcrypt uses only the first 72 bytes of a password, even if that splits a
+// character. The systems that create these hashes do the same.
 func TestBcryptReads72Bytes(t *testing.T) {
 	const of72, letters71 identity.Hash = "$2b$04$00nb9E/nUkWGsxSwtsLDF.PEkC9XGy9oDjCApRdVUtctzO2QKiwU6", "$2b$04$CCCCCCCCCCCCCCCCCCCCC.P0Ax.Bn0wF.F4LYqseerd2lr79STL9y"
 	for name, tc := range map[string]struct {
@@ -242,10 +240,10 @@ func TestMake(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := "$argon2id$v=19$m=64,t=1,p=1$MDEyMzQ1Njc4OWFiY2RlZg$"; !strings.HasPrefix(string(h), want) {
-		t.Fatalf("made %q, want the start %q", string(h), want)
+		t.Fatalf("got the hash %q, want the prefix %q", string(h), want)
 	}
 	if ok, err := Verify(h, letters); err != nil || !ok {
-		t.Fatalf("own hash: %t, %v", ok, err)
+		t.Fatalf("verifying the new hash: got %t, %v", ok, err)
 	}
 	if text := fmt.Sprintf("%v %+v %#v", h, h, h); strings.Contains(text, "argon") {
 		t.Fatalf("a hash prints as %s", text)
@@ -253,7 +251,7 @@ func TestMake(t *testing.T) {
 	var log bytes.Buffer
 	slog.New(slog.NewTextHandler(&log, nil)).Info("x", "hash", h, "password", letters)
 	if strings.Contains(log.String(), "argon") || strings.Contains(log.String(), "日本") {
-		t.Fatalf("logged: %s", log.String())
+		t.Fatalf("the log reveals the hash or the password: %s", log.String())
 	}
 }
 
@@ -273,7 +271,7 @@ func TestMakeRefuses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if h, err := Hash(tc.password, tc.params, iotest.ErrReader(broken)); h != "" || !errors.Is(err, tc.want) {
-				t.Fatalf("Make = %q, %v; want %v", string(h), err, tc.want)
+				t.Fatalf("Hash = %q, %v; want %v", string(h), err, tc.want)
 			}
 		})
 	}
@@ -295,14 +293,14 @@ func TestOutdated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := NeedsRehash(tc.hash, policy); got != tc.want {
-				t.Fatalf("Outdated = %t", got)
+				t.Fatalf("NeedsRehash = %t", got)
 			}
 		})
 	}
 }
 
-// FuzzVerify wants of any text that it is refused, or checked within the
-// limits; and that a text which costs little is really checked in little time.
+// FuzzVerify checks that any text is either rejected or has an estimated cost within the limits. A hash that is
+// estimated to be cheap must really be fast to verify.
 func FuzzVerify(f *testing.F) {
 	for _, all := range []map[string]vector{vectors(), foreign()} {
 		for _, v := range all {
@@ -315,13 +313,13 @@ func FuzzVerify(f *testing.F) {
 		s, _, err := parse(identity.Hash(text))
 		if err != nil {
 			if !errors.Is(err, ErrHash) && !errors.Is(err, ErrCost) {
-				t.Fatalf("error %v", err)
+				t.Fatalf("got %v, want ErrHash or ErrCost", err)
 			}
 			return
 		}
 		cost := s.cost()
 		if cost.Time <= 0 || cost.Memory <= 0 || cost.Time > limit.Time || cost.Memory > limit.Memory {
-			t.Fatalf("cost %+v of %q", cost, text)
+			t.Fatalf("the cost %+v of %q is outside the limits", cost, text)
 		}
 		if cost.Time > 5*time.Millisecond {
 			return

@@ -9,21 +9,21 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// all reads a file that has no faults.
+// all returns the users in a valid file.
 func all(t *testing.T, text string) (users []User) {
 	t.Helper()
 	users, _ = readValid(t, text, testOptions())
 	return users
 }
 
-// TestDisabled: who cannot log in where he comes from cannot do so here, whatever that is
-// called there.
+// TestDisabled checks that a user who cannot log in to the source system is imported as disabled, whatever that
+// system calls the state.
 func TestDisabled(t *testing.T) {
 	for text, want := range map[string]identity.Status{
 		`{"username":"a","enabled":false}`:                                                  identity.Inactive, // Keycloak's API
 		`{"username":"a","enabled":true}`:                                                   identity.Active,
 		`{"username":"a","is_active":false}`:                                                identity.Inactive, // Django
-		`{"model":"auth.user","pk":1,"fields":{"username":"a","is_active":false}}`:          identity.Inactive, // its dumpdata
+		`{"model":"auth.user","pk":1,"fields":{"username":"a","is_active":false}}`:          identity.Inactive, // Django's dumpdata
 		`{"username":"a","name":"Ann Lee","blocked":true}`:                                  identity.Inactive, // Auth0
 		`{"username":"a","blocked":false}`:                                                  identity.Active,
 		`{"userName":"a","name":{"familyName":"Lee"},"active":false}`:                       identity.Inactive, // SCIM
@@ -41,7 +41,7 @@ func TestDisabled(t *testing.T) {
 		`{"primaryEmail":"a@example.com","suspended":true}`:                                 identity.Inactive, // Google
 		`{"status":"SUSPENDED","profile":{"login":"a@example.com"},"credentials":[]}`:       identity.Inactive, // Okta
 		`{"traits":{"username":"a"},"state":"inactive"}`:                                    identity.Inactive, // Kratos
-		`{"username":"a","state":"NO"}`:                                                     "",                // Norway
+		`{"username":"a","state":"NO"}`:                                                     "",                // a place (Norway), not a status
 		`{"username":"a","enabled":true,"accountNonLocked":false}`:                          identity.Inactive, // Spring
 		`{"username":"a","enabled":false,"accountStatus":"active"}`:                         identity.Inactive,
 		`{"username":"a","attributes":{"active":["no"],"status":["gold"]}}`:                 "",
@@ -70,7 +70,8 @@ func TestDisabled(t *testing.T) {
 	}
 }
 
-// TestForeign has users in the words of other systems, and what is told of them.
+// TestForeign checks how the fields of other systems map to attributes, and which fields are reported as not
+// imported.
 func TestForeign(t *testing.T) {
 	type attributes = map[string][]string
 	for name, tc := range map[string]struct {
@@ -130,7 +131,8 @@ func TestForeign(t *testing.T) {
 	}
 }
 
-// TestNobody counts what a directory has beside people, and no remarks.
+// TestNobody checks that LDIF entries other than users are reported as ErrNotUser, and that comments and search
+// results are not reported.
 func TestNobody(t *testing.T) {
 	nobody := 0
 	for _, err := range mustOpen(t, strings.NewReader("# extended LDIF\n\nversion: 1\n\n# o\ndn: o=x\nobjectClass: organization\n\nsearch: 2\nresult: 0 Success\n\n# numEntries: 1\n")).Users() {
@@ -140,6 +142,6 @@ func TestNobody(t *testing.T) {
 		nobody++
 	}
 	if nobody != 1 {
-		t.Errorf("%d entries are nobody", nobody)
+		t.Errorf("got %d entries that are not users, want 1", nobody)
 	}
 }

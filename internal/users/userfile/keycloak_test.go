@@ -8,7 +8,7 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// TestKeycloak has users as an export of Keycloak's has them.
+// TestKeycloak reads users in Keycloak's export format.
 func TestKeycloak(t *testing.T) {
 	for name, text := range map[string]string{
 		"PBKDF2": `{"username": "ann", "enabled": false, "credentials": [{"type": "otp"}, {"type": "password", "secretData": "{\"value\": \"cBg8D2DungRB9k76szThf5ehfyBz991ay6PT8Srwk4NQEC0GVAwWLSUGWbcye1xU+dO7fZFld1DsscNlAN1uxw==\", \"salt\": \"MDEyMzQ1Njc4OWFiY2RlZg==\", \"additionalParameters\": {}}", "credentialData": "{\"hashIterations\": 1000, \"algorithm\": \"pbkdf2-sha256\", \"additionalParameters\": {}}"}]}`,

@@ -93,13 +93,13 @@ func TestSecretsAreNeverAttributes(t *testing.T) {
 	}
 	for _, column := range []string{"secretary", "Passport", "Footprint", "Compass", "Shipping", "Block"} {
 		if u, _ := readOne(t, "login,"+column+"\nann,x1", testOptions()); len(u.Attributes[column]) != 1 {
-			t.Errorf("%s is not kept: %v", column, u.Attributes)
+			t.Errorf("the harmless column %s was not imported: %v", column, u.Attributes)
 		}
 	}
 	options := testOptions()
 	options.Fields = map[string][]string{"Initial Password": {"note"}, "Code": {"remark"}, "PIN": {"postalCode"}}
 	if u, _ := readOne(t, "username,Initial Password,Code,PIN\nann,Spring-Horse-8,"+importHash+",110001", options); !reflect.DeepEqual(u.Attributes, map[string][]string{"postalCode": {"110001"}}) {
-		t.Errorf("a mapping stores %v", u.Attributes)
+		t.Errorf("with a field mapping, got the attributes %v; want no secrets", u.Attributes)
 	}
 }
 
@@ -230,7 +230,7 @@ func TestInterpretation(t *testing.T) {
 	}
 	options.Fields = map[string][]string{"Role": {"sojournRole"}}
 	if _, err := NewReader(strings.NewReader(""), options); err == nil {
-		t.Error("a column can be mapped to the role")
+		t.Error("a mapping to the role attribute was accepted")
 	}
 }
 

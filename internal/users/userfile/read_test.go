@@ -125,7 +125,7 @@ func TestReadImport(t *testing.T) {
 			} {
 				got, faults := collect(r)
 				if len(faults) > 0 {
-					t.Fatalf("%s: faults %v", kind, faults)
+					t.Fatalf("%s: unexpected errors %v", kind, faults)
 				}
 				if !reflect.DeepEqual(got, tc.want) {
 					t.Fatalf("%s:\n got %+v\nwant %+v", kind, got, tc.want)
@@ -191,18 +191,18 @@ func TestReadImportFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			users, faults := collect(strings.NewReader(tc.text))
 			if len(faults) != 1 || len(users) != tc.users {
-				t.Fatalf("%d users, faults %v", len(users), faults)
+				t.Fatalf("got %d users and the errors %v", len(users), faults)
 			}
 			var fault *Error
 			if !errors.As(faults[0], &fault) || fault.Entry != tc.entry || fault.Line != tc.line {
-				t.Fatalf("fault %v, want entry %d, line %d", faults[0], tc.entry, tc.line)
+				t.Fatalf("got the error %v, want entry %d, line %d", faults[0], tc.entry, tc.line)
 			}
 			text := faults[0].Error()
 			if fault.Fatal != strings.HasSuffix(text, "; the rest of the file was not read") || fault.Fatal && fault.Entry != tc.users+1 {
-				t.Fatalf("says %q, and that it is the last: %t", text, fault.Fatal)
+				t.Fatalf("the error %q is inconsistent with Fatal=%t", text, fault.Fatal)
 			}
 			if !strings.Contains(text, tc.says) || strings.Contains(text, "hunter2") {
-				t.Fatalf("says %q, want %q", text, tc.says)
+				t.Fatalf("got the error %q, want %q without the password", text, tc.says)
 			}
 		})
 	}
@@ -222,7 +222,7 @@ func TestReadImportStopsWhenTold(t *testing.T) {
 				break
 			}
 			if n != 1 {
-				t.Fatalf("%d entries", n)
+				t.Fatalf("got %d entries, want 1", n)
 			}
 		})
 	}
@@ -233,11 +233,11 @@ func TestReadImportReaderFails(t *testing.T) {
 	r := io.MultiReader(strings.NewReader(`{"name":"ann"}`+"\n"), iotest.ErrReader(broken))
 	users, faults := collect(r)
 	if len(users) != 1 || len(faults) != 1 || !errors.Is(faults[0], broken) {
-		t.Fatalf("users %v, faults %v", users, faults)
+		t.Fatalf("got the users %v and the errors %v, want one user and the read error", users, faults)
 	}
 }
 
-// endless gives users as long as somebody reads, and counts what was read.
+// endless is a reader that yields users forever, and counts what was read.
 type endless struct{ n, read int }
 
 func (e *endless) Read(p []byte) (int, error) {
@@ -283,7 +283,7 @@ func FuzzReadImport(f *testing.F) {
 		users, faults := collect(iotest.HalfReader(strings.NewReader(text)))
 		for _, i := range users {
 			if identity.CheckName(identity.StripInvisible(i.Name)) != nil || i.Hash != "" && password.Check(i.Hash) != nil || i.Admin && !strings.Contains(text, "true") || i.Realm != "" {
-				t.Fatalf("let through %+v", i)
+				t.Fatalf("an invalid user was accepted: %+v", i)
 			}
 			if i.Status != "" && i.Status != identity.Active && i.Status != identity.Inactive {
 				t.Fatalf("status %q", i.Status)
@@ -293,7 +293,7 @@ func FuzzReadImport(f *testing.F) {
 		for _, err := range faults {
 			var fault *Error
 			if !errors.As(err, &fault) || fault.Entry < entry || fault.Line < 0 || fault.Line > lines {
-				t.Fatalf("fault %v", err)
+				t.Fatalf("the error has the wrong type or an impossible position: %v", err)
 			}
 			entry = fault.Entry
 		}

@@ -96,7 +96,7 @@ func TestTableCells(t *testing.T) {
 	}
 	const want = "userName,email,isMemberOf,displayName,telephoneNumber,attributes.status\nann,a@example.com,staff;admins,'@ann,'+1 555;7,gold\n"
 	if err != nil || table.Flush() != nil || file.String() != want {
-		t.Errorf("%q, %v", file.String(), err)
+		t.Errorf("got the table %q, %v", file.String(), err)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// summarize describes what decides whether and how a user logs in.
+// summarize describes the properties that decide whether and how a user can log in.
 func summarize(t *testing.T, u User) string {
 	t.Helper()
 	facts := []string{u.Name}

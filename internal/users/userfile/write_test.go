@@ -9,7 +9,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// What Write writes is read as it was, whatever the names of attributes mean elsewhere.
+// The output of Write reads back unchanged, even if attribute names have a special meaning in other formats.
 func TestWriteIsRead(t *testing.T) {
 	want := identity.Identity{
 		Name: "José", Hash: "$2b$04$j8Qp2NF7euw7lXorOZafQezPhKHwqyRWcGw.67sOsl4NnIt5FqMhO", Status: identity.Inactive, Admin: true,

@@ -175,7 +175,7 @@ func (f *directoryFixture) requireValues(name, attribute string, want ...string)
 	}
 }
 
-// revokeNow moves the user's marker as account.Editor does.
+// revokeNow advances the user's revocation marker as account.Editor does.
 func (f *directoryFixture) revokeNow(name string, keepTokens bool) {
 	f.t.Helper()
 	f.set(name, identity.AttributeRevocation, f.lookup(name).Revocation().Next(f.now, identity.Digest{}, keepTokens).Values()...)

@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/users/userstore/userstoretest"
 )
 
-// The code of an LDAP user is verified against the entry as the directory has it.
+// An LDAP user's code is verified against the user's entry in the LDAP directory.
 func TestDirectoryProve(t *testing.T) {
 	surname := map[string][]string{"sn": {"User"}}
 	entries := userstoretest.New(identity.Identity{Name: "demo", Attributes: surname}, identity.Identity{Name: "inactive", Attributes: surname, Status: identity.Inactive})
@@ -31,12 +31,13 @@ func TestDirectoryProve(t *testing.T) {
 			return slices.Contains(who.Attributes["sn"], c.surname), nil
 		})
 		if err != nil || verdict != c.want || (who.Name == "") != (c.want == identity.Unknown) {
-			t.Errorf("%s by %s: %d of %q, %v", c.user, c.surname, verdict, who.Name, err)
+			t.Errorf("user %s with the proof %s: got verdict %d for %q, %v", c.user, c.surname, verdict, who.Name, err)
 		}
 	}
 }
 
-// Members derive the key for record names from the cluster secret, which operators can rotate.
+// An LDAP user's revocation marker survives a rotation of the cluster secret, from which members derive the key
+// for record names.
 func TestDirectoryMarkerOutlastsTheClusterSecret(t *testing.T) {
 	store, entries := userstoretest.New(), userstoretest.Directory{Repository: newEmbedded(t, EmbeddedConfig{Users: userstoretest.New(identity.Identity{Name: "demo"})})}
 	withKey := func(key string) Directory {

@@ -17,7 +17,7 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// cheap are parameters for tests that count hashes and do not weigh them.
+// cheap returns Argon2 parameters that make hashing fast.
 func cheap() password.Params { return password.Params{Memory: 8, Time: 1, Threads: 1} }
 
 func newHashing(tb testing.TB, c HashPoolConfig) *HashPool {
@@ -36,9 +36,8 @@ func newHashing(tb testing.TB, c HashPoolConfig) *HashPool {
 	return h
 }
 
-// gate is a random source that a hash has to pass: it tells that it is read
-// and gives bytes when it is let through. It makes a worker stop in the middle
-// of its work.
+// gate is a random source that blocks a worker in the middle of a hash. Read signals on reached, and then waits
+// for open.
 type gate struct{ reached, open chan struct{} }
 
 func newGate() *gate { return &gate{reached: make(chan struct{}), open: make(chan struct{})} }
@@ -85,15 +84,14 @@ func TestNewHashingRefuses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if h, err := NewHashPool(c); err == nil {
 				h.Close()
-				t.Fatal("no error")
+				t.Fatal("NewHashPool accepted an invalid configuration")
 			}
 		})
 	}
 }
 
-// TestHashingQueueIsBounded fills a pool of one worker and two places: the
-// fourth caller is refused, before its salt is read, and the order of the
-// others is theirs.
+// TestHashingQueueIsBounded fills a pool with one worker and a queue of two. The fourth caller is rejected before
+// its salt is read, and the others are served in arrival order.
 func TestHashingQueueIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
@@ -119,7 +117,7 @@ func TestHashingQueueIsBounded(t *testing.T) {
 			t.Errorf("metrics %+v", m)
 		}
 		if _, err := h.Hash(t.Context(), "secret"); !errors.Is(err, identity.ErrOverloaded) {
-			t.Errorf("the fourth caller: %v", err)
+			t.Errorf("the fourth caller got %v, want ErrOverloaded", err)
 		}
 		g.open <- struct{}{}
 		for range 2 {
@@ -136,8 +134,8 @@ func TestHashingQueueIsBounded(t *testing.T) {
 	})
 }
 
-// TestHashingRanks: whoever goes on with a journey comes before the newcomers,
-// and in a full queue takes the place of the one who came last.
+// TestHashingRanks checks that logins in progress are served before new logins. If the queue is full, a login in
+// progress evicts the newest new login.
 func TestHashingRanks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
@@ -168,9 +166,9 @@ func TestHashingRanks(t *testing.T) {
 		if m := h.Metrics(); m.Waiting != 3 || m.WaitingNewLogins != 2 || m.Refused != 1 {
 			t.Errorf("metrics %+v", m)
 		}
-		call("begun two", t.Context())   // takes the place of new two
-		call("begun three", t.Context()) // and of new one
-		call("begun four", t.Context())  // there is no newcomer left
+		call("begun two", t.Context())   // evicts "new two"
+		call("begun three", t.Context()) // evicts "new one"
+		call("begun four", t.Context())  // rejected: no new login is left to evict
 		if m := h.Metrics(); m.Waiting != 3 || m.WaitingNewLogins != 0 || m.Refused != 4 {
 			t.Errorf("metrics %+v", m)
 		}
@@ -185,14 +183,14 @@ func TestHashingRanks(t *testing.T) {
 		}
 		for _, name := range []string{"new one", "new two", "new three", "begun four"} {
 			if !errors.Is(errs[name], identity.ErrOverloaded) {
-				t.Errorf("%s: %v", name, errs[name])
+				t.Errorf("%s: got %v, want ErrOverloaded", name, errs[name])
 			}
 		}
 	})
 }
 
-// TestHashingCancel ends the wait of a queued caller, which frees its place at
-// once and costs no hash. A hash that has begun is computed to its end.
+// TestHashingCancel checks that canceling a queued caller frees its place at once, without computing its hash. A
+// hash that has started runs to completion.
 func TestHashingCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
@@ -221,7 +219,7 @@ func TestHashingCancel(t *testing.T) {
 		}
 		cancelRunning(gone)
 		if _, err := h.Hash(must(context.WithCancel(t.Context())), "secret"); !errors.Is(err, context.Canceled) {
-			t.Errorf("caller that was gone before: %v", err)
+			t.Errorf("caller that was already canceled: got %v, want context.Canceled", err)
 		}
 		g.open <- struct{}{}
 		if err := <-results; err != nil {
@@ -233,13 +231,13 @@ func TestHashingCancel(t *testing.T) {
 	})
 }
 
-// must gives a context that is cancelled already.
+// must cancels ctx and returns it.
 func must(ctx context.Context, cancel context.CancelFunc) context.Context {
 	cancel()
 	return ctx
 }
 
-// TestHashingClose refuses who waits and waits for who works.
+// TestHashingClose checks that Close rejects waiting callers and waits for running hashes.
 func TestHashingClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
@@ -270,8 +268,8 @@ func TestHashingClose(t *testing.T) {
 	})
 }
 
-// TestHashingRefusesTheLate: who would only have a turn after its deadline is told so
-// at once, by the time that hashes took. Newcomers wait for more than others.
+// TestHashingRefusesTheLate checks that a caller is rejected at once if its turn would come after its deadline, as
+// estimated from recent hash times. New logins queue behind logins in progress, so they wait longer.
 func TestHashingRefusesTheLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 100})
@@ -292,10 +290,10 @@ func TestHashingRefusesTheLate(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		if err := hash(WithNewLogin(ctx)); !errors.Is(err, identity.ErrOverloaded) || time.Since(begun) > 0 {
-			t.Errorf("a newcomer after %s: %v", time.Since(begun), err)
+			t.Errorf("a new login returned after %s with %v, want ErrOverloaded at once", time.Since(begun), err)
 		}
 		if err := hash(ctx); err != nil {
-			t.Errorf("who comes before them: %v", err)
+			t.Errorf("a login in progress, which has priority, got %v", err)
 		}
 		callers.Wait()
 		if m := h.Metrics(); m.AverageHashTime != 3*time.Second || m.Refused != 1 {
@@ -304,14 +302,14 @@ func TestHashingRefusesTheLate(t *testing.T) {
 	})
 }
 
-// TestHashingPartsInCompany: while others wait, callers whose hashes are done go on
-// together, some milliseconds later; and at once where nobody waits, or hashes take long.
+// TestHashingPartsInCompany checks that while callers are queued, finished callers are released in batches, a few
+// milliseconds late. They are released at once if the queue is empty, or if hashes are very slow or very fast.
 func TestHashingPartsInCompany(t *testing.T) {
 	const ms = time.Millisecond
 	for _, tt := range []struct {
 		name string
 		hash time.Duration
-		want []time.Duration // when each has gone on
+		want []time.Duration // when each caller returns
 	}{
 		{"quick hashes", 3 * ms, []time.Duration{13 * ms, 13 * ms, 13 * ms, 13 * ms, 24 * ms, 24 * ms, 24 * ms, 24 * ms, 27 * ms, 30 * ms}},
 		{"slow hashes", 20 * ms, []time.Duration{20 * ms, 40 * ms, 60 * ms, 80 * ms, 100 * ms}},
@@ -333,7 +331,7 @@ func TestHashingPartsInCompany(t *testing.T) {
 				}
 				for i, want := range tt.want {
 					if got := <-went; got != want {
-						t.Errorf("caller %d went on after %s, want %s", i, got, want)
+						t.Errorf("caller %d returned after %s, want %s", i, got, want)
 					}
 				}
 			})
@@ -341,8 +339,8 @@ func TestHashingPartsInCompany(t *testing.T) {
 	}
 }
 
-// TestHashingKeepsItsBound lets many callers at few workers and wants that no
-// more than these ever work at once and that everybody is served or refused.
+// TestHashingKeepsItsBound runs many callers against few workers. Concurrency must never exceed the number of
+// workers, and every caller must be served or rejected.
 func TestHashingKeepsItsBound(t *testing.T) {
 	const workers, queue, callers = 3, 5, 64
 	h := newHashing(t, HashPoolConfig{Workers: workers, Queue: queue})
@@ -376,13 +374,12 @@ func TestHashingKeepsItsBound(t *testing.T) {
 	all.Wait()
 	m := h.Metrics()
 	if most > workers || served+refused != callers || m.Done != uint64(served) || m.Refused != uint64(refused) {
-		t.Fatalf("most at once %d, served %d, refused %d, metrics %+v", most, served, refused, m)
+		t.Fatalf("peak concurrency %d, served %d, rejected %d, metrics %+v", most, served, refused, m)
 	}
 }
 
-// BenchmarkBareHash is what the cores give when nothing stands before the hash
-// function: GOMAXPROCS callers, argon2id with the default parameters. Its
-// hashes per second are the yardstick of BenchmarkPool.
+// BenchmarkBareHash measures hash throughput without the pool: GOMAXPROCS callers, and argon2id with the default
+// parameters. It is the baseline for BenchmarkPool.
 func BenchmarkBareHash(b *testing.B) {
 	hash, err := password.Hash("secret", password.DefaultParams(), rand.Reader)
 	if err != nil {
@@ -399,7 +396,7 @@ func BenchmarkBareHash(b *testing.B) {
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "hashes/s")
 }
 
-// BenchmarkPool is the same through the pool with more callers than workers.
+// BenchmarkPool measures hash throughput through the pool, with more callers than workers.
 func BenchmarkPool(b *testing.B) {
 	for _, callers := range []int{1, 8, 32} {
 		b.Run(fmt.Sprintf("callers=%dx", callers), func(b *testing.B) {
@@ -423,7 +420,7 @@ func BenchmarkPool(b *testing.B) {
 	}
 }
 
-// BenchmarkPoolHandover is the pool's own price: a job that does nothing.
+// BenchmarkPoolHandover measures the pool's overhead, with a job that does nothing.
 func BenchmarkPoolHandover(b *testing.B) {
 	h := newHashing(b, HashPoolConfig{Rand: io.LimitReader(rand.Reader, 0), Queue: 1 << 20})
 	b.ReportAllocs()

@@ -54,8 +54,8 @@ func limited(failures int) realm.Lockout {
 	return realm.Lockout{Enabled: true, Failures: failures, Window: 5 * time.Minute, Multiplier: 1}
 }
 
-// Who tries a password at many names is stopped; whoever is known at the same address, or
-// gives a right password, is not.
+// An IP address that tries passwords for many usernames is rate limited. Correct passwords do not count toward the
+// limit, and users who are known at that address are exempt.
 func TestManyNamesFromOnePlace(t *testing.T) {
 	g := newGuessers(t, 1)
 	g.store.Set(identity.Identity{Name: "known", Hash: hashOf(t, horse), KnownAddresses: []string{"203.0.113.7"}})
@@ -67,9 +67,9 @@ func TestManyNamesFromOnePlace(t *testing.T) {
 	}
 	for n := range rateLimitBurst {
 		if verdict, err := try("demo", horse, "203.0.113.7", 2*n); err != nil || verdict != identity.Match {
-			t.Fatalf("right password %d: %d, %v", n, verdict, err)
+			t.Fatalf("correct password %d: got verdict %d, %v; want Match", n, verdict, err)
 		}
-		g.store.Set(identity.Identity{Name: "demo", Hash: hashOf(t, horse)}) // known nowhere
+		g.store.Set(identity.Identity{Name: "demo", Hash: hashOf(t, horse)}) // forget the user's known addresses
 		if verdict, err := try(fmt.Sprint("nobody", n), "wrong", "203.0.113.7", 2*n+1); err != nil || verdict != identity.Unknown {
 			t.Fatalf("guess %d: %d, %v", n, verdict, err)
 		}
@@ -92,7 +92,7 @@ func TestManyNamesFromOnePlace(t *testing.T) {
 // together get no more attempts than the limit.
 func TestRateLimitReservesAttemptsForLoginsInProgress(t *testing.T) {
 	store := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
-	synctest.Test(t, func(t *testing.T) { // time stands still, so no attempt is regained
+	synctest.Test(t, func(t *testing.T) { // the fake clock does not advance, so the limit does not refill
 		e, n := newEmbedded(t, EmbeddedConfig{Users: store}), 0
 		try := func(ctx context.Context, user string) (identity.Verdict, error) {
 			n++
@@ -119,8 +119,8 @@ func TestRateLimitReservesAttemptsForLoginsInProgress(t *testing.T) {
 	})
 }
 
-// However quick or slow a user's hash is, a refusal takes as long as that of a name that
-// nobody has. Computing takes no time here.
+// A wrong password takes as long to reject as an unknown username, however fast or slow the user's hash is. Under
+// the fake clock, hashing itself takes no time.
 func TestRefusalsTakeTheSameTime(t *testing.T) {
 	costlier, err := password.Hash(horse, password.Params{Memory: 64, Time: 2, Threads: 1}, rand.Reader)
 	if err != nil {
@@ -139,14 +139,14 @@ func TestRefusalsTakeTheSameTime(t *testing.T) {
 				took[user] = time.Since(began)
 			}
 			if took[name] != took["nobody"] || took[name] == 0 {
-				t.Errorf("refused after %v", took)
+				t.Errorf("the rejections took %v, want equal, nonzero times", took)
 			}
 		})
 	}
 }
 
-// A guess waits while others have all permits, no longer than its request, and
-// is told that nothing is known.
+// While other logins hold all permits, a guess waits until its request's deadline, and then gets an error instead
+// of a verdict.
 func TestAGuessWaitsForItsRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGuessers(t, 1)
@@ -161,18 +161,18 @@ func TestAGuessWaitsForItsRequest(t *testing.T) {
 		for n := range 3 {
 			all.Go(func() {
 				if _, err := g.login(ctx, n, horse, policy); !errors.Is(err, context.DeadlineExceeded) {
-					t.Errorf("while the permit is taken: %v", err)
+					t.Errorf("while the permit is held: got %v, want DeadlineExceeded", err)
 				}
 			})
 		}
 		all.Wait()
 		e := g.members[0]
 		if len(e.lockout.queues) != 0 || e.lockout.waiting != 0 || g.checked() != 0 {
-			t.Errorf("%d lines with %d guesses are left, after %d checks", len(e.lockout.queues), e.lockout.waiting, g.checked())
+			t.Errorf("%d queues with %d waiting guesses remain after %d checks, want none", len(e.lockout.queues), e.lockout.waiting, g.checked())
 		}
 		all.Go(func() {
 			if verdict, err := g.login(t.Context(), 5, horse, policy); err != nil || verdict != identity.Match {
-				t.Errorf("verdict %d, %v", verdict, err)
+				t.Errorf("after the permit was released: got verdict %d, %v; want Match", verdict, err)
 			}
 		})
 		synctest.Wait()
@@ -184,8 +184,8 @@ func TestAGuessWaitsForItsRequest(t *testing.T) {
 	})
 }
 
-// While journeys that erred hold all permits and check nothing, a guess does not
-// wait for its whole request, nor do all that stand behind it.
+// If all permits are held by idle logins that have entered a wrong password, waiting guesses are all rejected
+// after a short timeout. They do not wait until their request's deadline.
 func TestAGuessDoesNotWaitForPeople(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGuessers(t, 1)
@@ -201,18 +201,18 @@ func TestAGuessDoesNotWaitForPeople(t *testing.T) {
 		for n := range 50 {
 			all.Go(func() {
 				if _, err := g.login(t.Context(), n, horse, policy); !errors.Is(err, identity.ErrOverloaded) {
-					t.Errorf("while people think: %v", err)
+					t.Errorf("while an idle login holds the permit: got %v, want ErrOverloaded", err)
 				}
 			})
 		}
 		all.Wait()
 		if took := time.Since(begun); took > 2*idlePermitTimeout {
-			t.Errorf("it took %v", took)
+			t.Errorf("the rejections took %v, want at most twice idlePermitTimeout", took)
 		}
 	})
 }
 
-// A full hashing pool has computed nothing, so the permit is given back.
+// If the hash pool rejects a check, no password was tested, so the permit is released.
 func TestARefusedCheckGivesItsPermitBack(t *testing.T) {
 	g := newGuessers(t, 1)
 	g.members[0].hashPool.Close()
@@ -224,7 +224,7 @@ func TestARefusedCheckGivesItsPermitBack(t *testing.T) {
 	}
 }
 
-// lostReplies is a store whose every answer is lost until the request has ended.
+// lostReplies is a store that applies a permit reservation but loses the response, so the request times out.
 type lostReplies struct{ *userstoretest.Users }
 
 func (l lostReplies) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
@@ -238,7 +238,7 @@ func (l lostReplies) UpdateIdentity(ctx context.Context, r realm.Name, name stri
 	return now, err
 }
 
-// A permit of which its guess never heard is given back, and nobody waits for that.
+// If the response to a reservation is lost, the permit is released in the background, without delaying the caller.
 func TestAnUnheardPermitIsGivenBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
@@ -251,16 +251,16 @@ func TestAnUnheardPermitIsGivenBack(t *testing.T) {
 			t.Error("a guess without a permit was checked")
 		}
 		if took := time.Since(begun); took > time.Second {
-			t.Errorf("it took %v", took)
+			t.Errorf("Authenticate took %v, want at most the request's timeout", took)
 		}
 		e.Close()
 		if who, _ := store.Identity(t.Context(), "/", "demo"); store.LastUpdate == nil || who.Permits != nil {
-			t.Errorf("after %+v there is %+v", store.LastUpdate, who.Permits)
+			t.Errorf("after the update %+v, the permits are %+v; want none", store.LastUpdate, who.Permits)
 		}
 	})
 }
 
-// silent is a store whose leader has gone: every write fails after a while, and may have been made.
+// silent is a store without a leader: every write fails after two seconds, with an unknown outcome.
 type silent struct{ *userstoretest.Users }
 
 func (silent) UpdateIdentity(context.Context, realm.Name, string, identity.Change) (identity.Identity, error) {
@@ -268,7 +268,8 @@ func (silent) UpdateIdentity(context.Context, realm.Name, string, identity.Chang
 	return identity.Identity{}, &unavailable.Error{Reason: "no leader", Unknown: true}
 }
 
-// Who gets no permit since the store does not answer does not wait for it twice.
+// If the reservation fails because the store does not respond, the caller does not also wait for the release to
+// fail.
 func TestNobodyWaitsToGiveAPermitBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEmbedded(t, EmbeddedConfig{Users: silent{userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})}})
@@ -279,7 +280,7 @@ func TestNobodyWaitsToGiveAPermitBack(t *testing.T) {
 			t.Error("a guess without a permit was checked")
 		}
 		if took := time.Since(begun); took > 2*time.Second {
-			t.Errorf("it took %v", took)
+			t.Errorf("Authenticate took %v, want at most the 2s of one failed write", took)
 		}
 	})
 }

@@ -43,9 +43,8 @@ func newEmbedded(t *testing.T, c EmbeddedConfig) *Embedded {
 	return e
 }
 
-// TestEmbeddedAuthenticate gives each kind of account each kind of password and
-// counts the hashes: nothing but the password's own shape may change their
-// number, so no account can be told from another, or from none, by the work.
+// TestEmbeddedAuthenticate tries each kind of password on each kind of account, and counts the hashes. The count
+// may depend only on the password, so that timing reveals neither an account's state nor whether it exists.
 func TestEmbeddedAuthenticate(t *testing.T) {
 	future := time.Now().Add(time.Hour)
 	users := userstoretest.New(
@@ -104,13 +103,13 @@ func TestEmbeddedAuthenticate(t *testing.T) {
 	}
 }
 
-// TestEmbeddedSaysUnavailable: what is not known is never a verdict.
+// TestEmbeddedSaysUnavailable checks that an outage returns ErrUnavailable, never a verdict.
 func TestEmbeddedSaysUnavailable(t *testing.T) {
 	users := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
 	users.Err = identity.ErrUnavailable
 	e := newEmbedded(t, EmbeddedConfig{Users: users})
 	if _, _, err := e.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); !errors.Is(err, identity.ErrUnavailable) {
-		t.Errorf("store away: %v", err)
+		t.Errorf("store unavailable: got %v, want ErrUnavailable", err)
 	}
 	users.Err = nil
 	e.hashPool.Close()
@@ -135,7 +134,7 @@ func TestEmbeddedRehash(t *testing.T) {
 		users := stored(bcryptOfHorse)
 		login(t, newEmbedded(t, EmbeddedConfig{Users: users}), horse)
 		if users.Hash("demo") != bcryptOfHorse {
-			t.Fatal("the imported hash is gone")
+			t.Fatal("the imported hash was replaced although Rehash is off")
 		}
 	})
 	t.Run("replaces a weaker hash once", func(t *testing.T) {
@@ -157,7 +156,7 @@ func TestEmbeddedRehash(t *testing.T) {
 			t.Fatal(err)
 		}
 		if users.Hash("demo") != bcryptOfHorse {
-			t.Fatal("a wrong password was stored")
+			t.Fatal("a wrong password replaced the hash")
 		}
 	})
 	t.Run("keeps a password that changed meanwhile", func(t *testing.T) {
@@ -166,7 +165,7 @@ func TestEmbeddedRehash(t *testing.T) {
 		e := newEmbedded(t, EmbeddedConfig{Users: users, Rehash: true})
 		login(t, e, horse)
 		if users.Hash("demo") != newer {
-			t.Fatal("the older password came back")
+			t.Fatal("the rehash overwrote a newer password")
 		}
 	})
 	t.Run("a failure to store does not refuse the login", func(t *testing.T) {
@@ -211,7 +210,7 @@ func TestEmbeddedPassesOn(t *testing.T) {
 		}
 	}
 	if users.Lookups != before {
-		t.Error("the store was asked for a name that nobody can have")
+		t.Error("the store was queried for an invalid username")
 	}
 }
 
@@ -225,13 +224,13 @@ func TestNewEmbeddedRefuses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := NewEmbedded(c); err == nil {
-				t.Fatal("no error")
+				t.Fatal("NewEmbedded accepted an invalid configuration")
 			}
 		})
 	}
 }
 
-// silentPut stores an account, and its answer is lost.
+// silentPut stores an account, but reports an outage as if the response were lost.
 type silentPut struct{ *userstoretest.Users }
 
 func (s silentPut) PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) error {
@@ -242,6 +241,6 @@ func TestCreateAfterALostAnswer(t *testing.T) {
 	e := newEmbedded(t, EmbeddedConfig{Users: silentPut{userstoretest.New()}})
 	who := identity.Identity{Name: "sam", Attributes: map[string][]string{"entryUUID": {"1"}}}
 	if _, err := e.Create(t.Context(), who, horse); err != nil {
-		t.Errorf("an account that is there: %v", err)
+		t.Errorf("Create failed although the account was stored: %v", err)
 	}
 }
