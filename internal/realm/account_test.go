@@ -2,11 +2,11 @@ package realm
 
 import "testing"
 
-// What people may change of themselves is never by what they log in or are administered.
+// Attributes that control login or administration can never be made editable by the user.
 func TestCheckOwnAttribute(t *testing.T) {
 	for _, name := range append(DefaultAccountPolicy().EditableAttributes, "mail", "description", "preferences/updates") {
 		if err := CheckEditableAttribute(name); err != nil {
-			t.Errorf("%s is refused: %v", name, err)
+			t.Errorf("%s was rejected: %v", name, err)
 		}
 	}
 	for _, name := range []string{
@@ -14,7 +14,7 @@ func TestCheckOwnAttribute(t *testing.T) {
 		"inetUserStatus", "isMemberOf", "iplanet-am-session-max-idle-time", "iplanet-am-user-success-url", "pwdReset", "entryUUID", "_admin",
 	} {
 		if CheckEditableAttribute(name) == nil {
-			t.Errorf("%q may be changed", name)
+			t.Errorf("%q was accepted as an editable attribute", name)
 		}
 	}
 }

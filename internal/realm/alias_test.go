@@ -21,7 +21,7 @@ func TestAliases(t *testing.T) {
 		{Kind: realm.KindRealm, ID: "/broken", Body: []byte(`{"aliases":7}`)},
 	})
 	if !slices.Equal(claimed, []string{"both.example"}) {
-		t.Errorf("claimed twice: %q", claimed)
+		t.Errorf("got the conflicting aliases %q, want only both.example", claimed)
 	}
 	for text, want := range map[string]realm.Name{
 		"customers": "/alpha", "CUSTOMERS": "/alpha", "partners": "/beta",
@@ -35,11 +35,11 @@ func TestAliases(t *testing.T) {
 	}
 	for _, text := range []string{strings.Repeat("ü", 1<<20), strings.Repeat("a", 1<<20)} {
 		if got, ok := all.Resolve(text); ok {
-			t.Errorf("%d bytes are an alias of %s", len(text), got)
+			t.Errorf("a string of %d bytes resolved to the realm %s", len(text), got)
 		}
 	}
 	if _, ok := (realm.Aliases{}).Resolve("x"); ok {
-		t.Error("an alias out of nothing")
+		t.Error("an empty Aliases resolved a name")
 	}
 }
 
@@ -57,7 +57,7 @@ func TestClaimed(t *testing.T) {
 		{"/gamma", nil, "", ""},
 	} {
 		if name, other := realm.FindAliasConflict(c.by, c.names, others); name != c.name || other != c.other {
-			t.Errorf("%s with %q: %q of %q", c.by, c.names, name, other)
+			t.Errorf("realm %s with the aliases %q: got the conflict %q with the realm %q", c.by, c.names, name, other)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// attack is a group of targets that are judged alike, for one reason.
+// attack is a group of redirect targets that are all allowed or all rejected, for the same reason.
 type attack struct {
 	Why      string   `json:"why"`
 	Allowed  bool     `json:"allowed"`
@@ -23,8 +23,7 @@ type attack struct {
 	URLs     []string `json:"urls"`
 }
 
-// attacks are the ways that we know of to make a server send its users to
-// another site, beside what it must go on to allow.
+// attacks returns the known open redirect techniques, and the legitimate targets that must stay allowed.
 func attacks(t testing.TB) []attack {
 	t.Helper()
 	raw, err := os.ReadFile("testdata/goto.json")
@@ -43,21 +42,20 @@ func TestGotoAttacks(t *testing.T) {
 		t.Run(a.Why, func(t *testing.T) {
 			for _, target := range a.URLs {
 				if got := realm.IsGotoAllowed(a.Patterns, target); got != a.Allowed {
-					t.Errorf("GotoAllowed(%q, %q) = %v", a.Patterns, target, got)
+					t.Errorf("IsGotoAllowed(%q, %q) = %v", a.Patterns, target, got)
 				}
 			}
 		})
 	}
 }
 
-// browser reads URLs as the WHATWG standard says, which is what browsers do: it
-// is node's own class URL.
+// browser parses URLs according to the WHATWG standard, as browsers do. It uses the URL class of Node.js.
 type browser struct {
 	in  io.Writer
 	out *bufio.Reader
 }
 
-// location is what a browser makes of a target on a page.
+// location is a target URL as a browser resolves it on a page.
 type location struct {
 	OK                                   bool
 	Origin, Protocol, Hostname, Port     string
@@ -81,9 +79,9 @@ func newBrowser(t testing.TB) *browser {
 	t.Helper()
 	node, err := exec.LookPath("node")
 	if err != nil {
-		t.Skip("node, whose class URL is the judge here, is not installed")
+		t.Skip("requires Node.js, whose URL class is the reference parser")
 	}
-	c := exec.Command(node, "-e", readURLs) //nolint:noctx // it ends with its input
+	c := exec.Command(node, "-e", readURLs) //nolint:noctx // the process exits when its input is closed
 	in, err := c.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -122,10 +120,10 @@ func (b *browser) read(target, base string) (location, error) {
 	return l, json.Unmarshal(answer, &l)
 }
 
-// pages are where a browser may be when it is sent on.
+// pages are the URLs that a browser may be on when it is redirected.
 var pages = [...]string{"https://site.example/am/XUI/?realm=/", "http://site.example:8080/am", "https://site.example"} //nolint:gochecknoglobals // constants
 
-// check says what is wrong with a target that realm.IsGotoAllowed allows.
+// check returns an error if realm.IsGotoAllowed allows a target that is unsafe in a browser.
 func (b *browser) check(patterns []string, target string) error {
 	if !realm.IsGotoAllowed(patterns, target) {
 		return nil
@@ -137,7 +135,7 @@ func (b *browser) check(patterns []string, target string) error {
 			return err
 		}
 		readings := []string{target}
-		if within { // pages and proxies decode what they are given, applications put it behind their host
+		if within { // pages and proxies may decode the target, and applications may append it to their origin
 			readings = append(readings, decoded(target), decoded(decoded(target)), site.Origin+target, site.Origin+decoded(target))
 		}
 		for i, text := range readings {
@@ -145,7 +143,7 @@ func (b *browser) check(patterns []string, target string) error {
 			switch {
 			case err != nil:
 				return err
-			case !l.OK && i > 0: // leads nowhere
+			case !l.OK && i > 0: // an invalid URL causes no redirect
 			case !l.OK && within:
 				return fmt.Errorf("%q cannot be read on %s", text, page)
 			case l.Username != "" || l.Password != "":
@@ -160,8 +158,7 @@ func (b *browser) check(patterns []string, target string) error {
 	return nil
 }
 
-// decoded is a text as a lenient reader decodes its path: a broken escape stays
-// as it is.
+// decoded percent-decodes the path of a URL leniently: an invalid escape is left unchanged.
 func decoded(text string) string {
 	end := strings.IndexAny(text, "?#")
 	if end < 0 {
@@ -179,9 +176,8 @@ func decoded(text string) string {
 
 var escape = regexp.MustCompile(`%[0-9a-fA-F]{2}`)
 
-// listed says whether what a browser goes to is on the list, by a reading of
-// patterns that has nothing in common with the one it judges: scheme, host,
-// port, path and query are one text each, which a regular expression matches.
+// listed reports whether a location matches one of the patterns. It is independent of the implementation under
+// test: it matches the scheme, host, port, path and query with one regular expression each.
 func listed(patterns []string, l location) bool {
 	if l.Port == "" {
 		l.Port = map[string]string{"http:": "80", "https:": "443"}[l.Protocol]
@@ -199,7 +195,7 @@ func listed(patterns []string, l location) bool {
 		}
 		query := l.Search
 		if m[5] == "?*" && query == "" {
-			query = "?" // a browser forgets a question mark with nothing behind it
+			query = "?" // browsers report an empty query without its question mark
 		}
 		fits := true
 		for i, text := range []string{l.Protocol, l.Hostname, l.Port, l.Pathname, query} {
@@ -214,8 +210,7 @@ func listed(patterns []string, l location) bool {
 	return false
 }
 
-// What is allowed leads, by the reading of browsers, to this site or to what is
-// listed.
+// Every allowed target, as browsers parse it, leads to this site or to a URL that matches a pattern.
 func TestGotoAsBrowsersRead(t *testing.T) {
 	b := newBrowser(t)
 	allowed := 0
@@ -230,7 +225,7 @@ func TestGotoAsBrowsersRead(t *testing.T) {
 		}
 	}
 	if allowed < 30 {
-		t.Errorf("only %d targets were allowed: the test says little", allowed)
+		t.Errorf("only %d targets were allowed, too few for a meaningful test", allowed)
 	}
 }
 

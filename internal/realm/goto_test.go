@@ -10,7 +10,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Whoever logs in for an application comes back to where it has asked, however much that says.
+// A goto URL that returns to the OAuth authorization endpoint may be longer than other URLs, because it carries
+// the whole authorization request.
 func TestAuthorizes(t *testing.T) {
 	const at = "/am/oauth2/realms/root/realms/alpha/authorize"
 	settings := realm.Settings{Deployment: realm.DefaultDeployment()}
@@ -24,7 +25,7 @@ func TestAuthorizes(t *testing.T) {
 		"/am/oauth2/x?goto=/authorize#" + strings.Repeat("a", 7000):          false,
 	} {
 		if settings.AllowsGoto(target) != want {
-			t.Errorf("%.80s: allowed is not %v", target, want)
+			t.Errorf("%.80s: AllowsGoto did not return %v", target, want)
 		}
 	}
 }
@@ -139,7 +140,7 @@ func TestGotoAllowed(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			if got := realm.IsGotoAllowed(tt.patterns, tt.url); got != tt.want {
-				t.Errorf("GotoAllowed(%q, %q) = %v", tt.patterns, tt.url, got)
+				t.Errorf("IsGotoAllowed(%q, %q) = %v", tt.patterns, tt.url, got)
 			}
 		})
 	}
@@ -176,8 +177,8 @@ func TestCheckGotoPattern(t *testing.T) {
 	}
 }
 
-// What is allowed without patterns resolves to the site it was asked on, for a
-// reader that decodes it and one that does not.
+// FuzzGotoAllowed checks that a target that is allowed without patterns resolves to the same site, whether or not
+// it is percent-decoded first.
 func FuzzGotoAllowed(f *testing.F) {
 	for _, seed := range []string{"/a", "?a", "#a", "a/b", "//x", `/\x`, "/%2fx", "https://a.example/x", "https:x", "/.//x", "/a:b", "a:b"} {
 		f.Add(seed)
@@ -209,7 +210,7 @@ func FuzzGotoAllowed(f *testing.F) {
 	})
 }
 
-// A pattern without stars allows exactly itself.
+// A pattern without wildcards allows only the identical URL.
 func TestGotoLiteral(t *testing.T) {
 	part := rapid.StringMatching(`[a-z0-9]{1,6}`)
 	address := rapid.Custom(func(t *rapid.T) string {
@@ -245,7 +246,7 @@ func TestOnSite(t *testing.T) {
 	}
 	for _, host := range []string{"", "a b", "evil.example/x", "x@evil.example", "evil.example?", "login.example.com\\"} {
 		if realm.IsSameOrigin(host, "https://evil.example/") || realm.IsSameOrigin(host, "https://login.example.com/") {
-			t.Errorf("%q is a site", host)
+			t.Errorf("the invalid host %q matched an origin", host)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func TestProviderSecrets(t *testing.T) {
 		}
 	}
 	if p, err := DecodeIdentityProvider("p", before); err != nil || strings.Contains(fmt.Sprintf("%v %+v %#v", *p, *p, *p), "s3cret") {
-		t.Errorf("it is printed as %#v, %v", p, err)
+		t.Errorf("decoding failed, or formatting reveals the secret: %#v, %v", p, err)
 	}
 }
 
@@ -75,7 +75,7 @@ func FuzzIdentityProvider(f *testing.F) {
 			_, err = PrepareProviderForStorage("p", shown, stored)
 		}
 		if err != nil {
-			t.Errorf("%s is not taken back: %v", shown, err)
+			t.Errorf("the redacted provider %s cannot be stored again: %v", shown, err)
 		}
 	})
 }

@@ -26,7 +26,7 @@ func TestMFARequired(t *testing.T) {
 		"another DN":                 {MFA{Groups: []string{"cn=admins,dc=a"}}, User, []string{"cn=admins,dc=b"}, true, false},
 	} {
 		if ofSome, got := tc.policy.IsRequiredForAnyUser(), tc.policy.IsRequired(tc.role, tc.groups); ofSome != tc.ofSome || got != tc.want {
-			t.Errorf("%s: required of some %t, of this user %t", name, ofSome, got)
+			t.Errorf("%s: required for any user: %t, for this user: %t", name, ofSome, got)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestRedirected(t *testing.T) {
 		{"http://127.0.0.2:49152/cb?x=1", false, false},
 		{"http://u@127.0.0.1:49152/cb?x=1", false, false},
 		{"https://127.0.0.1:49152/cb?x=1", false, false},
-		{"http://localhost:49152/cb", false, false}, // the name may lead elsewhere
+		{"http://localhost:49152/cb", false, false}, // localhost may resolve to another host
 		{"http://127.0.0.1:49152@evil.example/cb?x=1", false, false},
 	}
 	for _, tt := range tests {
@@ -74,7 +74,7 @@ func TestCheckRedirect(t *testing.T) {
 			t.Errorf("%.60q: %v, want %q", text, err, want)
 		}
 	}
-	if err := CheckPostLogoutRedirectURI("https://a.example/#/bye"); err != nil { // nothing is added to it
+	if err := CheckPostLogoutRedirectURI("https://a.example/#/bye"); err != nil { // a fragment is allowed here
 		t.Error(err)
 	}
 }
@@ -110,18 +110,18 @@ func TestClientSecrets(t *testing.T) {
 		}
 	}
 	if !strings.HasPrefix(string(c.OldSecret), "20000$") || !strings.HasPrefix(string(c.Secret), "0$") {
-		t.Error("a short secret has no more work than a long one")
+		t.Error("want 20000 hash iterations for a short secret, and none for a long one")
 	}
 	c.Public = true
 	if c.VerifySecret(long, now) {
-		t.Error("a public client has a secret")
+		t.Error("a public client authenticated with a secret")
 	}
 	if (&Client{}).VerifySecret("", now) {
-		t.Error("a client without a secret is proved by none")
+		t.Error("a client without a secret authenticated with an empty secret")
 	}
 	for _, h := range []SecretHash{"", "1$$", "1$a$b", "x$AAAA$AAAA", "999999999$AAAA$" + SecretHash(strings.Repeat("A", 43))} {
 		if h.Verify(long) {
-			t.Errorf("%q is taken for a hash", string(h))
+			t.Errorf("the invalid hash %q matched a secret", string(h))
 		}
 	}
 }
@@ -134,7 +134,7 @@ func BenchmarkProves(b *testing.B) {
 	c := Client{Secret: h}
 	for b.Loop() {
 		if !c.VerifySecret("yOsZ4mDtkPbiCTsFV3tDrgWJ", time.Time{}) {
-			b.Fatal("refused")
+			b.Fatal("the correct secret was rejected")
 		}
 	}
 }

@@ -39,14 +39,15 @@ func TestUniversalID(t *testing.T) {
 	}
 }
 
-// Names that differ for the store do so in universal ids: sessions are owned by them.
+// Usernames that are distinct in the store must have distinct universal IDs, because the ID identifies the owner
+// of a session.
 func TestUniversalIDsOfTwoUsers(t *testing.T) {
 	if a, b := Root.UniversalID("İPEK", "ou=am-config"), Root.UniversalID("ipek", "ou=am-config"); IsSameUser(a, b) {
-		t.Errorf("%s and %s are one user", a, b)
+		t.Errorf("%s and %s are treated as the same user", a, b)
 	}
 }
 
-// TestSameUser has ids of members and sessions that escape nothing.
+// TestSameUser includes IDs without DN escaping, as the earliest cluster protocol versions send them.
 func TestSameUser(t *testing.T) {
 	for name, tc := range map[string]struct {
 		a, b string
@@ -61,7 +62,7 @@ func TestSameUser(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if IsSameUser(tc.a, tc.b) != tc.want || IsSameUser(tc.b, tc.a) != tc.want {
-				t.Errorf("SameUser(%s, %s) is not %t", tc.a, tc.b, tc.want)
+				t.Errorf("IsSameUser(%s, %s) is not %t", tc.a, tc.b, tc.want)
 			}
 		})
 	}
@@ -87,7 +88,7 @@ func TestUniversalIDRoundTrip(t *testing.T) {
 			t.Fatalf("%q is written %q and read as %q in %q, %t", username, id, got, in, ok)
 		}
 		if IsSameUser(id, Root.UniversalID(other, "dc=am")) != strings.EqualFold(username, other) {
-			t.Fatalf("%q and %q are taken for one user, or not for one", username, other)
+			t.Fatalf("IsSameUser disagrees with strings.EqualFold for %q and %q", username, other)
 		}
 	})
 }

@@ -47,7 +47,7 @@ func TestDecodeWebhook(t *testing.T) {
 	} {
 		var setting *SettingError
 		if w, err := DecodeWebhook(json.RawMessage(body)); !errors.As(err, &setting) {
-			t.Errorf("%s: %+v, %v", name, w, err)
+			t.Errorf("%s: got %+v, %v; want a SettingError", name, w, err)
 		}
 	}
 }
@@ -70,7 +70,7 @@ func TestWebhookNames(t *testing.T) {
 	}
 }
 
-// What is read has a host that is written out, whatever its text.
+// FuzzDecodeWebhook checks that an accepted webhook URL always has a literal host.
 func FuzzDecodeWebhook(f *testing.F) {
 	f.Add(`{"url":"https://h/${p}","body":"","headers":{"X":"y"}}`)
 	f.Add(`{"url":"http://[::1]:80/"}`)
@@ -82,7 +82,7 @@ func FuzzDecodeWebhook(f *testing.F) {
 		authority, _, _ := strings.Cut(strings.SplitN(w.URL, "://", 2)[1], "/")
 		authority, _, _ = strings.Cut(authority, "?")
 		if strings.ContainsAny(authority, "$@\\ ") || authority == "" {
-			t.Errorf("%q calls %q", w.URL, authority)
+			t.Errorf("%q was accepted with the unsafe host %q", w.URL, authority)
 		}
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// certificate is one that was made for this test, and is long over.
+// certificate is an expired certificate that was generated for this test.
 const certificate = `-----BEGIN CERTIFICATE-----
 MIHtMIGToAMCAQICAQEwCgYIKoZIzj0EAwIwADAeFw03MDAxMDEwMDAwMDBaFw03
 MDAxMDIwMDAwMDBaMAAwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAARBxxWsHksm
@@ -96,7 +96,7 @@ func TestClientFaults(t *testing.T) {
 	}
 }
 
-// What is shown of a client is stored as the same client.
+// FuzzClient checks that rendering an OAuth client and storing the result does not change the client.
 func FuzzClient(f *testing.F) {
 	f.Add(`{"coreOAuth2ClientConfig":{"userpassword":"secret","scopes":["a|b"],"clientName":["en|A"],"refreshTokenLifetime":"-1"}}`)
 	f.Add(`{"signEncOAuth2ClientConfig":{"jwkSet":{"inherited":false,"value":{"keys":[{"kty":"EC"}]}}},"coreUmaClientConfig":{"x":{"inherited":true}}}`)
@@ -107,7 +107,7 @@ func FuzzClient(f *testing.F) {
 		}
 		first, err := settings.DecodeStoredClient("app", stored)
 		if err != nil {
-			t.Fatalf("what was taken is at fault: %v", err)
+			t.Fatalf("an accepted client cannot be decoded: %v", err)
 		}
 		for _, wrapped := range []bool{true, false} {
 			shown, err := settings.RenderClient("app", stored, wrapped)
@@ -116,7 +116,7 @@ func FuzzClient(f *testing.F) {
 			}
 			again, err := settings.PrepareClientForStorage("app", shown, settings.ClientWrite{Previous: stored, Salt: [16]byte{1}})
 			if err != nil {
-				t.Fatalf("what is shown is not taken: %v", err)
+				t.Fatalf("the rendered client cannot be stored: %v", err)
 			}
 			second, err := settings.DecodeStoredClient("app", again)
 			if err != nil || !reflect.DeepEqual(bare(*second), bare(*first)) {
@@ -126,7 +126,7 @@ func FuzzClient(f *testing.F) {
 	})
 }
 
-// bare makes what is empty nil.
+// bare replaces nil lists and maps with empty ones, so that clients can be compared.
 func bare(c realm.Client) realm.Client {
 	for _, list := range []*[]string{&c.RedirectURIs, &c.PostLogoutRedirectURIs, &c.Origins, &c.Properties, &c.Scopes, &c.DefaultScopes, &c.GrantTypes, &c.DefaultACR, &c.Audiences, (*[]string)(&c.AllowedGroups), (*[]string)(&c.ClaimGroups)} {
 		*list = slices.Clip(append([]string{}, *list...))

@@ -16,11 +16,11 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// written is a choice of values for attributes, by document and path.
+// written maps "document path" keys to the JSON values of settings.
 type written map[string]string
 
-// documents are those that hold the values; those of the whole deployment have
-// some attributes within "defaults".
+// documents builds the settings documents that hold the values. Some global documents nest their attributes under
+// "defaults".
 func (w written) documents(global bool) map[string]json.RawMessage {
 	trees := map[string]map[string]any{}
 	for key, value := range w {
@@ -56,7 +56,7 @@ func (w written) documents(global bool) map[string]json.RawMessage {
 	return out
 }
 
-// groupOf is the first part of a path, of which AM's properties have none.
+// groupOf returns the group that a path starts with, or "" for a PingAM server property or a top-level attribute.
 func groupOf(path string) string {
 	if group, ok := strings.CutPrefix(path, "amconfig.header."); ok {
 		name, _, _ := strings.Cut(group, ".")
@@ -69,8 +69,7 @@ func groupOf(path string) string {
 	return group
 }
 
-// Every attribute that means something has samples, and the samples are of
-// attributes that there are.
+// Every setting that has an effect has samples, and every sample belongs to an existing setting.
 func TestSamples(t *testing.T) {
 	known := map[string]bool{}
 	for _, s := range settings.Reference() {
@@ -80,7 +79,7 @@ func TestSamples(t *testing.T) {
 			t.Errorf("no samples for %s", key)
 		}
 		if s.Description == "" || s.AllowedValues == "" {
-			t.Errorf("%s is not explained", key)
+			t.Errorf("%s lacks a description or its allowed values", key)
 		}
 		if !strings.HasSuffix(s.Description, ".") {
 			t.Errorf("the description of %s is not a sentence: %q", key, s.Description)
@@ -88,13 +87,13 @@ func TestSamples(t *testing.T) {
 	}
 	for key := range samples {
 		if !known[key] {
-			t.Errorf("samples for %s, which there is not", key)
+			t.Errorf("there are samples for the unknown setting %s", key)
 		}
 	}
 }
 
-// The strongest layer that says something about an attribute has its say, and
-// what the documents show reads back as the same settings.
+// Each setting comes from the highest-priority layer that specifies it, and the rendered documents decode to the
+// same settings.
 func TestLayers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		global, own := written{}, written{}
@@ -116,10 +115,10 @@ func TestLayers(t *testing.T) {
 			if _, ok := errors.AsType[*realm.SettingError](err); !ok {
 				t.Fatal(err)
 			}
-			return // what does not fit together has its own tests
+			return // conflicting settings have their own tests
 		}
 		if unknown := l.UnknownAttributes(); len(unknown) > 0 {
-			t.Fatalf("not known: %q", unknown)
+			t.Fatalf("unknown attributes: %q", unknown)
 		}
 		again := settings.Layers{Process: l.Process, Global: map[string]json.RawMessage{}, Realm: map[string]json.RawMessage{}}
 		for _, id := range settings.GlobalDocumentIDs() {
@@ -136,16 +135,16 @@ func TestLayers(t *testing.T) {
 		}
 		shown, err := again.Settings()
 		if err != nil {
-			t.Fatalf("what is shown is not accepted: %v", err)
+			t.Fatalf("the rendered documents are rejected: %v", err)
 		}
 		if !reflect.DeepEqual(plain(shown), plain(first)) {
-			t.Fatalf("shown %+v\nfirst %+v", shown, first)
+			t.Fatalf("the rendered documents give %+v\nwant %+v", shown, first)
 		}
 		model(t, l, global, own)
 	})
 }
 
-// model compares what is in force with what was written, attribute by attribute.
+// model compares the value and origin of each effective setting with what was written.
 func model(t *rapid.T, l settings.Layers, global, own written) {
 	all, err := l.EffectiveSettings()
 	if err != nil {
@@ -181,23 +180,23 @@ func model(t *rapid.T, l settings.Layers, global, own written) {
 	}
 }
 
-// simple is a value without the freedoms that its form has.
+// simple normalizes a value by removing differences in case, quotes and list brackets.
 func simple(value string) string {
 	return strings.ToLower(strings.Trim(value, `"[]`))
 }
 
-// special attributes have a meaning that is not the value itself.
+// special reports whether the effective value of a setting can differ from the written value.
 func special(key string) bool {
 	switch key {
-	case "authentication core.orgConfig", "authentication postauthprocess.loginSuccessUrl", // the default stands for nothing
-		"authentication trees.suspendedAuthenticationTimeout",                                     // no longer than a journey
-		"session sessionPropertyWhitelist", "amSessionPropertyWhitelist sessionPropertyWhitelist": // one list in two places
+	case "authentication core.orgConfig", "authentication postauthprocess.loginSuccessUrl", // an empty value means the default
+		"authentication trees.suspendedAuthenticationTimeout",                                     // capped at the journey's maximum duration
+		"session sessionPropertyWhitelist", "amSessionPropertyWhitelist sessionPropertyWhitelist": // two names for the same list
 		return true
 	}
 	return false
 }
 
-// plain makes empty lists nil.
+// plain replaces empty lists with nil.
 func plain(s realm.Settings) realm.Settings {
 	p := &realm.Provider{}
 	if s.Provider != nil {
@@ -216,7 +215,8 @@ func plain(s realm.Settings) realm.Settings {
 	return s
 }
 
-// What is accepted is shown without a fault, and shown again it is the same.
+// FuzzLayers checks that an accepted document renders without an error, and that the rendered document gives the
+// same settings.
 func FuzzLayers(f *testing.F) {
 	f.Add("authentication", `{"trees":{"authenticationSessionsMaxDuration":"10"}}`, `{"defaults":{"trees":{"suspendedAuthenticationTimeout":9}}}`)
 	f.Add("session", `{"dynamic":{"maxIdleTime":1},"stateless":{"statelessSigningType":"NONE"}}`, `{"quotas":{"iplanet-am-session-enable-session-constraint":"ON"}}`)
@@ -229,7 +229,7 @@ func FuzzLayers(f *testing.F) {
 		}
 		first, err := l.Settings()
 		if first.JourneyMaxDuration <= 0 || first.MaxSession <= 0 || first.Deployment.Cookies.Check() != nil {
-			t.Fatalf("not good settings: %+v", first)
+			t.Fatalf("invalid settings are in effect: %+v", first)
 		}
 		if err != nil {
 			return
@@ -242,7 +242,7 @@ func FuzzLayers(f *testing.F) {
 		}
 		again, err := l.Settings()
 		if err != nil {
-			t.Fatalf("what is shown is not accepted: %v", err)
+			t.Fatalf("the rendered document is rejected: %v", err)
 		}
 		if !reflect.DeepEqual(plain(again), plain(first)) {
 			t.Fatalf("got %+v\nwant %+v", again, first)
@@ -292,7 +292,7 @@ func TestFaultsTogether(t *testing.T) {
 				t.Errorf("got %v, want %q", err, tt.want)
 			}
 			if want := realm.DefaultSettings(); s.ClientSide != want.ClientSide || !s.Deployment.Cookies.Equal(want.Deployment.Cookies) || s.Quota != want.Quota {
-				t.Errorf("what is at fault counts: %+v", s)
+				t.Errorf("an invalid setting took effect: %+v", s)
 			}
 		})
 	}
@@ -332,7 +332,7 @@ func TestWhatAttributesMeanTogether(t *testing.T) {
 	}
 }
 
-// What a process says differs from member to member, and is the weakest.
+// The process layer can differ between members, and any stored setting overrides it.
 func TestProcessLayer(t *testing.T) {
 	process := realm.DefaultDeployment()
 	process.Cookies.Name, process.Cookies.LBValue = "ours", "07"
@@ -341,7 +341,7 @@ func TestProcessLayer(t *testing.T) {
 	}}
 	s, err := l.Settings()
 	if err != nil || s.Deployment.Cookies.Name != "theirs" || s.Deployment.Cookies.LBValue != "07" {
-		t.Errorf("%+v, %v", s.Deployment.Cookies, err)
+		t.Errorf("got the cookie settings %+v, %v; want the global name and the process's LBValue", s.Deployment.Cookies, err)
 	}
 	all, err := l.EffectiveSettings()
 	if err != nil {

@@ -47,7 +47,7 @@ func TestArrange(t *testing.T) {
 	for _, body := range []string{`{"dynamic.maxIdleTime":1,"dynamic":{"maxIdleTime":2}}`, `{"dynamic.maxIdleTime":1,"dynamic":3}`, `[]`, `{`, `{"a":1,"a":2}`} {
 		var wrong *realm.SettingError
 		if got, _, _, err := Normalize("session", false, []byte(body)); !errors.As(err, &wrong) {
-			t.Errorf("%s became %s, %v", body, got, err)
+			t.Errorf("%s: got %s, %v; want a SettingError", body, got, err)
 		}
 	}
 	_, _, _, err := Normalize("validation", false, []byte(`{"validGotoDestinations":"https://a.example/*, https://b.example/*"}`))
@@ -59,7 +59,7 @@ func TestArrange(t *testing.T) {
 	}
 }
 
-// What is stored can be read by releases that know AM's own spelling only.
+// Values are stored in PingAM's canonical form, so that releases that accept only that form can read them.
 func TestStored(t *testing.T) {
 	for _, tc := range []struct {
 		id         string

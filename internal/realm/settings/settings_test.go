@@ -51,7 +51,7 @@ func TestDecodeSettingsValues(t *testing.T) {
 	want.DefaultTree = "Main"
 	want.JourneyMaxDuration, want.JourneyReplicas = 10*time.Minute, 5
 	want.HidesTokenID = false
-	want.MaxSession, want.MaxIdle, want.MaxCaching = realm.Forever, time.Minute, 0 // the first is the longest there is
+	want.MaxSession, want.MaxIdle, want.MaxCaching = realm.Forever, time.Minute, 0 // MaxSession is the largest possible value
 	want.TouchInterval = 0
 	want.SessionProperties = []string{"a", "b"}
 	want.ClearsSiteData, want.ProfileRequired = false, false
@@ -171,17 +171,17 @@ func TestAuthenticationDocument(t *testing.T) {
 			t.Errorf("got %s", raw)
 		}
 		if strings.Contains(string(raw), "hush") {
-			t.Errorf("a secret is shown: %s", raw)
+			t.Errorf("the rendered document contains a secret: %s", raw)
 		}
 	})
 	t.Run("not JSON", func(t *testing.T) {
 		if raw, err := layers(map[string]json.RawMessage{"authentication": []byte("[")}).RenderDocument(realm.DocumentAuthentication); err == nil {
-			t.Errorf("got %s", raw)
+			t.Errorf("got %s, want an error", raw)
 		}
 	})
 }
 
-// stored are settings documents by their ids.
+// stored returns the settings documents, keyed by ID.
 func stored(auth, session, validation, own string) map[string]json.RawMessage {
 	return map[string]json.RawMessage{
 		realm.DocumentAuthentication: []byte(auth),
@@ -191,7 +191,7 @@ func stored(auth, session, validation, own string) map[string]json.RawMessage {
 	}
 }
 
-// layers are those of a realm with these documents, under nothing but defaults.
+// layers returns the layers of a realm with these documents and no global settings.
 func layers(own map[string]json.RawMessage) settings.Layers {
 	return settings.Layers{Process: realm.DefaultDeployment(), Realm: own}
 }
