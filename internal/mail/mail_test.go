@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/mail"
 )
 
-// registration is a template as frodo exports one.
+// registration is an email template in frodo's export format.
 const registration = `{"_id":"emailTemplate/registration","defaultLocale":"en","enabled":true,"from":"","mimeType":"text/html",
 	"styles":"a{color:red}","subject":{"en":"Welcome {{object.givenName}}","fr":"Bienvenue"},
 	"html":{"en":"<p>source</p>"},
@@ -55,7 +55,7 @@ func TestMessage(t *testing.T) {
 		t.Errorf("subject %q, body %q", m.Subject, m.Body)
 	}
 	if text := fmt.Sprintf("%v %+v %#v %v", m, &m, m, mail.Secret("s3cret")); strings.Contains(text, "<a>") || strings.Contains(text, "s3cret") {
-		t.Errorf("a message is printed: %s", text)
+		t.Errorf("formatting a message reveals its body or a secret: %s", text)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestDecodeRefuses(t *testing.T) {
 			_, err := mail.DecodeTemplate(json.RawMessage(tt.text))
 			var fault *mail.TemplateError
 			if !errors.As(err, &fault) || fault.Field != tt.member {
-				t.Errorf("got %v, want a fault of %s", err, tt.member)
+				t.Errorf("got %v, want a TemplateError for %s", err, tt.member)
 			}
 		})
 	}
@@ -102,7 +102,7 @@ func TestMailbox(t *testing.T) {
 		"ann@example.com(x)": "", "g:ann@example.com;": "", "ann@mün chen.example": "", strings.Repeat("a", 250) + "@b.example": "",
 	} {
 		if got, err := mail.NormalizeAddress(text); got != want || (err == nil) != (want != "") {
-			t.Errorf("Mailbox(%q) = %q, %v; want %q", text, got, err, want)
+			t.Errorf("NormalizeAddress(%q) = %q, %v; want %q", text, got, err, want)
 		}
 	}
 	for text, want := range map[string][2]string{
@@ -111,7 +111,7 @@ func TestMailbox(t *testing.T) {
 		"": {}, "Accounts": {}, "a@b.example, c@d.example": {}, "A <a@b.example>\r\nX: y": {},
 	} {
 		if name, address, err := mail.ParseSender(text); name != want[0] || address != want[1] || (err == nil) != (want[1] != "") {
-			t.Errorf("Sender(%q) = %q, %q, %v", text, name, address, err)
+			t.Errorf("ParseSender(%q) = %q, %q, %v", text, name, address, err)
 		}
 	}
 }
@@ -141,13 +141,12 @@ func TestFrom(t *testing.T) {
 		`\"ID Cloud Admin\" <>`: "", "Admin < >": "", "&{esv.account.mail.from}": "&{esv.account.mail.from}",
 	} {
 		if got := decode(t, `{"from":"`+from+`","subject":{"en":"x"},"message":{"en":"x"}}`); got.From != want || got.HasUnresolvedSender() != (want != "") {
-			t.Errorf("%s: %q, pending %v", from, got.From, got.HasUnresolvedSender())
+			t.Errorf("%s: got the sender %q, unresolved: %v", from, got.From, got.HasUnresolvedSender())
 		}
 	}
 }
 
-// Whatever a value is, it stays a text: in HTML it is what was given once the
-// escapes are undone, in a header it is on one line.
+// No value can inject markup or headers. In HTML it is escaped, and in the subject it stays on one line.
 func TestValuesStayTexts(t *testing.T) {
 	const before, after = `<a href="`, `">x</a>`
 	template := decode(t, `{"subject":{"en":"Hi {{object.v}}"},"message":{"en":"<a href=\"{{object.v}}\">x</a>"}}`)
@@ -175,7 +174,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		m := template.Render("a@b.example", in("en"), map[string]any{"a": "<\r\n>", "givenName": "<\r\n>"})
 		if strings.ContainsAny(m.Subject, "\r\n") {
-			t.Fatalf("the subject is %q", m.Subject)
+			t.Fatalf("the subject %q contains a line break", m.Subject)
 		}
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/mail/smtp"
 )
 
-// Nothing is sent over a connection that is less than was asked for.
+// No email is sent over a connection that is less secure than the configuration requires.
 func TestTLSIsNotOptional(t *testing.T) {
 	security, authorities := certificate(t)
 	_, others := certificate(t)
@@ -33,7 +33,7 @@ func TestTLSIsNotOptional(t *testing.T) {
 			server.mu.Lock()
 			defer server.mu.Unlock()
 			if len(server.mails) > 0 {
-				t.Error("a mail was sent")
+				t.Error("an email was sent without verified TLS")
 			}
 		})
 	}
@@ -48,16 +48,16 @@ func TestTLSIsNotOptional(t *testing.T) {
 		change(&c)
 		if s, err := smtp.New(c); err == nil {
 			s.Close()
-			t.Errorf("%s is taken", name)
+			t.Errorf("the configuration with %s was accepted", name)
 		}
 	}
 	if text := fmt.Sprintf("%v %+v %#v", smtp.Config{Password: "s3cret"}, smtp.Config{Password: "s3cret"}, smtp.Password("s3cret")); strings.Contains(text, "s3cret") {
-		t.Error("a password is printed")
+		t.Error("formatting the configuration reveals the password")
 	}
 }
 
-// A password that the server refuses is shown once, whoever waits, and again only
-// after a while; one that it cannot judge yet is shown again. No mail is lost by it.
+// After the server permanently rejects the password, it is not sent again for a while, however many emails are
+// waiting. After a temporary failure, it is retried soon. No email is lost in either case.
 func TestPasswordIsShownOnce(t *testing.T) {
 	security, authorities := certificate(t)
 	for refusal, again := range map[string]bool{"535 5.7.8 wrong": false, "554 5.7.0 no": false, "454 4.7.0 later": true} {
@@ -80,37 +80,38 @@ func TestPasswordIsShownOnce(t *testing.T) {
 			time.Sleep(10 * time.Minute)
 			if again {
 				if sender.Metrics() != (smtp.Metrics{Sent: mails}) {
-					t.Errorf("%+v: %s", sender.Metrics(), out)
+					t.Errorf("got the metrics %+v, want all emails sent; log: %s", sender.Metrics(), out)
 				}
 				return
 			}
 			if shown.Load() != 1 || sender.Metrics() != (smtp.Metrics{Waiting: mails}) {
-				t.Errorf("shown %d times, %+v", shown.Load(), sender.Metrics())
+				t.Errorf("got %d AUTH attempts and the metrics %+v, want one attempt and all emails waiting", shown.Load(), sender.Metrics())
 			}
 			if text := out.String(); !strings.Contains(text, "level=ERROR") || !strings.Contains(text, "mail.passwordFile") || strings.Contains(text, "s3cret") {
-				t.Errorf("the operator reads %s", text)
+				t.Errorf("want an error that mentions mail.passwordFile but not the password; log: %s", text)
 			}
 			time.Sleep(10 * time.Minute)
 			if sender.Metrics() != (smtp.Metrics{Sent: mails}) {
-				t.Errorf("%+v: %s", sender.Metrics(), out)
+				t.Errorf("got the metrics %+v, want all emails sent; log: %s", sender.Metrics(), out)
 			}
 		})
 	}
 }
 
-// robot logs in.
+// robot configures the sender to authenticate as the user robot, over STARTTLS.
 func robot(authorities *x509.CertPool) func(*smtp.Config) {
 	return func(c *smtp.Config) {
 		c.TLS, c.RootCAs, c.User, c.Password = smtp.StartTLS, authorities, "robot", "s3cret"
 	}
 }
 
-// A server may list ways to log in that do not work: the next is taken, and remembered.
+// A server may advertise authentication mechanisms that do not work. The sender then tries the next mechanism, and
+// remembers the one that works.
 func TestWaysToLogIn(t *testing.T) {
 	security, authorities := certificate(t)
 	for _, tt := range []struct {
 		offers, works, refusal string
-		user                   string // with its password, as the server knows it
+		user                   string // the credentials that the server expects
 		tries                  int
 	}{
 		{"AUTH CRAM-MD5 PLAIN LOGIN", "PLAIN", "535 5.7.8 no", "robot s3cret", 1},
@@ -124,7 +125,7 @@ func TestWaysToLogIn(t *testing.T) {
 	} {
 		inBubble(t, tt.offers+", "+tt.refusal, func(t *testing.T) {
 			var tries atomic.Int64
-			ends := false // the connection
+			ends := false // whether to close the connection at the next command
 			server := newServer(t, func(s *server) {
 				s.tls, s.user, s.offers = security, tt.user, tt.offers
 				s.quirk = func(verb, rest string) string {
@@ -151,19 +152,19 @@ func TestWaysToLogIn(t *testing.T) {
 			})
 			send(t, sender, message("a1"))
 			if got := server.wait(); got.user != tt.user || tries.Load() != int64(tt.tries) {
-				t.Errorf("%d tries, then as %q: %s", tries.Load(), got.user, out)
+				t.Errorf("authenticated after %d attempts as %q; log: %s", tries.Load(), got.user, out)
 			}
 			send(t, sender, message("a2"))
 			server.wait()
 			if tries.Load() != int64(tt.tries)+1 {
-				t.Errorf("%d more tries for the next mail", tries.Load()-int64(tt.tries))
+				t.Errorf("the next email needed %d authentication attempts, want 1", tries.Load()-int64(tt.tries))
 			}
 		})
 	}
 }
 
-// Servers want a whole name in EHLO, and may say so at the recipient. That is nothing
-// against the mail.
+// Servers require a fully qualified name in EHLO, but may reject the name only at RCPT. That must be retried, and
+// not be treated as a rejection of the recipient.
 func TestGreeting(t *testing.T) {
 	for site, want := range map[string]string{
 		"login.example.com": "login.example.com", "Login.München.example": "login.xn--mnchen-3ya.example",
@@ -187,7 +188,7 @@ func TestGreeting(t *testing.T) {
 			server.wait()
 			whole := name == want || want == "" && (name == "[127.0.0.1]" || strings.Contains(name, ".") && name != site)
 			if text := out.String(); !whole || !strings.Contains(text, "http.publicURL") || strings.Contains(text, "recipient") {
-				t.Errorf("EHLO %s, and the log says %s", name, text)
+				t.Errorf("sent EHLO %s, want a fully qualified name and a log line that mentions http.publicURL; log: %s", name, text)
 			}
 		})
 	}

@@ -15,7 +15,7 @@ import (
 	"sojourn/internal/mail/smtp"
 )
 
-// listed is an operator's list of one server.
+// listed is an operator's allowlist with one SMTP server.
 type listed struct {
 	*server
 
@@ -28,7 +28,8 @@ func (l listed) DialContext(ctx context.Context, network, address string) (net.C
 	return l.dial(ctx, network, address)
 }
 
-// A journey's mail server is asked where the operator lists it; else the deployment's is, as itself.
+// A journey's own SMTP server is used only if the operator has allowed it. Otherwise the email goes through the
+// deployment's server, with the deployment's sender address.
 func TestServersOfJourneys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := newServer(t, func(*server) {}), newServer(t, func(*server) {})
@@ -41,11 +42,11 @@ func TestServersOfJourneys(t *testing.T) {
 		for _, s := range []*smtp.Sender{both, alone} {
 			send(t, s, m)
 			if got := theirs.wait(); !strings.Contains(got.from, "<codes@example.org>") {
-				t.Errorf("its own server has a mail from %s", got.from)
+				t.Errorf("the journey's server received an email from %s, want the journey's sender", got.from)
 			}
 		}
 		if ours.called() != 0 {
-			t.Error("the deployment's server was asked too")
+			t.Error("the deployment's server was also contacted")
 		}
 
 		for id, change := range map[string]func(*mail.Server){
@@ -59,31 +60,31 @@ func TestServersOfJourneys(t *testing.T) {
 			before := theirs.called()
 			send(t, both, m)
 			if got := ours.wait(); !strings.Contains(got.from, "<no-reply@example.com>") {
-				t.Errorf("%s: the deployment's server has a mail from %s", id, got.from)
+				t.Errorf("%s: the deployment's server received an email from %s, want the deployment's sender", id, got.from)
 			}
 			var unsent *mail.PermanentError
-			for _, to := range []string{m.To, ""} { // who is nobody learns no less
+			for _, to := range []string{m.To, ""} { // an empty recipient gets the same error
 				if m.To = to; !errors.As(alone.Send(m), &unsent) || !strings.Contains(unsent.Reason, "mail.host") {
-					t.Errorf("%s: without a server of the deployment: %v", id, unsent)
+					t.Errorf("%s: without a deployment server, got %v; want a PermanentError that mentions mail.host", id, unsent)
 				}
 			}
 			if theirs.called() != before {
-				t.Errorf("%s: a server was asked that is not listed", id)
+				t.Errorf("%s: the journey's server was contacted although its settings are not allowed", id)
 			}
 		}
 		if text := out.String(); !strings.Contains(text, "smtp.example.org:26 is not listed in scripts.hosts") {
-			t.Errorf("the log says %s", text)
+			t.Errorf("the log does not report the unlisted server: %s", text)
 		}
 		m.To, m.ID = "", "c1"
 		send(t, both, m)
-		synctest.Wait() // the mails before it have left
+		synctest.Wait() // wait until the earlier emails are sent
 		if both.Metrics().Waiting != 0 {
-			t.Error("a mail to nobody waits")
+			t.Error("an email without a recipient was queued")
 		}
 	})
 }
 
-// gateway is one that says what it is told to.
+// gateway is a fake webhook gateway that records the recipients and returns err.
 type gateway struct {
 	mu    sync.Mutex
 	tried []string
@@ -103,8 +104,8 @@ func (g *gateway) count() int {
 	return len(g.tried)
 }
 
-// Messages for a webhook wait with the mails, under the same limits, without any mail server. One
-// that fails for good is not tried again, another one only for a while.
+// Webhook messages share the queue and the limits of emails, and need no SMTP server. A permanent failure is not
+// retried, and a temporary failure is retried only for a limited time.
 func TestGateway(t *testing.T) {
 	for name, tt := range map[string]struct {
 		err  error
@@ -123,7 +124,7 @@ func TestGateway(t *testing.T) {
 			send(t, sender, m)
 			time.Sleep(time.Minute)
 			if to.count() != tt.want || sender.Metrics() != tt.end {
-				t.Errorf("tried %d times, %+v", to.count(), sender.Metrics())
+				t.Errorf("got %d delivery attempts and the metrics %+v", to.count(), sender.Metrics())
 			}
 			for i := range 100 {
 				m.ID = fmt.Sprint("b", i)
@@ -131,7 +132,7 @@ func TestGateway(t *testing.T) {
 			}
 			time.Sleep(time.Minute)
 			if to.count() != 18*tt.want {
-				t.Errorf("somebody got %d messages in an hour", to.count())
+				t.Errorf("got %d delivery attempts for one recipient, want those of 18 messages, the hourly limit", to.count())
 			}
 		})
 	}

@@ -29,7 +29,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// log is what a sender writes.
+// log captures a sender's log output.
 type log struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -70,7 +70,7 @@ func message(id string) mail.Message {
 	return mail.Message{ID: id, To: "ann@example.org", Subject: "Grüße", Body: "<p>Hallo, <a href=\"https://a.example/?x=1&amp;y=2\">weiter</a></p>\n.\nEnde", HTML: true}
 }
 
-// A mail arrives as it was meant, over each kind of connection.
+// An email arrives intact over each kind of connection.
 func TestSend(t *testing.T) {
 	security, authorities := certificate(t)
 	for name, kind := range map[string]struct {
@@ -128,14 +128,14 @@ func TestSend(t *testing.T) {
 				t.Errorf("body %q, %v", body, err)
 			}
 			if strings.Contains(out.String(), "ann@") || strings.Contains(out.String(), "s3cret") {
-				t.Errorf("the log names somebody: %s", out)
+				t.Errorf("the log contains the recipient or the password: %s", out)
 			}
 		})
 	}
 }
 
-// A server that says "later" is asked again, as late as greylisting wants; one
-// that says "no" is not, and the operator is told, though not of whom.
+// A temporary rejection is retried for long enough to pass greylisting. A permanent rejection is not retried, and
+// is logged without the recipient's address.
 func TestRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun := time.Now()
@@ -156,7 +156,7 @@ func TestRefusals(t *testing.T) {
 		server.wait()
 		until(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1} })
 		if text := out.String(); !strings.Contains(text, "code 451 4.7.1") || strings.Contains(text, "ann@") {
-			t.Errorf("the log says %s", text)
+			t.Errorf("want the reply code in the log, without the recipient: %s", text)
 		}
 		calls := server.called()
 		m := message("a2")
@@ -165,16 +165,16 @@ func TestRefusals(t *testing.T) {
 		until(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1, Failed: 1} })
 		time.Sleep(time.Hour)
 		if n := server.called() - calls; n != 1 {
-			t.Errorf("%d tries at somebody who is nobody", n)
+			t.Errorf("got %d attempts for an unknown recipient, want 1", n)
 		}
 		if text := out.String(); !strings.Contains(text, "the recipient: refused with code 550 5.1.1") || strings.Contains(text, "nobody@") {
-			t.Errorf("the log says %s", text)
+			t.Errorf("want the rejection in the log, without the recipient: %s", text)
 		}
 	})
 }
 
-// What the server has taken is its own, however late it says so and however the
-// connection ends; a mail of which it has not said so is sent again, as the same.
+// An email that the server has accepted is not sent again, however slow the reply is and however the connection
+// ends. An email that it has not accepted is sent again with the same Message-ID.
 func TestTakenOnce(t *testing.T) {
 	for name, reply := range map[string]func(verb string, nth int) string{
 		"no answer to QUIT": func(verb string, _ int) string {
@@ -224,13 +224,13 @@ func TestTakenOnce(t *testing.T) {
 			server.mu.Lock()
 			defer server.mu.Unlock()
 			if len(server.mails) != 1 || !strings.Contains(server.mails[0].data, "<a1@example.com>") || sender.Metrics() != (smtp.Metrics{Sent: 1}) {
-				t.Errorf("%d mails arrived, %+v", len(server.mails), sender.Metrics())
+				t.Errorf("%d emails arrived, and the metrics are %+v; want exactly one", len(server.mails), sender.Metrics())
 			}
 		})
 	}
 }
 
-// Try tells whether a server takes a connection as mails need it, without a login.
+// Probe checks that the server accepts a connection with the required TLS, without sending a password or an email.
 func TestTry(t *testing.T) {
 	security, authorities := certificate(t)
 	_, others := certificate(t)
@@ -250,7 +250,7 @@ func TestTry(t *testing.T) {
 				s.tls, s.user = tt.security, "robot s3cret"
 				s.quirk = func(verb, _ string) string {
 					if verb == "AUTH" || verb == "MAIL" {
-						t.Errorf("it says %s", verb)
+						t.Errorf("Probe sent the command %s", verb)
 					}
 					return tt.refusal
 				}
@@ -259,13 +259,13 @@ func TestTry(t *testing.T) {
 				Host: "127.0.0.1", From: "a@b.example", User: "robot", RootCAs: tt.authorities, HeloName: "login.example.com", Dial: server.dial,
 			})
 			if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
-				t.Errorf("%v, want %q", err, tt.want)
+				t.Errorf("got %v, want %q", err, tt.want)
 			}
 		})
 	}
 }
 
-// What a server says against a mail is told as what it is about.
+// The log attributes a rejection to its real cause: authentication, relaying, the recipient or the EHLO name.
 func TestWordsOfRefusals(t *testing.T) {
 	for reply, want := range map[string]string{
 		"530 5.7.0 Authentication required":                       "mail.user",
@@ -290,7 +290,7 @@ func TestWordsOfRefusals(t *testing.T) {
 	}
 }
 
-// Nobody gets more than a number of mails in an hour, however the address is written.
+// The hourly limit on emails to one recipient applies to all spellings of the address.
 func TestNobodyIsFlooded(t *testing.T) {
 	for members, most := range map[int]int64{0: 18, 3: 6, 9: 5} {
 		inBubble(t, fmt.Sprint(members, " members"), func(t *testing.T) {
@@ -313,17 +313,17 @@ func TestNobodyIsFlooded(t *testing.T) {
 				send(t, sender, message(fmt.Sprint("early", hour)))
 				time.Sleep(time.Second)
 				if n := sender.Metrics().Sent; n != (hour+1)*(most+1) {
-					t.Errorf("hour %d: %d mails, want %d to ann and one to bob each hour", hour, n, most)
+					t.Errorf("hour %d: %d emails were sent, want %d to ann and one to bob each hour", hour, n, most)
 				}
 			}
 			if text := out.String(); strings.Count(text, "rate limit reached") != 3 || strings.Contains(text, "@") {
-				t.Errorf("the log says %s", text)
+				t.Errorf("want 3 rate limit messages in the log, without any address: %s", text)
 			}
 		})
 	}
 }
 
-// Addresses reach the server as it can take them, or not at all.
+// An address is converted to a form that the server supports. If that is impossible, the email fails.
 func TestAddressesAreTheServers(t *testing.T) {
 	for _, tt := range []struct {
 		to, rcpt string
@@ -345,25 +345,24 @@ func TestAddressesAreTheServers(t *testing.T) {
 			if tt.rcpt == "" {
 				until(t, func() bool { return sender.Metrics() == smtp.Metrics{Failed: 1} })
 				if text := out.String(); !strings.Contains(text, "level=ERROR") || strings.Contains(text, "example") {
-					t.Errorf("the log says %s", text)
+					t.Errorf("want an error in the log, without the address: %s", text)
 				}
 				return
 			}
 			got := server.wait()
 			if got.to != tt.rcpt || strings.Contains(got.from, "SMTPUTF8") != tt.utf8 {
-				t.Errorf("written to %q from %q", got.to, got.from)
+				t.Errorf("the envelope has the recipient %q and the sender %q", got.to, got.from)
 			}
 		})
 	}
 }
 
-// Mails that the server does not want yet are not in the way of others, but count
-// among those that wait.
+// Emails that the server has deferred do not block other emails, but still count as waiting.
 func TestSetAside(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const put = 4 // as many as are sent at a time
+		const put = 4 // the number of emails that are sent concurrently
 		server := newServer(t, func(s *server) {
-			for range 2 * put { // a second and then five
+			for range 2 * put { // retried after one second, and then after five
 				s.replies = append(s.replies, "451 4.3.0 later")
 			}
 		})
@@ -375,13 +374,13 @@ func TestSetAside(t *testing.T) {
 		}
 		until(t, func() bool { return strings.Count(out.String(), "will retry") == 2*put })
 		if m := sender.Metrics(); m != (smtp.Metrics{Waiting: put}) {
-			t.Errorf("%+v", m)
+			t.Errorf("got the metrics %+v, want all deferred emails to be waiting", m)
 		}
 		if err := sender.Send(message("next")); err != nil {
 			t.Fatal(err)
 		}
 		if first := server.wait(); !strings.Contains(first.data, "<next@") {
-			t.Errorf("first came %s", first.data)
+			t.Errorf("a deferred email arrived before the new one: %s", first.data)
 		}
 		for range put {
 			server.wait()
@@ -390,7 +389,7 @@ func TestSetAside(t *testing.T) {
 	})
 }
 
-// Close does not wait for mails that are set aside.
+// Close does not wait for deferred emails.
 func TestCloseWithMailsAside(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := newServer(t, func(s *server) { s.replies = []string{"451 4.3.0 later", "451 4.3.0 later"} })
@@ -402,7 +401,7 @@ func TestCloseWithMailsAside(t *testing.T) {
 		begun := time.Now()
 		sender.Close()
 		if took := time.Since(begun); took > 3*time.Second || !strings.Contains(out.String(), "mails=1") {
-			t.Errorf("it took %v: %s", took, out)
+			t.Errorf("Close took %v, want at most 3s and a log line about the unsent email: %s", took, out)
 		}
 	})
 }
@@ -434,7 +433,7 @@ func TestFullQueueRejectsEveryMessage(t *testing.T) {
 	})
 }
 
-// A mail that was taken is not taken again, and no more wait than may.
+// An email with the ID of a queued email is not queued again, and the queue is bounded.
 func TestOnceAndBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := newServer(t, func(*server) {})
@@ -447,7 +446,7 @@ func TestOnceAndBounded(t *testing.T) {
 			}
 		}
 		if n := sender.Metrics().Waiting; n != 1 {
-			t.Errorf("%d mails wait, want 1", n)
+			t.Errorf("%d emails are waiting, want 1", n)
 		}
 		var away *unavailable.Error
 		for i := range 5000 {
@@ -455,13 +454,13 @@ func TestOnceAndBounded(t *testing.T) {
 			m.To = fmt.Sprintf("user%d@example.org", i)
 			if err := sender.Send(m); err != nil {
 				if !errors.As(err, &away) {
-					t.Errorf("beyond the limit: %v", err)
+					t.Errorf("full queue: got %v, want an unavailable.Error", err)
 				}
 				break
 			}
 		}
 		if n := sender.Metrics().Waiting; away == nil || n < 1024 || n > 1024+8 {
-			t.Errorf("%d mails wait, %v", n, away)
+			t.Errorf("%d emails are waiting, and the error is %v; want about 1024 and an error", n, away)
 		}
 		sender.Close()
 		if err := sender.Send(message("late")); !errors.As(err, &away) {
@@ -491,7 +490,7 @@ func until(t *testing.T, reached func() bool) {
 		select {
 		case <-tick.C:
 		case <-deadline:
-			t.Fatal("it did not come to that")
+			t.Fatal("timed out waiting for the condition")
 		}
 	}
 }

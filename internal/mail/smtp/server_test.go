@@ -23,26 +23,26 @@ import (
 	"time"
 )
 
-// received is a mail as the server has it.
+// received is an email as the server received it.
 type received struct{ from, to, user, data string }
 
-// server is a mail server of one page: it takes what it is given and answers as
-// it is told. It belongs into a bubble of testing/synctest.
+// server is a minimal SMTP server that records emails and has configurable replies. Use it inside a synctest
+// bubble.
 type server struct {
 	t        testing.TB
 	tls      *tls.Config // nil: no TLS
 	implicit bool
 	utf8     bool
-	user     string // "name password" that it wants, empty for none
-	offers   string // how it says that it wants them; empty: "AUTH PLAIN"
-	// quirk is asked what to reply to a command, or to a mail as "taken"; empty: the
-	// usual. It may take its time.
+	user     string // the required credentials as "name password", or empty for none
+	offers   string // the AUTH line of the EHLO reply; the default is "AUTH PLAIN"
+	// quirk returns the reply to a command, or an empty string for the default reply. At the end of an email's
+	// data, it is called with the verb "taken". It may block.
 	quirk func(verb, rest string) string
 
 	mu      sync.Mutex
 	mails   []received
 	calls   int
-	replies []string // to the next mails; empty: they are taken
+	replies []string // the replies to the next RCPT commands; when empty, recipients are accepted
 	arrived chan struct{}
 	done    sync.WaitGroup
 }
@@ -184,7 +184,7 @@ func (s *server) serve(conn net.Conn) {
 	}
 }
 
-// called is how many connections there were.
+// called returns the number of connections so far.
 func (s *server) called() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -209,13 +209,13 @@ func (s *server) reply() string {
 	return reply
 }
 
-// wait returns the next mail.
+// wait returns the next email.
 func (s *server) wait() received {
 	s.t.Helper()
 	select {
 	case <-s.arrived:
 	case <-time.After(time.Hour):
-		s.t.Fatal("no mail arrived")
+		s.t.Fatal("no email arrived")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -224,7 +224,7 @@ func (s *server) wait() received {
 	return m
 }
 
-// certificate makes a certificate for 127.0.0.1 and who vouches for it.
+// certificate returns a TLS configuration with a self-signed certificate for 127.0.0.1, and a pool that trusts it.
 func certificate(t testing.TB) (*tls.Config, *x509.CertPool) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -249,16 +249,16 @@ func certificate(t testing.TB) (*tls.Config, *x509.CertPool) {
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{raw}, PrivateKey: key}}, MinVersion: tls.VersionTLS12}, pool
 }
 
-// windowsChallenge is a server's message of NTLM, and windowsAccount what the answer to it
-// says of the account ([MS-NLMP], sections 2.2.1.2 and 2.2.1.3).
+// windowsChallenge returns an NTLM challenge message. windowsAccount extracts the domain and the username from the
+// response ([MS-NLMP], sections 2.2.1.2 and 2.2.1.3).
 func windowsChallenge() string {
 	m := make([]byte, 56)
 	copy(m, "NTLMSSP\x00\x02")
-	binary.LittleEndian.PutUint32(m[16:], 56)             // where the name of the target is, which is empty
-	binary.LittleEndian.PutUint32(m[20:], 0x00800001|0x2) // Unicode, and something about the target
+	binary.LittleEndian.PutUint32(m[16:], 56)             // the offset of the target name, which is empty
+	binary.LittleEndian.PutUint32(m[20:], 0x00800001|0x2) // flags: Unicode, and target info is present
 	binary.LittleEndian.PutUint16(m[40:], 4)
 	binary.LittleEndian.PutUint16(m[42:], 4)
-	binary.LittleEndian.PutUint32(m[44:], 52) // what is said about it: no more follows
+	binary.LittleEndian.PutUint32(m[44:], 52) // the offset of the target info, which is only the end marker
 	return string(m)
 }
 
