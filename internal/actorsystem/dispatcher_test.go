@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 )
 
-// TestPoolDispatcher: blocked tasks delay no other task, idle workers are limited and reused, and
-// Close stops all workers. The bubble fails the test if a goroutine remains.
+// TestPoolDispatcher checks that blocked tasks delay no other task, that idle workers are limited and reused, and
+// that Close stops all workers. The synctest bubble fails the test if a goroutine remains.
 func TestPoolDispatcher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var d PoolDispatcher

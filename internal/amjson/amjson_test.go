@@ -62,7 +62,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// Check takes what encoding/json takes, but for keys that stand twice.
+// Check accepts the same input as encoding/json, except that it rejects duplicate keys.
 func TestCheckAgainstUnmarshal(t *testing.T) {
 	var value func(depth int) *rapid.Generator[string]
 	value = func(depth int) *rapid.Generator[string] {
@@ -89,17 +89,16 @@ func TestCheckAgainstUnmarshal(t *testing.T) {
 		plain := json.Unmarshal([]byte(text), &into)
 		err := amjson.Check([]byte(text), 1<<20)
 		if plain == nil && err != nil && !strings.Contains(err.Error(), "duplicate key") {
-			t.Fatalf("%s is refused: %v", text, err)
+			t.Fatalf("valid JSON %s was rejected: %v", text, err)
 		}
 		if plain != nil && err == nil {
-			t.Fatalf("%s is taken; encoding/json says %v", text, plain)
+			t.Fatalf("%s was accepted, but encoding/json rejects it: %v", text, plain)
 		}
 		if plain == nil {
-			// Written anew, each value has as many colons as there were, unless a
-			// key stood twice.
+			// Re-encoding preserves the number of colons, unless there was a duplicate key.
 			again, _ := json.Marshal(into)
 			if twice := strings.Count(string(again), ":") != strings.Count(text, ":"); twice != (err != nil) {
-				t.Fatalf("%s: %v", text, err)
+				t.Fatalf("%s: got %v, want an error exactly if there is a duplicate key", text, err)
 			}
 		}
 	})
@@ -110,7 +109,7 @@ func TestValues(t *testing.T) {
 	t.Run("absent", func(t *testing.T) {
 		for text, want := range map[string]bool{"": true, " null ": true, `""`: false, "0": false, "{}": false} {
 			if got := amjson.IsAbsent(raw(text)); got != want {
-				t.Errorf("Absent(%q) = %v", text, got)
+				t.Errorf("IsAbsent(%q) = %v", text, got)
 			}
 		}
 	})
@@ -121,7 +120,7 @@ func TestValues(t *testing.T) {
 		} {
 			got, err := amjson.Bool(raw(text))
 			if result(got, err) != want {
-				t.Errorf("Flag(%q) = %v, %v", text, got, err)
+				t.Errorf("Bool(%q) = %v, %v", text, got, err)
 			}
 		}
 	})
@@ -132,7 +131,7 @@ func TestValues(t *testing.T) {
 		} {
 			got, err := amjson.Int(raw(text), 1, 10)
 			if result(got, err) != want {
-				t.Errorf("Whole(%q) = %v, %v", text, got, err)
+				t.Errorf("Int(%q) = %v, %v", text, got, err)
 			}
 		}
 	})
@@ -143,7 +142,7 @@ func TestValues(t *testing.T) {
 		} {
 			got, err := amjson.DurationUnits(raw(text), 1)
 			if result(got, err) != want {
-				t.Errorf("Units(%q) = %v, %v", text, got, err)
+				t.Errorf("DurationUnits(%q) = %v, %v", text, got, err)
 			}
 		}
 	})
@@ -153,7 +152,7 @@ func TestValues(t *testing.T) {
 		} {
 			got, err := amjson.Strings(raw(text))
 			if result(got, err) != want {
-				t.Errorf("Texts(%q) = %v, %v", text, got, err)
+				t.Errorf("Strings(%q) = %v, %v", text, got, err)
 			}
 		}
 	})
@@ -192,19 +191,19 @@ func TestDuration(t *testing.T) {
 				t.Errorf("got %d, want %d", got, tt.minutes)
 			}
 			if back := amjson.Duration(tt.minutes, time.Minute); back < 0 || amjson.CountUnits(back, time.Minute) != tt.minutes {
-				t.Errorf("%d minutes are %v", tt.minutes, back)
+				t.Errorf("%d minutes convert to %v, which does not round-trip", tt.minutes, back)
 			}
 		})
 	}
 }
 
-// What never ends has a time all the same, which records keep in nanoseconds.
+// An unlimited duration still yields an expiry time, which must fit into the Unix nanoseconds that records store.
 func TestLongest(t *testing.T) {
 	for _, unit := range []time.Duration{time.Second, time.Minute, time.Hour} {
 		now := time.Date(2060, 1, 1, 0, 0, 0, 0, time.UTC)
 		end := now.Add(amjson.Duration(math.MaxInt64, unit))
 		if end.Before(now) || !time.Unix(0, end.UnixNano()).Equal(end) {
-			t.Errorf("the largest number of units of %s ends at %s", unit, end)
+			t.Errorf("the longest duration in units of %s expires at %s, which overflows", unit, end)
 		}
 	}
 }
@@ -215,7 +214,7 @@ func TestMarshal(t *testing.T) {
 		t.Errorf("got %s, %v, want %s", got, err, want)
 	}
 	if got, err := amjson.Marshal(json.RawMessage("{")); err == nil {
-		t.Errorf("got %s", got)
+		t.Errorf("got %s, want an error for invalid JSON", got)
 	}
 }
 
@@ -228,13 +227,13 @@ func FuzzCheck(f *testing.F) {
 			return
 		}
 		decoder := json.NewDecoder(bytes.NewReader(raw))
-		decoder.UseNumber() // a number stays as it is written, whatever its size
+		decoder.UseNumber() // so that numbers of any size decode
 		var value any
 		if err := decoder.Decode(&value); err != nil {
-			t.Fatalf("%q is taken; encoding/json says %v", raw, err)
+			t.Fatalf("%q was accepted, but encoding/json rejects it: %v", raw, err)
 		}
 		if !slices.Contains([]string{"an object", "a list"}, amjson.DescribeType(raw)) && bytes.ContainsAny(bytes.TrimSpace(raw)[:1], "{[") {
-			t.Fatalf("%q is %s", raw, amjson.DescribeType(raw))
+			t.Fatalf("%q is described as %s, want an object or a list", raw, amjson.DescribeType(raw))
 		}
 	})
 }

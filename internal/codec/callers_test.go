@@ -19,8 +19,8 @@ import (
 
 const self = "sojourn/internal/codec"
 
-// TestCallersPassWhatThereIsAFormFor: Pass takes any value, and panics at one that it has no form
-// for. So the types of all that the program passes are looked up here.
+// Serialize accepts any value, and panics on an unsupported type. This test type-checks all calls to Serialize in
+// the module, and verifies that the type of every argument is supported.
 func TestCallersPassWhatThereIsAFormFor(t *testing.T) {
 	type listed struct {
 		ImportPath, Dir, Export string
@@ -71,7 +71,7 @@ func TestCallersPassWhatThereIsAFormFor(t *testing.T) {
 		}
 	}
 
-	var known []types.Type // the cases of Pass
+	var known []types.Type // the types in Serialize's type switch
 	at := slices.IndexFunc(own, func(p listed) bool { return p.ImportPath == self })
 	visit(own[at], func(info *types.Info, n ast.Node) bool {
 		switch n := n.(type) {
@@ -101,13 +101,13 @@ func TestCallersPassWhatThereIsAFormFor(t *testing.T) {
 			calls++
 			for _, v := range call.Args {
 				if of := info.Types[v].Type; !slices.ContainsFunc(known, func(k types.Type) bool { return types.Identical(k, of) }) {
-					t.Errorf("%s: Pass has no form for %s", files.Position(v.Pos()), of)
+					t.Errorf("%s: Serialize does not support the type %s", files.Position(v.Pos()), of)
 				}
 			}
 			return true
 		})
 	}
 	if len(known) < 10 || calls < 50 {
-		t.Errorf("found %d types and %d calls", len(known), calls)
+		t.Errorf("found only %d types and %d calls, want at least 10 and 50", len(known), calls)
 	}
 }

@@ -10,7 +10,8 @@ type record map[string][]string
 func (r record) Values(attribute string) []string { return r[attribute] }
 func (r record) Has(attribute string) bool        { return len(r[attribute]) > 0 }
 
-// Texts are those of JSON, and more: people write their own.
+// Quoted strings follow JSON, but also allow single quotes and unknown escapes, because people write filters by
+// hand.
 func TestQuoted(t *testing.T) {
 	for text, want := range map[string]string{
 		`"N"`: "N", `'it\'s "x"'`: `it's "x"`, `"it's \"x\""`: `it's "x"`, `""`: "", `"m\u00fcller"`: "müller", `"\ud83d\ude00\u00FC1234567"`: "😀ü1234567",
@@ -38,7 +39,7 @@ func TestWhatIsNoFilter(t *testing.T) {
 	}
 }
 
-// FuzzFilter: whatever is a filter judges everybody, and its negation says the opposite.
+// FuzzFilter checks that any filter that parses can be evaluated, and that its negation gives the opposite result.
 func FuzzFilter(f *testing.F) {
 	for _, seed := range []string{`!(/preferences pr) or a eq false`, `(x co "o\u00e4" and y ge -1.5e3)`, `a sw 'b\'"'`, `true or`, `((`} {
 		f.Add(seed)
@@ -54,7 +55,7 @@ func FuzzFilter(f *testing.F) {
 			t.Fatal(err)
 		}
 		if err == nil && opposite.Matches(who) == filter.Matches(who) {
-			t.Errorf("%q and its opposite are both %v", text, filter.Matches(who))
+			t.Errorf("%q and its negation are both %v", text, filter.Matches(who))
 		}
 	})
 }

@@ -104,7 +104,7 @@ func TestReportOmitsRealmName(t *testing.T) {
 func TestMandatoryMFA(t *testing.T) {
 	plan, err := translate(nil, strings.Replace(readSample(t), `"CONDITIONAL"`, `"REQUIRED"`, 1))
 	if err != nil || !slices.ContainsFunc(plan.Settings, func(s Setting) bool { return s.Path == "mfa.mode" && s.Value == "always" }) {
-		t.Errorf("%v, %v", plan.Settings, err)
+		t.Errorf("got the settings %v, %v; want mfa.mode=always", plan.Settings, err)
 	}
 }
 

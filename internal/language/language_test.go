@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Every language says everything, with the same places to fill in.
+// Every language has all texts, with the same placeholders as in English.
 func TestComplete(t *testing.T) {
 	all, err := Load()
 	if err != nil {
@@ -18,7 +18,7 @@ func TestComplete(t *testing.T) {
 	want := texts(t, all.All[0])
 	for _, l := range all.All {
 		if l.Dir != "ltr" && l.Dir != "rtl" || l.Name == "" {
-			t.Errorf("%s is called %q and runs %q", l.Tag, l.Name, l.Dir)
+			t.Errorf("%s has the name %q and the direction %q, want a name, and ltr or rtl", l.Tag, l.Name, l.Dir)
 		}
 		got := texts(t, l)
 		for name, text := range want {
@@ -38,7 +38,7 @@ func places(text string) []string {
 	return found
 }
 
-// texts are all texts of a language by their names in its file.
+// texts returns all texts of a language, keyed by their dotted paths in the language file.
 func texts(t *testing.T, l *Language) map[string]string {
 	t.Helper()
 	raw, err := json.Marshal(l.Texts)
@@ -83,12 +83,12 @@ func TestPick(t *testing.T) {
 		{"de", []string{strings.Repeat("de,", 10_000)}},
 	} {
 		if got := all.Negotiate(tc.wishes...); got.Tag != tc.want {
-			t.Errorf("%.40q is %s, want %s", tc.wishes, got.Tag, tc.want)
+			t.Errorf("Negotiate(%.40q) chose %s, want %s", tc.wishes, got.Tag, tc.want)
 		}
 	}
 }
 
-// Texts of somebody's own take the place of ours, and of nothing else.
+// Custom texts override only the built-in texts that they name.
 func TestWith(t *testing.T) {
 	all, err := Load()
 	if err != nil {
@@ -96,14 +96,14 @@ func TestWith(t *testing.T) {
 	}
 	own, err := all.All[0].WithOverrides([]byte(`{"signIn":"Log in","busy":{"what":"Later."},"prompts":{"User Name":"Email"}}`))
 	if err != nil || own.SignIn != "Log in" || own.Busy.Summary != "Later." || own.Busy.Advice == "" || own.TranslatePrompt("User Name:") != "Email" || own.TranslatePrompt("Password") != "Password" {
-		t.Errorf("%+v, %v", own, err)
+		t.Errorf("the language with overrides is %+v, %v", own, err)
 	}
 	if again := all.All[0]; again.SignIn != "Sign in" || again.TranslatePrompt("User Name") != "Username or email" {
-		t.Error("the language itself has changed")
+		t.Error("WithOverrides modified the built-in language")
 	}
 }
 
-// What nodes say themselves is said in every language, with the numbers in it.
+// The built-in prompts of nodes are translated, and keep the numbers that they contain.
 func TestPrompt(t *testing.T) {
 	all, err := Load()
 	if err != nil {
@@ -118,7 +118,7 @@ func TestPrompt(t *testing.T) {
 		"Room 12":                                    "Room 12",
 	} {
 		if got := all.Negotiate("de").TranslatePrompt(prompt); got != want {
-			t.Errorf("%q is %q, want %q", prompt, got, want)
+			t.Errorf("%q is translated as %q, want %q", prompt, got, want)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func TestUnmarked(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := StripInvisible(tc.text); got != tc.want {
-				t.Errorf("Unmarked(%+q) = %+q, want %+q", tc.text, got, tc.want)
+				t.Errorf("StripInvisible(%+q) = %+q, want %+q", tc.text, got, tc.want)
 			}
 		})
 	}

@@ -11,7 +11,7 @@ import (
 func TestBuckets(t *testing.T) {
 	var h telemetry.Histogram
 	bounds := telemetry.BucketBounds()
-	for _, b := range bounds { // each bound is in its own bucket, and a moment more in the next
+	for _, b := range bounds { // a bound falls into its own bucket, and 1ns more into the next
 		h.Observe(b)
 		h.Observe(b + 1)
 	}
@@ -31,7 +31,7 @@ func TestBuckets(t *testing.T) {
 		}
 	}
 	if got, want := c.Count(), uint64(2*len(bounds)+2); got != want {
-		t.Errorf("%d in all, want %d", got, want)
+		t.Errorf("the total count is %d, want %d", got, want)
 	}
 }
 
@@ -39,7 +39,7 @@ func TestQuantile(t *testing.T) {
 	var h telemetry.Histogram
 	empty := h.Snapshot()
 	if got := empty.Quantile(0.5); got != bounds()[len(bounds())-1] && got != 0 {
-		t.Errorf("of nothing: %s", got)
+		t.Errorf("the median of an empty histogram is %s", got)
 	}
 	for range 90 {
 		h.Observe(40 * time.Millisecond)
@@ -63,7 +63,7 @@ func TestQuantile(t *testing.T) {
 		}
 	}
 	if late := all.Sub(&before); late.Count() != 10 || late.Sum != 10*time.Minute {
-		t.Errorf("later: %d in %s", late.Count(), late.Sum)
+		t.Errorf("the difference of the snapshots has the count %d and the sum %s, want 10 and 10m", late.Count(), late.Sum)
 	}
 }
 
@@ -95,7 +95,7 @@ func BenchmarkObserve(b *testing.B) {
 	}
 }
 
-// BenchmarkMeasure is Observe with the two looks at the clock that it needs.
+// BenchmarkMeasure measures Observe together with the two clock readings that a measurement needs.
 func BenchmarkMeasure(b *testing.B) {
 	var h telemetry.Histogram
 	for b.Loop() {

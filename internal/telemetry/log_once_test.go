@@ -11,7 +11,7 @@ func TestOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var o LogOnce
 		if !o.ShouldLog("a") || o.ShouldLog("a") {
-			t.Error("a is not told once")
+			t.Error("ShouldLog did not return true exactly once for the key a")
 		}
 		told := 1
 		for i := range 10 * maxKeysPerHour {
@@ -20,10 +20,10 @@ func TestOnce(t *testing.T) {
 			}
 		}
 		if told != maxKeysPerHour {
-			t.Errorf("%d are told at once", told)
+			t.Errorf("%d keys were logged in one hour, want maxKeysPerHour", told)
 		}
 		if time.Sleep(time.Hour); o.ShouldLog("a") || !o.ShouldLog("b") || o.ShouldLog("b") {
-			t.Error("an hour later b is not told once")
+			t.Error("an hour later, want the new key b to be logged once, and the old key a not at all")
 		}
 		if o.ShouldLog("a") {
 			t.Error("a new hour made LogOnce forget a logged key")

@@ -69,7 +69,7 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-// A long text passes through every buffer's end.
+// Characters that straddle a buffer boundary are decoded correctly.
 func TestLongText(t *testing.T) {
 	text := strings.Repeat("aü€\U0001F642\n", 10_000)
 	for name, raw := range map[string]string{
@@ -81,18 +81,18 @@ func TestLongText(t *testing.T) {
 		broken := append([]byte(raw), 0xff, 0xdf)
 		var fault *Error
 		if _, err := Decode(broken); !errors.As(err, &fault) || fault.Line != 10_001 {
-			t.Errorf("%s: a fault at the end is %v", name, err)
+			t.Errorf("%s: invalid bytes at the end: got %v, want an error on the last line", name, err)
 		}
 	}
 }
 
-// Whoever types a line into a pipe that stays open is answered.
+// A line from a pipe is returned at once, without waiting for the pipe to close.
 func TestNoWaitForTheEnd(t *testing.T) {
 	from, to := io.Pipe()
 	defer to.Close() //nolint:errcheck // never fails
 	go func() { _, _ = io.WriteString(to, "ab\n") }()
 	if line, err := bufio.NewReader(NewReader(from)).ReadString('\n'); err != nil || line != "ab\n" {
-		t.Errorf("%q, %v", line, err)
+		t.Errorf("got %q, %v; want the first line", line, err)
 	}
 }
 

@@ -53,7 +53,7 @@ func TestFiles(t *testing.T) {
 	for name, raw := range map[string]string{"empty": byteOrderMark + "\r\n", "in Latin-1": "M\xfcller"} {
 		file := write(raw)
 		if got, err := ReadPassword(file); got != "" || err == nil || !strings.HasPrefix(err.Error(), file) {
-			t.Errorf("a password that is %s: %q, %v", name, got, err)
+			t.Errorf("password file that is %s: got %q, %v; want an error that names the file", name, got, err)
 		}
 	}
 	if _, err := ReadPassword(filepath.Join(t.TempDir(), "none")); !errors.Is(err, os.ErrNotExist) {
