@@ -349,12 +349,19 @@ func TestRepairKnowsWhatIsOver(t *testing.T) {
 		for i := range 3 {
 			c.sees(i, c.ids()[:3]...)
 		}
-		for _, ref := range refs { // member-3 misses these steps
+		ended := refs[:100]
+		c.finish(t, ended, 0)            // member-3 misses the end of these logins
+		for _, ref := range refs[100:] { // and a step of these
 			if _, err := c.members[0].answer(t, ref, "guess"); err != nil {
 				t.Fatal(err)
 			}
 		}
 		time.Sleep(2 * time.Minute)
+		if !slices.ContainsFunc(ended, func(ref journey.Ref) bool {
+			return c.members[3].replicas.Lookup(ref.Journey).Record != nil && c.members[1].replicas.Lookup(ref.Journey).Finished
+		}) {
+			t.Fatal("member-3 has no stale copy of a finished login, so the test proves nothing")
+		}
 		c.net.inject(nil)
 		c.net.crash("member-0")
 		c.see(c.ids()[1:]...)

@@ -390,12 +390,16 @@ func (r *repairer) proposeRepair(ctx context.Context, id journey.ID, minRole rep
 }
 
 // commitAll replicates the proposals together. It returns the committed ones in their original
-// order, and the number that failed.
+// order, and the number that failed. A login that another replica reports as finished is marked as
+// finished here too: a leader that missed the end skips Paxos phase 1, and learns of it only here.
 func (r *repairer) commitAll(ctx context.Context, proposals []proposal) (committed []proposal, remaining int64) {
 	for i, err := range r.replicas.replicate(ctx, proposals...) {
-		if err != nil {
+		switch {
+		case errors.Is(err, journey.ErrGone):
+			r.replicas.markFinished(proposals[i].id)
+		case err != nil:
 			remaining++
-		} else {
+		default:
 			committed = append(committed, proposals[i])
 		}
 	}
