@@ -125,7 +125,8 @@ func TestCarriedNotTooEarly(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			defer cancel()
 			_, err := c.members[3].Resume(ctx, resumeWith(ref, "secret"))
-			if away := wantUnavailable(t, err); away == nil || len(runs.founded) != 0 {
+			wantUnavailable(t, err)
+			if len(runs.founded) != 0 {
 				t.Errorf("%s: the login got a new replica set too early", what)
 			}
 		}
@@ -173,7 +174,8 @@ func TestMovedOutOfSight(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		_, err := c.members[other].Resume(ctx, resumeWith(ref, "wrong"))
-		if away := wantUnavailable(t, err); away == nil || len(runs.founded) != 0 {
+		wantUnavailable(t, err)
+		if len(runs.founded) != 0 {
 			t.Error("the login got a new replica set while its replica was still running")
 		}
 		c.see(self, c.members[has].config.Self)

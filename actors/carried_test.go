@@ -106,7 +106,6 @@ func TestGuardsGrowLean(t *testing.T) {
 		if b := c.members[1].guard(t, first.Ref.Journey); len(b.State) == 0 {
 			t.Error("the next step has lost its state early")
 		}
-		c.finish(t, nil, 1)
 		if done, err := c.members[2].answer(t, third.Ref, "yes"); err != nil || !done.Done.Success {
 			t.Errorf("end: %+v, %v", done, err)
 		}

@@ -195,7 +195,7 @@ func (x *chain) step(ctx context.Context) (journey.Reply, string, error) {
 	return journey.Reply{}, "", errors.New("never answered")
 }
 
-// neither submits an answer other than the accepted one again, and checks that it does not advance the login.
+// neither submits every answer other than the accepted one again, and checks that none advances the login.
 func (x *chain) neither(ctx context.Context, tried []string, but string) error {
 	for _, nonce := range tried {
 		if nonce == but {
@@ -205,7 +205,6 @@ func (x *chain) neither(ctx context.Context, tried []string, but string) error {
 		if r.err == nil && r.reply.Done == nil {
 			return fmt.Errorf("answered twice: to %s and then to %s", but, nonce)
 		}
-		return nil
 	}
 	return nil
 }

@@ -41,13 +41,18 @@ func TestCopiesAreGathered(t *testing.T) {
 }
 
 // TestGatheredWhenNeeded: a step does not wait for the batch delay if the preferred replica is unreachable, and
-// the login can continue through the remaining replica.
+// the login can continue through the remaining replica, even if the leader crashes immediately after a step.
 func TestGatheredWhenNeeded(t *testing.T) {
 	for _, lost := range []placement.MemberID{"member-1", "member-2"} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCluster(t, 3)
 			defer c.close()
-			c.net.crash(lost)
+			c.net.inject(func(from, to placement.MemberID) fault {
+				if from == lost || to == lost {
+					return fault{kind: refused}
+				}
+				return fault{}
+			})
 			began := time.Now()
 			second := c.kept()
 			if took := time.Since(began); took != 0 {
@@ -57,8 +62,14 @@ func TestGatheredWhenNeeded(t *testing.T) {
 			if lost == "member-1" {
 				next = 2
 			}
-			if reply, err := c.members[next].answer(t, second.Ref, "secret"); err != nil || reply.Ask == nil {
-				t.Errorf("the next step: %+v, %v", reply, err)
+			third, err := c.members[next].answer(t, second.Ref, "secret")
+			if err != nil || third.Ask == nil {
+				t.Fatalf("the next step: %+v, %v", third, err)
+			}
+			c.kill("member-0")
+			c.net.inject(nil) // the unreachable member returns without the record, and restores the quorum
+			if last, err := c.members[next].answer(t, third.Ref, "yes"); err != nil || last.Done == nil || !last.Done.Success {
+				t.Errorf("the last step, after the leader crashed: %+v, %v", last, err)
 			}
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -348,8 +349,8 @@ func TestHandlerHasTheCallersTime(t *testing.T) {
 		time.AfterFunc(time.Second, n.Host("a").Crash)
 		_, err = a.Call(t.Context(), at("b"), 4, nil)
 		wantLost(t, err)
-		if err := <-ended; err == nil {
-			t.Error("the handler's context has no cancellation cause after the caller crashed")
+		if err := <-ended; !strings.HasPrefix(err.Error(), "connection of member a:") {
+			t.Errorf("after the caller crashed, the handler was canceled with %q, want the loss of the caller's connection", err)
 		}
 	})
 }

@@ -202,10 +202,9 @@ func TestSweepingLeavesNothing(t *testing.T) {
 		for index := uint64(2); index < 12; index++ {
 			now = now.Add(time.Duration(rapid.IntRange(1, 20).Draw(rt, "minutes")) * time.Minute)
 			_, ok := tx.Get(record.SessionKey(s.ID))
-			if ok && rapid.Bool().Draw(rt, "touch") {
-				if s = s.WithLastAccess(now); s.Valid(now) {
-					apply(t, tx, index, record.Touch{Accesses: []record.Access{{ID: s.ID, At: now}}})
-				}
+			if ok && rapid.Bool().Draw(rt, "touch") && s.Valid(now) {
+				s = s.WithLastAccess(now)
+				apply(t, tx, index, record.Touch{Accesses: []record.Access{{ID: s.ID, At: now}}})
 			}
 			if found := dues(tx, now); len(found) > 0 {
 				apply(t, tx, index, record.Expire{At: now, Entries: found})

@@ -2,10 +2,10 @@ package client
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -54,11 +54,7 @@ func TestChanges(t *testing.T) {
 	if len(got) == 0 || got[0].Kind != wire.ChangeOpen {
 		t.Fatalf("the stream began with %+v", got)
 	}
-	got = got[1:]
-	for i := range sent { // ignore the times, which are pointers
-		sent[i].Time, got[i].Time = nil, nil
-	}
-	if fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", sent) {
+	if got = got[1:]; !reflect.DeepEqual(got, sent) {
 		t.Errorf("got %+v, want %+v", got, sent)
 	}
 }

@@ -128,6 +128,10 @@ func TestWrongCodes(t *testing.T) {
 	sum := sha256.Sum256([]byte(verifier))
 	challenged := s.code(token, "code_challenge", base64.RawURLEncoding.EncodeToString(sum[:]), "code_challenge_method", "S256")
 	plain := s.code(token)
+	issued, status := s.redeem(s.code(token))
+	if status != http.StatusOK || issued.Access == "" || issued.Refresh == "" {
+		t.Fatalf("got %d %+v, want an access token and a refresh token", status, issued)
+	}
 	for name, form := range map[string][]string{
 		"another address":            {"code", plain, "redirect_uri", home + "/"},
 		"no address":                 {"code", plain},
@@ -135,8 +139,10 @@ func TestWrongCodes(t *testing.T) {
 		"no verifier":                {"code", challenged, "redirect_uri", home},
 		"another verifier":           {"code", challenged, "redirect_uri", home, "code_verifier", strings.Repeat("w", 43)},
 		"a code of another client":   {"code", plain, "redirect_uri", home, "client_id", "spa"},
-		"a refresh token's text":     {"code", "x", "redirect_uri", home},
-		"an access token for a code": {"code", plain + "x", "redirect_uri", home},
+		"a malformed code":           {"code", "x", "redirect_uri", home},
+		"a code with a suffix":       {"code", plain + "x", "redirect_uri", home},
+		"a refresh token for a code": {"code", issued.Refresh, "redirect_uri", home},
+		"an access token for a code": {"code", issued.Access, "redirect_uri", home},
 	} {
 		got, out := s.exchange(append([]string{"grant_type", "authorization_code"}, form...)...)
 		if out.Code != http.StatusBadRequest || got.Error != "invalid_grant" {

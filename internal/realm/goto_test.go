@@ -178,17 +178,20 @@ func TestCheckGotoPattern(t *testing.T) {
 }
 
 // FuzzGotoAllowed checks that a target that is allowed without patterns resolves to the same site, whether or not
-// it is percent-decoded first.
+// it is percent-decoded first. A target that needs the pattern must be on the pattern's origin.
 func FuzzGotoAllowed(f *testing.F) {
 	for _, seed := range []string{"/a", "?a", "#a", "a/b", "//x", `/\x`, "/%2fx", "https://a.example/x", "https:x", "/.//x", "/a:b", "a:b"} {
 		f.Add(seed)
+	}
+	for _, origin := range []string{"https://A.example:443", "https://b.example:443", "https://a.example:8443", "http://a.example"} {
+		f.Add(origin + "/x")
 	}
 	base := &url.URL{Scheme: "https", Host: "site.example", Path: "/am/"}
 	f.Fuzz(func(t *testing.T, text string) {
 		if realm.IsGotoAllowed([]string{"https://a.example/*"}, text) && !realm.IsGotoAllowed(nil, text) {
 			u, err := url.Parse(text)
-			if err != nil || u.Host != "a.example" && !strings.EqualFold(u.Host, "a.example") && u.Port() != "443" || u.User != nil {
-				t.Fatalf("%q is allowed and is not on the listed host", text)
+			if err != nil || u.Scheme != "https" || !strings.EqualFold(strings.TrimSuffix(u.Host, ":443"), "a.example") || u.User != nil {
+				t.Fatalf("%q is allowed and is not on the listed origin", text)
 			}
 		}
 		if !realm.IsGotoAllowed(nil, text) {

@@ -89,7 +89,8 @@ func (s *Snapshot) Sub(earlier *Snapshot) Snapshot {
 }
 
 // Quantile estimates the q-quantile, for q from 0 to 1, by linear interpolation within a bucket.
-// Durations in the overflow bucket count as the last bound.
+// Durations in the overflow bucket count as the last bound. An empty snapshot also returns the last
+// bound, so check Count first.
 func (s *Snapshot) Quantile(q float64) time.Duration {
 	bounds := BucketBounds()
 	rank, before, lower := q*float64(s.Count()), 0.0, time.Duration(0)

@@ -38,8 +38,8 @@ func TestBuckets(t *testing.T) {
 func TestQuantile(t *testing.T) {
 	var h telemetry.Histogram
 	empty := h.Snapshot()
-	if got := empty.Quantile(0.5); got != bounds()[len(bounds())-1] && got != 0 {
-		t.Errorf("the median of an empty histogram is %s", got)
+	if got := empty.Quantile(0.5); got != bounds()[len(bounds())-1] {
+		t.Errorf("the median of an empty histogram is %s, want the last bound", got)
 	}
 	for range 90 {
 		h.Observe(40 * time.Millisecond)

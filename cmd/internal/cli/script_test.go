@@ -91,10 +91,7 @@ func startMember(t *testing.T, ts *testscript.TestScript, args []string) {
 	}
 	secretFile := ts.MkAbs("member-secret")
 	if _, err := os.Stat(secretFile); err != nil {
-		f, err := os.Open("/dev/urandom")
-		ts.Check(err)
 		ts.Check(command.CreateSecretFile(secretFile))
-		ts.Check(f.Close())
 	}
 	member, err := serveDev(t, program, secretFile, ts.MkAbs("member-data"), args...)
 	ts.Check(err)

@@ -17,8 +17,9 @@ import (
 // redirected to the login page, and a logged-out user must never be admitted. A spoofed identity header must never
 // reach the application.
 func TestProxyFaults(t *testing.T) {
-	visits := pick(1000, 250, 12) // each visit is one login
-	const looks, visitors = 90, 8 // requests per visit, and concurrent visits
+	visits := pick(1000, 250, 12)    // each visit is one login
+	minKills := int64(pick(1, 1, 0)) // visits continue until this many members have been killed
+	const looks, visitors = 90, 8    // requests per visit, and concurrent visits
 	members := guarded(t)
 	importUsers(t, members[0].client(t), "visitor", visitors)
 	p := startProxy(t, "nginx", members, newApplication(t))
@@ -28,7 +29,7 @@ func TestProxyFaults(t *testing.T) {
 
 	done := make(chan struct{})
 	var killer sync.WaitGroup
-	kills := 0
+	var kills atomic.Int64
 	killer.Go(func() {
 		for i := 0; ; i++ {
 			select {
@@ -38,19 +39,20 @@ func TestProxyFaults(t *testing.T) {
 			}
 			m := members[i%len(members)]
 			m.kill(t)
-			kills++
+			kills.Add(1)
 			others := members[(i+1)%len(members)]
 			members[i%len(members)] = m.place.start(t, "--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", others.Cluster,
 				"--set", "http.publicURL=http://"+loginSite, "--set", unhurried)
 		}
 	})
 
-	var next, requests, busy atomic.Int64
+	var next, logins, requests, busy atomic.Int64
 	var people sync.WaitGroup
 	for worker := range visitors {
 		people.Go(func() {
 			user := fmt.Sprint("visitor", worker)
-			for next.Add(1) <= int64(visits) && !t.Failed() {
+			for (next.Add(1) <= int64(visits) || kills.Load() < minKills) && !t.Failed() {
+				logins.Add(1)
 				if err := p.visit(site, login, user, looks, &requests, &busy); err != nil {
 					t.Error(err)
 				}
@@ -60,7 +62,7 @@ func TestProxyFaults(t *testing.T) {
 	people.Wait()
 	close(done)
 	killer.Wait()
-	t.Logf("%d logins, %d requests, %d responses with 503, %d kills", visits, requests.Load(), busy.Load(), kills)
+	t.Logf("%d logins, %d requests, %d responses with 503, %d kills", logins.Load(), requests.Load(), busy.Load(), kills.Load())
 }
 
 // visit logs in, requests the application, logs out, and checks that further requests are redirected.

@@ -42,6 +42,7 @@ func (c *called) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // the response to the first. No completed call may be repeated, and every successful login must have made both.
 func TestScriptFaults(t *testing.T) {
 	logins := pick(3000, 400, 40)
+	minKills := int64(pick(1, 1, 0)) // logins continue until this many members have been killed
 	const people = 8
 	server := &called{answered: map[string]int{}}
 	at := httptest.NewServer(server)
@@ -54,7 +55,7 @@ func TestScriptFaults(t *testing.T) {
 
 	done := make(chan struct{})
 	var killer, group sync.WaitGroup
-	kills := 0
+	var kills atomic.Int64
 	lb := balance(t, members)
 	killer.Go(func() {
 		for i := 0; ; i++ {
@@ -65,14 +66,14 @@ func TestScriptFaults(t *testing.T) {
 			}
 			m, other := members[i%len(members)], members[(i+1)%len(members)]
 			m.kill(t)
-			kills++
+			kills.Add(1)
 			members[i%len(members)] = m.place.start(t, append([]string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", other.Cluster}, settings...)...)
 		}
 	})
 	var next, in, out atomic.Int64
 	for worker := range people {
 		group.Go(func() {
-			for next.Add(1) <= int64(logins) && !t.Failed() {
+			for (next.Add(1) <= int64(logins) || kills.Load() < minKills) && !t.Failed() {
 				reply, err := lb.start(t.Context(), "Calls")
 				if err == nil && reply.Step != nil {
 					reply, err = lb.next(t.Context(), *reply.Step, fmt.Sprint("user", worker))
@@ -91,6 +92,9 @@ func TestScriptFaults(t *testing.T) {
 	group.Wait()
 	close(done)
 	killer.Wait()
+	if in.Load() <= out.Load() {
+		t.Errorf("%d logins succeeded and %d got 401, want most to succeed", in.Load(), out.Load())
+	}
 	both := 0
 	for call, n := range server.answered {
 		if n > 1 {
@@ -103,5 +107,5 @@ func TestScriptFaults(t *testing.T) {
 	if both < int(in.Load()) {
 		t.Errorf("%d logins succeeded, but only %d completed both calls", in.Load(), both)
 	}
-	t.Logf("%d logins, %d of which failed because a call's response was lost; %d kills, %d completed calls", logins, out.Load(), kills, len(server.answered))
+	t.Logf("%d logins, %d of which failed because a call's response was lost; %d kills, %d completed calls", in.Load()+out.Load(), out.Load(), kills.Load(), len(server.answered))
 }

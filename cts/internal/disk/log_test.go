@@ -200,8 +200,8 @@ func TestDamage(t *testing.T) {
 			}
 			return
 		}
-		if _, last, _ := readAll(t, s); last < (batches-1)*perBatch {
-			t.Fatalf("the log silently lost entries: it ends at %d", last)
+		if first, last, err := readAll(t, s); err != nil || first != 1 || last < (batches-1)*perBatch {
+			t.Fatalf("the log silently lost entries: it has entries %d to %d, %v", first, last, err)
 		}
 	}
 	for offset := 0; offset < used; offset += 37 {
@@ -230,10 +230,15 @@ func TestDamage(t *testing.T) {
 		})
 	})
 	t.Run("first file missing", func(t *testing.T) {
-		if len(segments) < 2 {
-			t.Skip("the log has only one segment file")
-		}
 		check(t, func(dir string) {
+			s := open(t, options(t, dir, 0))
+			write(t, s, batches*perBatch+1, 100, 1) // fills the first segment file and starts a second
+			if err := s.Close(); err != nil {
+				t.Fatal(err)
+			}
+			if files, err := filepath.Glob(filepath.Join(dir, "*.wal")); err != nil || len(files) < 2 {
+				t.Fatalf("the segment files are %q, %v; want at least two", files, err)
+			}
 			if err := os.Remove(filepath.Join(dir, filepath.Base(segments[0]))); err != nil {
 				t.Fatal(err)
 			}

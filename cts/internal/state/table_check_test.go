@@ -65,8 +65,10 @@ func TestLargerTables(t *testing.T) {
 			if err != nil || len(found) == 0 {
 				t.Fatalf("%s: no memtable file found, %v", name, err)
 			}
-			if info, err := os.Stat(slices.Max(found)); err != nil || info.Size() != 2*want {
-				t.Errorf("%s: the file has %v bytes, %v; want twice the memtable size of %d bytes", name, info.Size(), err, want)
+			if info, err := os.Stat(slices.Max(found)); err != nil {
+				t.Errorf("%s: %v", name, err)
+			} else if info.Size() != 2*want {
+				t.Errorf("%s: the file has %d bytes, want twice the memtable size of %d bytes", name, info.Size(), want)
 			}
 			if err := m.Close(); err != nil {
 				t.Fatal(err)

@@ -90,12 +90,16 @@ func many(n int, text string) []string {
 
 func FuzzAdvice(f *testing.F) {
 	f.Add(advices(service, "Login"))
+	f.Add(advices(service, "A", service, "B"))
+	f.Add(advices("AuthLevelConditionAdvice", "5"))
+	f.Add(advices("TransactionConditionAdvice", "x"))
+	f.Add(advices("AuthenticateToRealmConditionAdvice", ""))
 	f.Add(advices("AuthenticateToRealmConditionAdvice", "/alpha", service, "/alpha:Login"))
 	f.Add("<Advices><AttributeValuePair><Value>A</Value><Attribute name='" + service + "'/></AttributeValuePair></Advices>")
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := parseAdvice(text)
-		if err == nil && got.tree == "" && got.realm == "" {
-			t.Fatalf("%q was accepted, but selects neither a journey nor a realm", text)
+		if err == nil && got.tree == "" && got.realm == "" && got.criteria == nil && got.transactionID == "" {
+			t.Fatalf("%q was accepted, but selects no journey, realm, level or transaction", text)
 		}
 		var known api.Error
 		if err != nil && (!errors.As(err, &known) || known.Status != http.StatusBadRequest) {

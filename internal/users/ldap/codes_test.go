@@ -202,11 +202,16 @@ func TestAccountControl(t *testing.T) {
 		if err != nil || e.user.Status != want.status {
 			t.Errorf("%s: %+v, %v", value, e.user, err)
 		}
+		writes := 0
 		c.writeStatus(e, identity.Status(want.to), func(attribute string, values []string) {
+			writes++
 			if attribute != "userAccountControl" || !slices.Equal(values, []string{want.now}) {
 				t.Errorf("changing %s to %s wrote %s %v", value, want.to, attribute, values)
 			}
 		})
+		if writes != 1 {
+			t.Errorf("changing %s to %s wrote %d attributes, want 1", value, want.to, writes)
+		}
 	}
 }
 

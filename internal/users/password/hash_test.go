@@ -69,8 +69,8 @@ func TestVerifyKnownAnswers(t *testing.T) {
 	}
 }
 
-// TestVerifyReadsTheWholeDigest changes each of the last 16 characters of each vector, and checks that the
-// password no longer matches.
+// TestVerifyReadsTheWholeDigest changes one character of a vector's digest at a time, and checks that the
+// password no longer matches. To stay fast, it tries every eighth character and each of the last 16.
 func TestVerifyReadsTheWholeDigest(t *testing.T) {
 	for name, v := range vectors() {
 		if strings.Contains(string(v.hash), "m=19456") || strings.Contains(string(v.hash), "}10000:") {
@@ -78,7 +78,14 @@ func TestVerifyReadsTheWholeDigest(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			text := []byte(v.hash)
-			for i := len(text) - 16; i < len(text); i++ {
+			first := bytes.LastIndexAny(text, "$:") + 1
+			if strings.HasPrefix(name, "bcrypt") {
+				first += 22 // skip the salt, whose last character has unused bits
+			}
+			for i := first; i < len(text); i++ {
+				if (i-first)%8 != 0 && i < len(text)-16 {
+					continue
+				}
 				changed := bytes.Clone(text)
 				changed[i] = 'A' + (changed[i]+1)%26
 				if bytes.Equal(changed, text) {

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"errors"
 	"net/http"
 	"testing"
 	"testing/synctest"
@@ -51,7 +50,7 @@ func TestNoticeTime(t *testing.T) {
 				t.Errorf("readiness %v into the shutdown: status %d, connection closed %t; want 503 and a closed connection", time.Since(begun), status, last)
 			}
 			if status, _, failed := ask("/json/serverinfo/*"); err == nil && status != http.StatusOK {
-				err = errors.Join(failed)
+				err = failed
 				if failed == nil {
 					t.Errorf("serverinfo %v into the shutdown: status %d, want 200", time.Since(begun), status)
 				}

@@ -59,16 +59,33 @@ func (s *signer) code(t *testing.T, session wire.TokenID) string {
 	return code
 }
 
-// says introspects an access token at each member, and checks that the result equals active. A member may return
-// 503 instead.
+// says introspects an access token at each member, and checks that the result equals active. One member may
+// return 503 instead, because it may be cut off.
 func (s *signer) says(t *testing.T, access string, active bool) {
 	t.Helper()
+	var unavailable []string
 	for _, base := range s.bases {
-		if said, err := s.Introspect(t.Context(), base, access); err == nil && said != active {
-			t.Errorf("introspection at %s returned active=%t, want the opposite", base, said)
-		} else if err != nil && !client.IsStatus(err, http.StatusServiceUnavailable) {
+		switch said, err := s.Introspect(t.Context(), base, access); {
+		case client.IsStatus(err, http.StatusServiceUnavailable):
+			unavailable = append(unavailable, base)
+		case err != nil:
 			t.Errorf("%s: %v", base, err)
+		case said != active:
+			t.Errorf("introspection at %s returned active=%t, want the opposite", base, said)
 		}
+	}
+	if len(unavailable) > 1 {
+		t.Errorf("introspection returned 503 at %v, want at most one such member", unavailable)
+	}
+}
+
+// awaitRecovery waits until the cluster is healthy, and fails the test after healTime.
+func (s *signer) awaitRecovery(t *testing.T) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), healTime)
+	defer cancel()
+	if !s.whole(ctx) {
+		t.Fatal("the cluster does not recover")
 	}
 }
 
@@ -121,11 +138,7 @@ func TestOneCodeIsOneAnswer(t *testing.T) {
 					must(t, m.restart())
 				}
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), healTime)
-			defer cancel()
-			if !s.whole(ctx) {
-				t.Fatal("the cluster does not recover")
-			}
+			s.awaitRecovery(t)
 			for _, tokens := range got { // reuse of the code has revoked these tokens
 				s.says(t, tokens.Access, false)
 				if _, err := s.Refresh(t.Context(), s.bases[0], tokens.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
@@ -190,9 +203,7 @@ func TestACodeOutlivesAMinority(t *testing.T) {
 		}
 		s.says(t, tokens.Access, true)
 		s.network.Heal()
-		ctx, cancel := context.WithTimeout(t.Context(), healTime)
-		defer cancel()
-		s.whole(ctx)
+		s.awaitRecovery(t)
 		if _, err := s.RedeemCode(t.Context(), s.bases[0], code); !errors.Is(err, load.ErrInvalidGrant) {
 			t.Errorf("reuse of the code: got %v, want invalid_grant", err)
 		}
@@ -234,9 +245,7 @@ func TestGoneIsGoneForApplications(t *testing.T) {
 				s.says(t, tokens.Access, false)
 			}
 			s.network.Heal()
-			ctx, cancel := context.WithTimeout(t.Context(), healTime)
-			s.whole(ctx)
-			cancel()
+			s.awaitRecovery(t)
 		}
 		must(t, s.clients[0].PutSettings(t.Context(), "/", "session", []byte(`{"dynamic":{"maxSessionTime":2,"maxIdleTime":2}}`)))
 		session := s.login(t)
