@@ -112,6 +112,36 @@ func TestConcurrentEditsAreNoticed(t *testing.T) {
 	}
 }
 
+func TestApplyingAgainRetainsAConcurrentEditOfTheSameNode(t *testing.T) {
+	s, chief := newServer(t)
+	s.storeJourney("Shared", true, node{"Retry", "RetryLimitDecisionNode", `"retryLimit":3,"incrementUserAttributeOnFailure":false,`, nil})
+	mine := chief.Get(editorPath("Shared", "Retry"))
+	for i, theirs := range []url.Values{
+		{"attribute-retryLimit": {"5"}, "next-1": {string(tree.Failure)}},
+		{"attribute-retryLimit": {"7"}, "attribute-incrementUserAttributeOnFailure": {"true"}},
+	} {
+		chief.Get(editorPath("Shared", "Retry")).Submit("Apply", theirs).Expect(http.StatusOK)
+		var typed url.Values
+		if i == 0 {
+			typed = url.Values{"title": {"Mine"}}
+		}
+		mine = mine.Submit("Apply", typed).Expect(http.StatusPreconditionFailed)
+	}
+	mine.Submit("Apply", nil).Expect(http.StatusOK, "Mine Close")
+	s.expectAttributes("Shared", "Retry", map[string]string{"retryLimit": "7", "incrementUserAttributeOnFailure": "true"})
+	chief.Get("/journeys/nodes?name=Shared&draft=1").Expect(http.StatusOK, "Reject → Failure")
+}
+
+func TestApplyingAgainRetainsConcurrentSettings(t *testing.T) {
+	s, chief := newServer(t)
+	mine := chief.Get(editorPath("Login", ""))
+	chief.Get(editorPath("Login", "")).Submit("Apply", url.Values{"description": {"Theirs"}, "start": {nodeID("Check")}})
+	mine.Submit("Apply", url.Values{"mustRun": {"true"}}).Expect(http.StatusPreconditionFailed).Submit("Apply", nil).Expect(http.StatusOK)
+	if got := s.readDraft("Login").Journey().Tree; got.Description != "Theirs" || string(got.Entry) != nodeID("Check") || !got.MustRun {
+		t.Errorf("settings: %+v", got)
+	}
+}
+
 func TestDraftWithoutChangesFollowsThePublishedJourney(t *testing.T) {
 	s, chief := newServer(t)
 	stale := chief.Get(editorPath("Factor", "Restart")).Submit("Remove", nil).Submit("Undo", nil)

@@ -18,31 +18,6 @@ const configureNodeAction = "node"
 // maxOpenAttributes is the number of attributes up to which the panel also shows those with their default value.
 const maxOpenAttributes = 4
 
-// panelForm is the form of the editor's side panel. Its fields are in the sections that the panel shows.
-type panelForm struct {
-	// Error is the reason for a refusal that concerns no single field.
-	Error                           string
-	General, Next, Shown, Collapsed []ui.Field
-	// IsRejected is true if the form shows values that were not accepted.
-	IsRejected bool
-
-	action string
-}
-
-// Action returns the edit that the form submits.
-func (f *panelForm) Action() string { return f.action }
-
-// reject fills in what the viewer has entered and why it was refused, and returns the page's HTTP status.
-func (f *panelForm) reject(r *ui.Request, failure error) int {
-	all := ui.Form{Fields: slices.Concat(f.General, f.Next, f.Shown, f.Collapsed)}
-	status := all.Reject(r, failure)
-	f.Error, f.IsRejected = all.Error, true
-	for _, section := range [][]ui.Field{f.General, f.Next, f.Shown, f.Collapsed} {
-		all.Fields = all.Fields[copy(section, all.Fields):]
-	}
-	return status
-}
-
 // nodePanel is the side panel that edits a node.
 type nodePanel struct {
 	diagram.Label
