@@ -64,6 +64,14 @@ export default async ({ base, page, open, press, check, expect }) => {
   await page.keyboard.press('Enter');
   expect('typing continues during a request', await hasEdge('Start → Limit of seven'));
 
+  const delayed = new Promise((resolve) => { release = resolve; });
+  await page.route('**/operate/journeys/view*', (route) => delayed.then(() => route.continue()), { times: 1 });
+  await page.locator('.canvas').press('Control+z');
+  await page.keyboard.press('Control+z');
+  release();
+  await settled();
+  expect('an undo during a request is queued', await panel.getByLabel('Name', { exact: true }).inputValue() === 'Limit');
+
   await page.locator('.canvas').press('1');
   await page.locator('.canvas').evaluate((canvas) => canvas.scrollTo(canvas.scrollWidth, 0));
   await page.keyboard.press('Control+z');
@@ -94,6 +102,17 @@ export default async ({ base, page, open, press, check, expect }) => {
   await panel.getByRole('link', { name: 'Edit the script' }).click();
   await page.getByLabel('Source code').waitFor();
   await check('script');
+
+  const cookies = await page.context().cookies();
+  await page.getByLabel('Source code').fill('action.goTo("true");');
+  await page.context().clearCookies();
+  await page.getByRole('button', { name: 'Apply to the draft' }).click();
+  await page.getByRole('alert').getByText('Your session has expired').waitFor();
+  await check('expired session');
+  await page.context().addCookies(cookies);
+  await page.getByRole('button', { name: 'Apply to the draft' }).click();
+  await panel.getByRole('link', { name: 'Edit the script' }).click();
+  expect('a script survives an expired session', await page.getByLabel('Source code').inputValue() === 'action.goTo("true");');
 
   const plain = await (await page.context().browser().newContext({ javaScriptEnabled: false, storageState: await page.context().storageState() })).newPage();
   await plain.goto(`${base}/operate/journeys/view?name=Login&draft=1`);

@@ -1,7 +1,7 @@
 // This script follows the links and sends the forms of a diagram's page without leaving the page, so that the diagram
 // keeps its zoom and position. The server renders the whole page as it does without the script.
 const replacedParts = ['.bench', '.traffic', '.panel', '#connect']
-let pendingRequests = Promise.resolve(), isSending = false
+let pendingRequests = Promise.resolve(), pendingForms = 0, wasLastFormAccepted = true
 
 // unappliedFields names the fields of the side panel that have been changed since its form was last sent.
 const unappliedFields = new Set()
@@ -109,7 +109,9 @@ async function sendForm (action, fields) {
   const sentFields = [...unappliedFields]
   unappliedFields.clear()
   const { response, page } = await requestPage(action, { method: 'POST', body: new URLSearchParams(fields) })
-  if (page?.querySelector('.workspace')) {
+  const isDiagram = Boolean(page?.querySelector('.workspace'))
+  wasLastFormAccepted = isDiagram && response.ok
+  if (isDiagram) {
     showResponse(page, response.url)
     return response.ok
   }
@@ -148,20 +150,23 @@ function openInPlace (url, focusID) {
   })
 }
 
-// submitInPlace sends a form after the side panel's input. It ignores a form that is sent during another request.
+// submitInPlace sends a form after the side panel's input. While another form is being sent, it queues an undo, a redo
+// or a dragged connection, which runs only if the earlier form is accepted. It ignores any other form, as a double click.
 function submitInPlace (form, submitter) {
-  if (isSending) return
+  const isQueued = pendingForms > 0
+  if (isQueued && !form.matches('[data-queue]')) return
   const fields = new FormData(form, submitter), focusID = document.activeElement?.id
-  isSending = true
+  pendingForms++
   enqueue(async () => {
     try {
-      if (form.id !== 'panel-form' && hasUnsavedInput()) {
+      if (isQueued && (!wasLastFormAccepted || (submitter && document.getElementById(submitter.id).disabled))) return
+      if (isQueued || (form.id !== 'panel-form' && hasUnsavedInput())) {
         if (!await applyInput()) return
         fields.set('rev', $('#connect').elements.rev.value)
       }
       await sendForm(form.action, fields)
       moveFocus($('#panel-form')?.elements[[...unappliedFields].at(-1)]?.id, focusID)
-    } finally { isSending = false }
+    } finally { pendingForms-- }
   })
 }
 
@@ -171,7 +176,7 @@ function followLink (event) {
   const url = link.getAttribute('href'), isByKeyboard = event.detail === 0
   if (link.matches('[data-deselect]')) openInPlace(url, $('.node.selected > a')?.id ?? 'add-node')
   else if (link.matches('a[id^=node-], [data-in-place]')) openInPlace(url, isByKeyboard ? null : link.id)
-  else if (hasUnsavedInput() || isSending) enqueue(async () => await applyInput() && location.assign(url))
+  else if (hasUnsavedInput() || pendingForms > 0) enqueue(async () => await applyInput() && location.assign(url))
   else return
   event.preventDefault()
 }
