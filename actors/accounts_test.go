@@ -93,7 +93,7 @@ func accounting(t *testing.T, change func(*Config)) (*testCluster, *accounts) {
 // A persistent cookie, a login in progress and an emailed link work only for the account that they were issued
 // for. They stop working after a revocation, after the account is deleted, and after its name goes to a new
 // account.
-func TestNamesGivenAnew(t *testing.T) {
+func TestCredentialsAreBoundToTheOriginalAccount(t *testing.T) {
 	t.Parallel()
 	sent := &mails{}
 	c, users := accounting(t, func(own *Config) { own.LoginPage, own.Effects.Meter = "https://login.example.com/", sent })
@@ -165,7 +165,7 @@ func (d departing) Create(ctx context.Context, c session.CreateRequest) (session
 	return made, err
 }
 
-func TestAccountGoesWhileItLogsIn(t *testing.T) {
+func TestLoginFailsIfAccountIsDeletedOrRevoked(t *testing.T) {
 	t.Parallel()
 	sessions := &memorySessions{byJourney: map[[16]byte]session.Session{}}
 	var depart atomic.Pointer[func()]

@@ -114,9 +114,9 @@ func TestCanceledRequestIsWithdrawn(t *testing.T) {
 	})
 }
 
-// TestPassivationLeavesNothing: after a burst, no journey is active, the surplus actors are stopped,
+// TestPassivationReleasesActors: after a burst, no journey is active, the surplus actors are stopped,
 // and the spare actors hold nothing of their last login.
-func TestPassivationLeavesNothing(t *testing.T) {
+func TestPassivationReleasesActors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMember(t, time.Now)
 		defer m.Close()

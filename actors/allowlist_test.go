@@ -79,8 +79,8 @@ func TestAllowlists(t *testing.T) {
 	})
 }
 
-// TestAllowlistedComesBack: a suspended login keeps its allowlisting setting when it is resumed.
-func TestAllowlistedComesBack(t *testing.T) {
+// TestAllowlistingSurvivesSuspension: a suspended login keeps its allowlisting setting when it is resumed.
+func TestAllowlistingSurvivesSuspension(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		for _, on := range []bool{true, false} {
 			c, sent := mailing(t, in, 3)
@@ -118,9 +118,9 @@ func TestAllowlistLost(t *testing.T) {
 	})
 }
 
-// TestAllowlistedOutlivesEverybody: after every member is replaced, only the newest authId of an allowlisted login
+// TestAllowlistedLoginSurvivesReplacingAllMembers: after every member is replaced, only the newest authId of an allowlisted login
 // is valid, and a retry of the last request gets the original reply.
-func TestAllowlistedOutlivesEverybody(t *testing.T) {
+func TestAllowlistedLoginSurvivesReplacingAllMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 3)
 		defer c.close()
@@ -157,8 +157,8 @@ func TestAllowlistedOutlivesEverybody(t *testing.T) {
 	})
 }
 
-// TestAllowlistedEndIsFinal: a failed login accepts no new answers, even after all its replicas are lost.
-func TestAllowlistedEndIsFinal(t *testing.T) {
+// TestAllowlistedLoginFailureIsFinal: a failed login accepts no new answers, even after all its replicas are lost.
+func TestAllowlistedLoginFailureIsFinal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 3)
 		defer c.close()

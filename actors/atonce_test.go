@@ -9,9 +9,9 @@ import (
 	"sojourn/actors/journey"
 )
 
-// TestServedAtOnce: a step that the forwarding member commits is served inline, without blocking the connection. A
+// TestNonBlockingStepIsServedInline: a step that the forwarding member commits is served inline, without blocking the connection. A
 // step that would block changes nothing, and is left to Serve.
-func TestServedAtOnce(t *testing.T) {
+func TestNonBlockingStepIsServedInline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()

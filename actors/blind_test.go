@@ -56,9 +56,9 @@ func newBlindCluster(t *testing.T) (*testCluster, *blindness) {
 
 const storePatience = 1500 * time.Millisecond
 
-// TestBlindMemberHandsOn: a member whose store cannot serve reads immediately leaves the step to another member,
+// TestMemberWithoutReadsLeavesStepToAnother: a member whose store cannot serve reads immediately leaves the step to another member,
 // even if it leads the login or received the client's request.
-func TestBlindMemberHandsOn(t *testing.T) {
+func TestMemberWithoutReadsLeavesStepToAnother(t *testing.T) {
 	for name, asked := range map[string]int{"the leader is asked by another": 1, "the leader is asked by the client": 0} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -81,9 +81,9 @@ func TestBlindMemberHandsOn(t *testing.T) {
 	}
 }
 
-// TestAllBlind: without a Raft leader, no member can serve reads. A request waits, and completes once there is a
+// TestRequestWaitsForRaftLeader: without a Raft leader, no member can serve reads. A request waits, and completes once there is a
 // leader again.
-func TestAllBlind(t *testing.T) {
+func TestRequestWaitsForRaftLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, b := newBlindCluster(t)
 		defer c.close()
@@ -108,10 +108,10 @@ func TestAllBlind(t *testing.T) {
 	})
 }
 
-// TestStrandedMemberSaysSo: a member that can neither reach a quorum nor serve reads fails requests quickly, so
+// TestPartitionedMemberFailsFast: a member that can neither reach a quorum nor serve reads fails requests quickly, so
 // that the client can try another member. This also applies if it can reach every member in its view, but they are
 // all in the minority.
-func TestStrandedMemberSaysSo(t *testing.T) {
+func TestPartitionedMemberFailsFast(t *testing.T) {
 	for name, island := range map[string]register.ReplicaSet{"alone": {"member-0"}, "with another": {"member-0", "member-1"}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -143,9 +143,9 @@ func TestStrandedMemberSaysSo(t *testing.T) {
 	}
 }
 
-// TestStrandedMeanwhile: a partitioned member also fails a request quickly if its lease expires while it is
+// TestRequestFailsFastWhenLeaseExpires: a partitioned member also fails a request quickly if its lease expires while it is
 // retrying other members or waiting for them.
-func TestStrandedMeanwhile(t *testing.T) {
+func TestRequestFailsFastWhenLeaseExpires(t *testing.T) {
 	for name, kind := range map[string]faultKind{"tries": refused, "waits": frozen} {
 		for at, place := range []string{"its own journey", "another's"} {
 			t.Run(name+" "+place, func(t *testing.T) {
@@ -176,8 +176,8 @@ func TestStrandedMeanwhile(t *testing.T) {
 	}
 }
 
-// TestBlindStart: a start that must write to the replicated store returns unavailable while the store is down.
-func TestBlindStart(t *testing.T) {
+// TestStoredStartFailsWhileStoreIsDown: a start that must write to the replicated store returns unavailable while the store is down.
+func TestStoredStartFailsWhileStoreIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, b := newBlindCluster(t)
 		defer c.close()
@@ -194,8 +194,8 @@ func TestBlindStart(t *testing.T) {
 	})
 }
 
-// TestStrandedIsNoticed: a member detects that it is partitioned before its connections time out.
-func TestStrandedIsNoticed(t *testing.T) {
+// TestPartitionIsDetectedBeforeConnectionsTimeOut: a member detects that it is partitioned before its connections time out.
+func TestPartitionIsDetectedBeforeConnectionsTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, b := newBlindCluster(t)
 		defer c.close()

@@ -18,10 +18,10 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// TestSurvivorOfThree: a client-side login continues after two of its three replicas exit. The survivor may hold
+// TestClientSideLoginSurvivesLossOfTwoReplicas: a client-side login continues after two of its three replicas exit. The survivor may hold
 // the step that the client last received, the previous step, or an uncommitted step. In the last case, only the
 // answers that produced the uncommitted step are accepted.
-func TestSurvivorOfThree(t *testing.T) {
+func TestClientSideLoginSurvivesLossOfTwoReplicas(t *testing.T) {
 	for _, survivor := range []string{"has the guard", "missed the last step", "has a step that was told to nobody"} {
 		t.Run(survivor, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -71,9 +71,9 @@ func TestSurvivorOfThree(t *testing.T) {
 	}
 }
 
-// TestChangeToTheDead: if a login was moving to members that have exited, it gets no new replica set while its old
+// TestNoReassignmentDuringMoveToExitedMembers: if a login was moving to members that have exited, it gets no new replica set while its old
 // replicas could still continue it. No member can know whether the move was committed.
-func TestChangeToTheDead(t *testing.T) {
+func TestNoReassignmentDuringMoveToExitedMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 6)
 		defer c.close()
@@ -110,9 +110,9 @@ func TestChangeToTheDead(t *testing.T) {
 	})
 }
 
-// TestCarriedNotTooEarly: a client-side login gets no new replica set while a member that may hold its guard
+// TestNoReassignmentWhileGuardRecordMaySurvive: a client-side login gets no new replica set while a member that may hold its guard
 // record could return or is unreachable.
-func TestCarriedNotTooEarly(t *testing.T) {
+func TestNoReassignmentWhileGuardRecordMaySurvive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 3)
 		defer c.close()
@@ -146,9 +146,9 @@ func TestCarriedNotTooEarly(t *testing.T) {
 	})
 }
 
-// TestMovedOutOfSight: the only replica of a guard record hands it over and exits. A member that cannot see the
+// TestNoReassignmentAfterHandoverToUnseenMember: the only replica of a guard record hands it over and exits. A member that cannot see the
 // new replica must not choose a new replica set.
-func TestMovedOutOfSight(t *testing.T) {
+func TestNoReassignmentAfterHandoverToUnseenMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
 		c := newClusterWith(t, 3, func(own *Config) { own.Registry, own.ReplicaChoices, own.DefaultReplicas = runs, runs, 1 })
@@ -183,9 +183,9 @@ func TestMovedOutOfSight(t *testing.T) {
 	})
 }
 
-// TestChosenAfterLoss: the final answers are committed before the session is created, even after all replicas were
+// TestFinalAnswersCommitFirstAfterReplicaLoss: the final answers are committed before the session is created, even after all replicas were
 // lost.
-func TestChosenAfterLoss(t *testing.T) {
+func TestFinalAnswersCommitFirstAfterReplicaLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 3)
 		defer c.close()
@@ -208,9 +208,9 @@ func TestChosenAfterLoss(t *testing.T) {
 	})
 }
 
-// TestOlderAfterLoss: an older step can be replayed only after all replicas of the login are lost. The replay
+// TestOlderStepReplaysOnlyAfterReplicaLoss: an older step can be replayed only after all replicas of the login are lost. The replay
 // forks the login, and the previously newest authId must then be rejected instead of running on the fork's state.
-func TestOlderAfterLoss(t *testing.T) {
+func TestOlderStepReplaysOnlyAfterReplicaLoss(t *testing.T) {
 	for _, wait := range []time.Duration{0, 2 * replica.ReplyRetention} { // before and after the members drop the fork's state
 		t.Run(wait.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -242,10 +242,10 @@ func TestOlderAfterLoss(t *testing.T) {
 	}
 }
 
-// TestHolderSessionAfterLoss: after all replicas of a finished login are lost, its page can be submitted again.
+// TestClientSideSessionIDsDifferAfterReplicaLoss: after all replicas of a finished login are lost, its page can be submitted again.
 // Different users then get client-side sessions with different IDs, so that one user's logout does not affect the
 // other.
-func TestHolderSessionAfterLoss(t *testing.T) {
+func TestClientSideSessionIDsDifferAfterReplicaLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := registered(t, 1)
 		defer c.close()

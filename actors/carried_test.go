@@ -55,9 +55,9 @@ func (m *testMember) guard(t testing.TB, id journey.ID) record.Status {
 	return b
 }
 
-// TestGuardsGrowLean: for one minute, a retry of a client-side login's step gets the original reply. The members
+// TestGuardRecordDropsStateAfterAMinute: for one minute, a retry of a client-side login's step gets the original reply. The members
 // then drop the state from the guard record, and the login can still continue on any member.
-func TestGuardsGrowLean(t *testing.T) {
+func TestGuardRecordDropsStateAfterAMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := withClient().cluster(t, 3)
 		defer c.close()
@@ -121,10 +121,10 @@ func mustCarry(t testing.TB, m *testMember, ref journey.Ref) *record.ClientPaylo
 	return got
 }
 
-// TestCarriedOutlivesEverybody: after all members are replaced at once, each client-side login continues from the
+// TestClientSideLoginSurvivesReplacingAllMembers: after all members are replaced at once, each client-side login continues from the
 // client's state, on any member. Of concurrent requests, only one set of answers is accepted, and the login
 // creates one session.
-func TestCarriedOutlivesEverybody(t *testing.T) {
+func TestClientSideLoginSurvivesReplacingAllMembers(t *testing.T) {
 	for _, n := range []int{1, 3} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -199,9 +199,9 @@ func resumeChoice(ref journey.Ref) journey.ResumeRequest {
 	return journey.ResumeRequest{Ref: ref, Answers: []callback.Answer{say(callback.Choice, 0.0)}}
 }
 
-// TestCarriedIsRepairedAndDrained: repair and drain move guard records like any other record, before and after the
+// TestRepairAndDrainMoveGuardRecords: repair and drain move guard records like any other record, before and after the
 // state is dropped from them.
-func TestCarriedIsRepairedAndDrained(t *testing.T) {
+func TestRepairAndDrainMoveGuardRecords(t *testing.T) {
 	for _, wait := range []time.Duration{0, 2 * replica.ReplyRetention} {
 		t.Run(wait.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -231,8 +231,8 @@ func TestCarriedIsRepairedAndDrained(t *testing.T) {
 	}
 }
 
-// TestNothingCarried: a reference with malformed client state is rejected with a permanent error.
-func TestNothingCarried(t *testing.T) {
+// TestMalformedClientStateIsRejected: a reference with malformed client state is rejected with a permanent error.
+func TestMalformedClientStateIsRejected(t *testing.T) {
 	m := newMember(t, time.Now)
 	_, err := m.answer(t, journey.Ref{
 		Journey: journey.ID{1}, Step: 2, Realm: "/", Store: realm.JWT, State: journey.ClientState{9}, Expires: time.Now().Add(time.Minute),

@@ -21,7 +21,7 @@ import (
 
 // Of 1,000 guesses at a one-time code that reach all members concurrently, only one is checked. The same applies
 // to each retry that the tree allows.
-func TestGuessesAtAMailedCode(t *testing.T) {
+func TestConcurrentGuessesAtEmailedCode(t *testing.T) {
 	const tries, guesses = 3, 1000
 	c := newCluster(t, 3)
 	defer c.close()
@@ -64,7 +64,7 @@ func TestGuessesAtAMailedCode(t *testing.T) {
 }
 
 // Of concurrent logins with the same HOTP code, only one succeeds in the whole cluster.
-func TestACodeIsGoodOnce(t *testing.T) {
+func TestHOTPCodeIsSingleUse(t *testing.T) {
 	users, _ := newUserstore(t)
 	c := newClusterWith(t, 3, func(own *Config) { own.Effects.Users = users })
 	defer c.close()
@@ -102,7 +102,7 @@ func TestACodeIsGoodOnce(t *testing.T) {
 
 // A user enrolls an authenticator app with a first TOTP code, logs in with the next code, and then logs in with a
 // recovery code.
-func TestLoginsByAnApp(t *testing.T) {
+func TestTOTPEnrollmentAndLogin(t *testing.T) {
 	users, password := newUserstore(t)
 	now := time.Now()
 	m := newMember(t, time.Now)

@@ -19,9 +19,9 @@ func (m *testMember) deniesAccess() {
 	m.catalog.Invalidate(realm.KindSettings, realm.Root)
 }
 
-// TestDeniedOnce: a session quota may reject one member's attempt and allow the next. The step must still have
+// TestSessionQuotaDenialHasOneOutcome: a session quota may reject one member's attempt and allow the next. The step must still have
 // only one outcome, and a denied login must leave no session.
-func TestDeniedOnce(t *testing.T) {
+func TestSessionQuotaDenialHasOneOutcome(t *testing.T) {
 	overStores(t, func(t *testing.T, in where) {
 		both := map[bool]int{}
 		for seed := range uint64(60) {
@@ -71,9 +71,9 @@ func TestDeniedOnce(t *testing.T) {
 	})
 }
 
-// TestStrangerAfterChoice: once the final answers are chosen, the session may already exist. A retry with another
+// TestRetryWithAnotherUsersSessionIsRejected: once the final answers are chosen, the session may already exist. A retry with another
 // user's session is then rejected, but does not make the login fail.
-func TestStrangerAfterChoice(t *testing.T) {
+func TestRetryWithAnotherUsersSessionIsRejected(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		c := in.cluster(t, 3)
 		defer c.close()

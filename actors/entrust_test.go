@@ -10,9 +10,9 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// TestEntrusted: a record that is delegated to the forwarding member with the reply does not count as committed
+// TestDelegatedCommitNeedsQuorum: a record that is delegated to the forwarding member with the reply does not count as committed
 // until a majority has it.
-func TestEntrusted(t *testing.T) {
+func TestDelegatedCommitNeedsQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()
@@ -74,9 +74,9 @@ func TestEntrusted(t *testing.T) {
 	})
 }
 
-// TestAskerAccepts: with a delegated commit, the owner and the forwarding member both have the step when the reply
+// TestForwardingMemberAcceptsDelegatedCommit: with a delegated commit, the owner and the forwarding member both have the step when the reply
 // is sent, and the owner learns that it is committed.
-func TestAskerAccepts(t *testing.T) {
+func TestForwardingMemberAcceptsDelegatedCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()

@@ -12,9 +12,9 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// TestFoundedAnew: a first page can be submitted after all members of its initial replica set were replaced.
+// TestFirstPageSurvivesReplacingInitialReplicas: a first page can be submitted after all members of its initial replica set were replaced.
 // Concurrent submissions to several members result in one login.
-func TestFoundedAnew(t *testing.T) {
+func TestFirstPageSurvivesReplacingInitialReplicas(t *testing.T) {
 	t.Run("and again", func(t *testing.T) { // a single-page login leaves no record, so its step can be repeated
 		synctest.Test(t, func(t *testing.T) {
 			runs := newTestRuns()
@@ -83,9 +83,9 @@ func TestFoundedAnew(t *testing.T) {
 	}
 }
 
-// TestNotFoundedTooEarly: a login gets no new replica set while a member that may have started it could return, or
+// TestNoReassignmentWhileInitialReplicaMayReturn: a login gets no new replica set while a member that may have started it could return, or
 // is running but unreachable.
-func TestNotFoundedTooEarly(t *testing.T) {
+func TestNoReassignmentWhileInitialReplicaMayReturn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
 		c := newClusterWith(t, 3, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
@@ -122,10 +122,10 @@ func TestNotFoundedTooEarly(t *testing.T) {
 	})
 }
 
-// TestDraftOfTheDead: a member cannot commit a login's first record, because one other replica has exited and the
+// TestUncommittedFirstRecordDoesNotBlockLogin: a member cannot commit a login's first record, because one other replica has exited and the
 // third has crashed. The uncommitted record must not prevent the login from starting later, when the same answers
 // reach several members concurrently.
-func TestDraftOfTheDead(t *testing.T) {
+func TestUncommittedFirstRecordDoesNotBlockLogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
 		c := newClusterWith(t, 3, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
@@ -171,9 +171,9 @@ func TestDraftOfTheDead(t *testing.T) {
 	})
 }
 
-// TestMostOfThoseWhoKnewAreOver: a login is gone once two of its three replicas have exited, because the last
+// TestLoginIsGoneAfterMostReplicasExit: a login is gone once two of its three replicas have exited, because the last
 // committed step is unknown. The client gets ErrGone and can start again.
-func TestMostOfThoseWhoKnewAreOver(t *testing.T) {
+func TestLoginIsGoneAfterMostReplicasExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
 		c := newClusterWith(t, 5, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })

@@ -15,9 +15,9 @@ func (c *testCluster) told() {
 	synctest.Wait()
 }
 
-// TestCopiesAreGathered: writes to replicas that are not needed for the majority are batched into one message per
+// TestNonQuorumReplicaWritesAreBatched: writes to replicas that are not needed for the majority are batched into one message per
 // member.
-func TestCopiesAreGathered(t *testing.T) {
+func TestNonQuorumReplicaWritesAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const journeys = 20
 		c := newCluster(t, 3)
@@ -40,9 +40,9 @@ func TestCopiesAreGathered(t *testing.T) {
 	})
 }
 
-// TestGatheredWhenNeeded: a step does not wait for the batch delay if the preferred replica is unreachable, and
+// TestBatchDelayIsSkippedIfReplicaIsUnreachable: a step does not wait for the batch delay if the preferred replica is unreachable, and
 // the login can continue through the remaining replica, even if the leader crashes immediately after a step.
-func TestGatheredWhenNeeded(t *testing.T) {
+func TestBatchDelayIsSkippedIfReplicaIsUnreachable(t *testing.T) {
 	for _, lost := range []placement.MemberID{"member-1", "member-2"} {
 		synctest.Test(t, func(t *testing.T) {
 			c := newCluster(t, 3)

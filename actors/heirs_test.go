@@ -35,9 +35,9 @@ func (c *testCluster) restart(runs *testRuns, i int) {
 	c.see(all...)
 }
 
-// TestHeirs: a first page is processed without delay, even if some members of its initial replica set have
+// TestFirstPageAfterInitialReplicasRestart: a first page is processed without delay, even if some members of its initial replica set have
 // restarted and others have just crashed.
-func TestHeirs(t *testing.T) {
+func TestFirstPageAfterInitialReplicasRestart(t *testing.T) {
 	for _, tc := range []struct{ members, replicas, restarted, killed int }{{3, 3, 1, 1}, {5, 3, 1, 1}, {5, 5, 2, 1}, {5, 5, 1, 2}} {
 		t.Run(fmt.Sprintf("%d of %d restarted and %d killed", tc.restarted, tc.replicas, tc.killed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -76,10 +76,10 @@ func TestHeirs(t *testing.T) {
 	}
 }
 
-// TestHeirOfOneWhoKnew: two members start a login, then one restarts and the other is partitioned. The third
+// TestSuccessorDoesNotRestartExistingLogin: two members start a login, then one restarts and the other is partitioned. The third
 // member, which has no record, must not start the login again, whether or not the successor could contact the
 // partitioned member. The login continues when the partition heals.
-func TestHeirOfOneWhoKnew(t *testing.T) {
+func TestSuccessorDoesNotRestartExistingLogin(t *testing.T) {
 	for name, told := range map[string]bool{"the heir was told": true, "the heir could not ask": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -126,9 +126,9 @@ func TestHeirOfOneWhoKnew(t *testing.T) {
 	}
 }
 
-// TestFoundedElsewhere: once all members have promised the reassignment epoch, a login starts only on the replica
+// TestReassignedLoginStartsOnlyOnStoredReplicaSet: once all members have promised the reassignment epoch, a login starts only on the replica
 // set in the store, and not on its initial set or their successors.
-func TestFoundedElsewhere(t *testing.T) {
+func TestReassignedLoginStartsOnlyOnStoredReplicaSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, runs := newHeirCluster(t, 5, 3)
 		defer c.close()
@@ -150,8 +150,8 @@ func TestFoundedElsewhere(t *testing.T) {
 	})
 }
 
-// TestRecordsOfTheDead: a record is rejected once its writer is known to have exited.
-func TestRecordsOfTheDead(t *testing.T) {
+// TestRecordFromExitedMemberIsRejected: a record is rejected once its writer is known to have exited.
+func TestRecordFromExitedMemberIsRejected(t *testing.T) {
 	c, runs := newHeirCluster(t, 3, 3)
 	defer c.close()
 	r := register.FirstRecord(register.InitialEpoch("member-0"), nil, register.ReplicaSet{"member-0", "member-1", "member-2"})

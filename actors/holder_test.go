@@ -28,7 +28,7 @@ func newHolders(t *testing.T) *testMember {
 	return m
 }
 
-func TestHolderSession(t *testing.T) {
+func TestClientSideSession(t *testing.T) {
 	m := newHolders(t)
 	first := m.start(t, "Login")
 	done, err := m.answer(t, first.Ref, "demo", "secret")
@@ -62,7 +62,7 @@ func (m *testMember) upgrade(t *testing.T, old *session.Session) (journey.Resume
 
 // A session upgrade revokes the old session once the new one is committed. If the revocation fails, the client
 // gets no reply until a retry revokes it.
-func TestUpgradeToHolderSession(t *testing.T) {
+func TestUpgradeToClientSideSession(t *testing.T) {
 	for name, oldSide := range map[string]bool{"of a stored session": false, "of a client-side session": true} {
 		t.Run(name, func(t *testing.T) {
 			m := newHolders(t)
@@ -122,7 +122,7 @@ func TestUpgradeReference(t *testing.T) {
 	}
 }
 
-func TestUpgradeThatKeeps(t *testing.T) {
+func TestUpgradeWithoutDenylistRevokesNothing(t *testing.T) {
 	m := newHolders(t)
 	old := session.Session{ID: session.ID{7}, ClientSide: true}
 	old.Principal = session.Principal{Realm: realm.Root, Username: "demo", UniversalID: realm.Root.UniversalID("demo", "ou=am-config")}

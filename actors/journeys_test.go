@@ -176,7 +176,7 @@ func resumeWith(ref journey.Ref, values ...string) journey.ResumeRequest {
 	return journey.ResumeRequest{Ref: ref, Answers: answers}
 }
 
-func TestUnansweredStartLeavesNoTrace(t *testing.T) { overStores(t, testUnansweredStartLeavesNoTrace) }
+func TestUnansweredStartStoresNothing(t *testing.T) { overStores(t, testUnansweredStartLeavesNoTrace) }
 
 func testUnansweredStartLeavesNoTrace(t *testing.T, in where) {
 	t.Helper()
@@ -441,7 +441,7 @@ func testMalformedAnswersKeepTheStep(t *testing.T, in where) {
 	}
 }
 
-func TestUnknown(t *testing.T) {
+func TestUnknownTreeRealmOrLogin(t *testing.T) {
 	m := newMember(t, time.Now)
 	if _, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Nothing"}); !errors.Is(err, journey.ErrNoTree) {
 		t.Errorf("unknown tree: %v", err)
@@ -471,7 +471,7 @@ func TestLimitOnWaitingJourneys(t *testing.T) {
 	}
 }
 
-func TestCloseAnswersThoseWhoWait(t *testing.T) { overStores(t, testCloseAnswersThoseWhoWait) }
+func TestCloseFailsWaitingRequests(t *testing.T) { overStores(t, testCloseAnswersThoseWhoWait) }
 
 func testCloseAnswersThoseWhoWait(t *testing.T, in where) {
 	t.Helper()

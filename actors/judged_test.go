@@ -11,7 +11,7 @@ import (
 
 // A page can validate values (validateOnly) while the user fills it in. Validation is not a step, so it never
 // affects the real submission of the page.
-func TestJudgingIsNoStep(t *testing.T) { overStores(t, testJudgingIsNoStep) }
+func TestValidateOnlyDoesNotAdvanceLogin(t *testing.T) { overStores(t, testJudgingIsNoStep) }
 
 func testJudgingIsNoStep(t *testing.T, in where) {
 	t.Helper()

@@ -88,9 +88,9 @@ func TestDraining(t *testing.T) {
 	})
 }
 
-// TestStartAtAMemberThatStarts: a member that is not ready owns no logins, so another member owns the logins that
+// TestStartOnMemberThatIsNotReady: a member that is not ready owns no logins, so another member owns the logins that
 // start on it.
-func TestStartAtAMemberThatStarts(t *testing.T) {
+func TestStartOnMemberThatIsNotReady(t *testing.T) {
 	c := newCluster(t, 3)
 	c.see("member-0+", "member-1", "member-2-")
 	if reply := c.members[0].start(t, "Steps"); c.at(reply.Ref.Journey) != 1 {
@@ -100,9 +100,9 @@ func TestStartAtAMemberThatStarts(t *testing.T) {
 	c.members[0].start(t, "Steps") // the login starts even if no member is ready
 }
 
-// TestStartAtAMemberThatLeaves: a draining member forwards a start to the highest-ranked reachable member. If the
+// TestDrainingMemberForwardsStart: a draining member forwards a start to the highest-ranked reachable member. If the
 // outcome of that call is unknown, the error says so.
-func TestStartAtAMemberThatLeaves(t *testing.T) {
+func TestDrainingMemberForwardsStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
@@ -147,9 +147,9 @@ func TestStartAtAMemberThatLeaves(t *testing.T) {
 	})
 }
 
-// TestNewcomersKeepTheirRank: a login whose first request has credentials gets a lower priority than logins in
+// TestNewLoginsHaveLowPriorityOnAnyMember: a login whose first request has credentials gets a lower priority than logins in
 // progress, on whichever member checks the password.
-func TestNewcomersKeepTheirRank(t *testing.T) {
+func TestNewLoginsHaveLowPriorityOnAnyMember(t *testing.T) {
 	name, password := "demo", identity.Secret("secret")
 	long := node.Request{Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTraceBytes)}}}
 	for about, request := range map[string]node.Request{"without a trace": long, "with a trace": {}} {
@@ -178,8 +178,8 @@ func TestNewcomersKeepTheirRank(t *testing.T) {
 	}
 }
 
-// TestStatesAmongReleases: a login's state is encoded in a format that every member can read.
-func TestStatesAmongReleases(t *testing.T) {
+// TestStateFormatIsReadableByAllMembers: a login's state is encoded in a format that every member can read.
+func TestStateFormatIsReadableByAllMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 2)
 		defer c.close()

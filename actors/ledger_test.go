@@ -5,9 +5,9 @@ import (
 	"testing/synctest"
 )
 
-// TestLedgerInOutages: a write counts toward the limit of stored logins if its outcome is unknown, but not if it
+// TestStoredLoginLimitCountsUncertainWrites: a write counts toward the limit of stored logins if its outcome is unknown, but not if it
 // certainly failed.
-func TestLedgerInOutages(t *testing.T) {
+func TestStoredLoginLimitCountsUncertainWrites(t *testing.T) {
 	for name, unknown := range map[string]bool{"not stored": false, "maybe stored": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

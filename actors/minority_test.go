@@ -11,10 +11,10 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// TestNothingBeginsInAMinority: a member in a minority refuses to start logins, because it would be their only
+// TestMinorityRefusesToStartLogins: a member in a minority refuses to start logins, because it would be their only
 // replica and they would be lost with it. It refuses immediately and without consulting the store, because a start
 // must not depend on a Raft leader.
-func TestNothingBeginsInAMinority(t *testing.T) {
+func TestMinorityRefusesToStartLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
 		var c *testCluster
@@ -68,10 +68,10 @@ func TestNothingBeginsInAMinority(t *testing.T) {
 	})
 }
 
-// TestNothingBeginsAtTheMinorityAlone: a member does not notice immediately that it is in a minority partition. A
+// TestStoredStartNeedsQuorum: a member does not notice immediately that it is in a minority partition. A
 // login that is stored from its first page on must reach the majority or fail to start, because otherwise the
 // majority would reject its client.
-func TestNothingBeginsAtTheMinorityAlone(t *testing.T) {
+func TestStoredStartNeedsQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
 		c := newClusterWith(t, 5, func(own *Config) { own.Registry, own.DefaultReplicas = runs, 5 })

@@ -44,7 +44,7 @@ func walked(t *testing.T, members []*testMember, reply journey.Reply, steps ...[
 }
 
 // Of concurrent registrations of the same username on all members, exactly one succeeds.
-func TestOneNameForOne(t *testing.T) {
+func TestConcurrentRegistrationsOfOneUsername(t *testing.T) {
 	users, _ := newUserstore(t)
 	c := newClusterWith(t, 3, func(own *Config) { own.Effects.Users = users })
 	c.members[0].publishTree(registering())

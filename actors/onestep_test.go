@@ -13,7 +13,7 @@ import (
 
 // Answers in the first request apply only to the first page, and must match its callbacks. Later pages are shown
 // or filled in from headers, as in any other login.
-func TestAnswersOfAStart(t *testing.T) { overStores(t, testAnswersOfAStart) }
+func TestInitialAnswersApplyOnlyToFirstPage(t *testing.T) { overStores(t, testAnswersOfAStart) }
 
 func testAnswersOfAStart(t *testing.T, in where) {
 	t.Helper()

@@ -83,9 +83,9 @@ func TestLockoutOfJourneys(t *testing.T) {
 	}
 }
 
-// TestNewcomers: a password check is marked as a new login if the credentials came with the first request, but not
+// TestPasswordCheckIsMarkedAsNewLogin: a password check is marked as a new login if the credentials came with the first request, but not
 // if they came from a submitted page.
-func TestNewcomers(t *testing.T) {
+func TestPasswordCheckIsMarkedAsNewLogin(t *testing.T) {
 	m := newMember(t, time.Now)
 	name, password := "demo", identity.Secret("secret")
 	if _, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Login", Username: &name, Password: &password}); err != nil {

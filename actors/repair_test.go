@@ -242,9 +242,9 @@ func TestRepairSendsAgain(t *testing.T) {
 	})
 }
 
-// TestForgottenCopyIsTriedAgain: a member that holds the only copy of a login repairs it after the fallback delay.
+// TestFailedRepairOfOnlyReplicaIsRetriedEarly: a member that holds the only copy of a login repairs it after the fallback delay.
 // If that attempt fails, the member does not wait for the whole delay again.
-func TestForgottenCopyIsTriedAgain(t *testing.T) {
+func TestFailedRepairOfOnlyReplicaIsRetriedEarly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
@@ -275,9 +275,9 @@ func TestForgottenCopyIsTriedAgain(t *testing.T) {
 	})
 }
 
-// TestOvertakenLeaderLearnsIt: while a leader is moving a login, another member takes it over and moves it
+// TestDeposedLeaderDetectsTakeover: while a leader is moving a login, another member takes it over and moves it
 // elsewhere. The old leader learns this on its next attempt, and does not delay a drain.
-func TestOvertakenLeaderLearnsIt(t *testing.T) {
+func TestDeposedLeaderDetectsTakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 5)
 		defer c.close()
@@ -332,9 +332,9 @@ func TestRepairIsBounded(t *testing.T) {
 	})
 }
 
-// TestRepairKnowsWhatIsOver: a repair does not stay pending for a stale copy of a login, or for a login whose
+// TestRepairDropsStaleAndLostLogins: a repair does not stay pending for a stale copy of a login, or for a login whose
 // other replicas have all exited.
-func TestRepairKnowsWhatIsOver(t *testing.T) {
+func TestRepairDropsStaleAndLostLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
 		c := newClusterWith(t, 4, func(own *Config) { own.Registry = runs })
@@ -381,9 +381,9 @@ func TestRepairKnowsWhatIsOver(t *testing.T) {
 	})
 }
 
-// TestFalselyDead: a member that was temporarily unreachable is still a valid replica. Logins continue whether or
+// TestTemporarilyUnreachableReplicaStaysValid: a member that was temporarily unreachable is still a valid replica. Logins continue whether or
 // not it was removed from their replica sets.
-func TestFalselyDead(t *testing.T) {
+func TestTemporarilyUnreachableReplicaStaysValid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
@@ -405,9 +405,9 @@ func TestFalselyDead(t *testing.T) {
 	})
 }
 
-// TestForgottenCopies: if a draining leader has no record of a login, another replica moves the login, even if
+// TestReplicaMovesLoginUnknownToDrainingLeader: if a draining leader has no record of a login, another replica moves the login, even if
 // each scan finds further such logins. This matters because a drain waits for every record that lists the member.
-func TestForgottenCopies(t *testing.T) {
+func TestReplicaMovesLoginUnknownToDrainingLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()

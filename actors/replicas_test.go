@@ -17,9 +17,9 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// TestWelcomeIsForOneUser: if a login has already created a session, answers that authenticate a different user do
+// TestExistingSessionIsNotGivenToAnotherUser: if a login has already created a session, answers that authenticate a different user do
 // not get that session.
-func TestWelcomeIsForOneUser(t *testing.T) { overStores(t, testWelcomeIsForOneUser) }
+func TestExistingSessionIsNotGivenToAnotherUser(t *testing.T) { overStores(t, testWelcomeIsForOneUser) }
 
 func testWelcomeIsForOneUser(t *testing.T, in where) {
 	t.Helper()
@@ -41,9 +41,9 @@ func testWelcomeIsForOneUser(t *testing.T, in where) {
 	}
 }
 
-// TestCostOfAStep counts messages. A single-page login sends none. A step that prompts again sends one to each
+// TestMessageCountPerStep counts messages. A single-page login sends none. A step that prompts again sends one to each
 // other replica, and is forwarded at most once.
-func TestCostOfAStep(t *testing.T) {
+func TestMessageCountPerStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 5)
 		defer c.close()
@@ -393,9 +393,9 @@ func TestTwoMembersAtOnce(t *testing.T) {
 	})
 }
 
-// TestKills: a login with five replicas survives the crash of two. After a third crash, it is reported as
+// TestFiveReplicasSurviveTwoCrashes: a login with five replicas survives the crash of two. After a third crash, it is reported as
 // unavailable, not as gone.
-func TestKills(t *testing.T) {
+func TestFiveReplicasSurviveTwoCrashes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWith(t, 5, func(own *Config) { own.DefaultReplicas = 5 })
 		defer c.close()
@@ -413,8 +413,8 @@ func TestKills(t *testing.T) {
 	})
 }
 
-// TestPair: the survivor of two replicas continues a login only once the other is known to have exited.
-func TestPair(t *testing.T) {
+// TestSurvivorOfTwoReplicasNeedsKnownExit: the survivor of two replicas continues a login only once the other is known to have exited.
+func TestSurvivorOfTwoReplicasNeedsKnownExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runs := newTestRuns()
 		c := newClusterWith(t, 2, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })

@@ -53,7 +53,7 @@ func TestStepEndsAtTheDeadline(t *testing.T) {
 }
 
 // At most mailboxSize requests wait for one login, and the others get errMailboxFull.
-func TestCrowdedJourney(t *testing.T) {
+func TestFullMailboxRejectsRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMember(t, time.Now)
 		defer m.Close()
@@ -87,8 +87,8 @@ func TestCrowdedJourney(t *testing.T) {
 	})
 }
 
-// TestFaultOfAnObserver: a panic in OnStep fails only that request, and the login can continue.
-func TestFaultOfAnObserver(t *testing.T) {
+// TestPanicInOnStepFailsOneRequest: a panic in OnStep fails only that request, and the login can continue.
+func TestPanicInOnStepFailsOneRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var seen atomic.Int64
 		c := newClusterWith(t, 1, func(c *Config) {

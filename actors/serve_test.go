@@ -39,8 +39,8 @@ func TestServeRefuses(t *testing.T) {
 	refused("a member that stops", good)
 }
 
-// TestLogsKeepSecrets: the log contains no client input, even after a malformed message or a panic.
-func TestLogsKeepSecrets(t *testing.T) {
+// TestLogsContainNoClientInput: the log contains no client input, even after a malformed message or a panic.
+func TestLogsContainNoClientInput(t *testing.T) {
 	var out safeBuffer
 	c := newClusterWith(t, 3, func(own *Config) {
 		own.Logger = slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug}))

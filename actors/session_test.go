@@ -18,9 +18,9 @@ func TestAdministratorsSessionIsStored(t *testing.T) {
 	}
 }
 
-// TestHoldingAsOthersDo: client-side session IDs and user comparisons agree with those of members that do not
+// TestClientSideSessionsMatchUnescapedUniversalIDs: client-side session IDs and user comparisons agree with those of members that do not
 // escape universal IDs.
-func TestHoldingAsOthersDo(t *testing.T) {
+func TestClientSideSessionsMatchUnescapedUniversalIDs(t *testing.T) {
 	id := journey.ID{1, 2, 3}
 	for _, name := range []string{"Demo", "a+b@example.com", "#a"} {
 		theirs := session.Principal{Realm: realm.Root, Username: name, UniversalID: "id=" + strings.ToLower(name) + ",ou=user,ou=am-config"}
@@ -32,7 +32,7 @@ func TestHoldingAsOthersDo(t *testing.T) {
 }
 
 // The stored final reply retains only what the response needs, including the session properties that it shows.
-func TestEnded(t *testing.T) {
+func TestFinalReplyStoresOnlyResponseFields(t *testing.T) {
 	shown := session.Session{Properties: map[string]string{"a": "1", "b": "2"}}
 	for name, tc := range map[string]struct {
 		done journey.Done

@@ -18,9 +18,9 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// TestStoredCost counts writes to the token store: none for a start, one for a step that prompts again or fails,
+// TestTokenStoreWritesPerStep counts writes to the token store: none for a start, one for a step that prompts again or fails,
 // and two for a successful step (its chosen answers and its final record). No member calls another.
-func TestStoredCost(t *testing.T) {
+func TestTokenStoreWritesPerStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inStore().cluster(t, 3)
 		defer c.close()
@@ -58,8 +58,8 @@ func TestStoredCost(t *testing.T) {
 	})
 }
 
-// TestStoredSurvivesAll: a login in the token store continues after all members are replaced.
-func TestStoredSurvivesAll(t *testing.T) {
+// TestStoredLoginSurvivesReplacingAllMembers: a login in the token store continues after all members are replaced.
+func TestStoredLoginSurvivesReplacingAllMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inStore().cluster(t, 3)
 		defer c.close()
@@ -82,9 +82,9 @@ func TestStoredSurvivesAll(t *testing.T) {
 	})
 }
 
-// TestStoredRivals: if two members get different answers to a step concurrently, one request wins and the other
+// TestConcurrentAnswersToStoredLogin: if two members get different answers to a step concurrently, one request wins and the other
 // gets ErrGone. Identical answers get the same reply.
-func TestStoredRivals(t *testing.T) {
+func TestConcurrentAnswersToStoredLogin(t *testing.T) {
 	for name, tc := range map[string]struct {
 		tree string
 		one  []string
@@ -134,9 +134,9 @@ func TestStoredRivals(t *testing.T) {
 	}
 }
 
-// TestAnswersOfASessionAreChosen: once a login's final answers are chosen, no others are accepted, even if the
+// TestChosenFinalAnswersExcludeOthers: once a login's final answers are chosen, no others are accepted, even if the
 // session does not exist yet.
-func TestAnswersOfASessionAreChosen(t *testing.T) {
+func TestChosenFinalAnswersExcludeOthers(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		c := in.cluster(t, 3)
 		defer c.close()
@@ -154,8 +154,8 @@ func TestAnswersOfASessionAreChosen(t *testing.T) {
 	})
 }
 
-// TestFailureStaysOne: a failed login stays failed on every member.
-func TestFailureStaysOne(t *testing.T) {
+// TestFailedLoginStaysFailed: a failed login stays failed on every member.
+func TestFailedLoginStaysFailed(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		c := in.cluster(t, 3)
 		defer c.close()
@@ -176,8 +176,8 @@ func TestFailureStaysOne(t *testing.T) {
 	})
 }
 
-// TestStoreAway: a login is unavailable while the token store is down, and continues when the store returns.
-func TestStoreAway(t *testing.T) {
+// TestStoredLoginSurvivesStoreOutage: a login is unavailable while the token store is down, and continues when the store returns.
+func TestStoredLoginSurvivesStoreOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := inStore().cluster(t, 2)
 		defer c.close()
@@ -241,9 +241,9 @@ func TestStoredLimits(t *testing.T) {
 	}
 }
 
-// TestStoredSecrets: a stored login contains no plaintext, and can be decrypted only with its own ID and format
+// TestStoredLoginIsEncrypted: a stored login contains no plaintext, and can be decrypted only with its own ID and format
 // version.
-func TestStoredSecrets(t *testing.T) {
+func TestStoredLoginIsEncrypted(t *testing.T) {
 	m := inStore().member(t, time.Now)
 	first := m.start(t, "Steps")
 	second, err := m.answer(t, first.Ref, "demo")
@@ -275,8 +275,8 @@ func TestStoredSecrets(t *testing.T) {
 	}
 }
 
-// TestStoreStays: a login stays in its original store when the realm's setting changes.
-func TestStoreStays(t *testing.T) {
+// TestLoginStaysInItsOriginalStore: a login stays in its original store when the realm's setting changes.
+func TestLoginStaysInItsOriginalStore(t *testing.T) {
 	for _, to := range []where{inMemory(), inStore()} {
 		t.Run("to "+to.name, func(t *testing.T) {
 			from := inStore()
@@ -307,9 +307,9 @@ func TestStoreStays(t *testing.T) {
 	}
 }
 
-// TestClientSideEnds: a client-side session is not stored, so the login's final record decides the outcome. That
+// TestFinalRecordDecidesClientSideSession: a client-side session is not stored, so the login's final record decides the outcome. That
 // record is committed before the reply.
-func TestClientSideEnds(t *testing.T) {
+func TestFinalRecordDecidesClientSideSession(t *testing.T) {
 	bubbles(t, func(t *testing.T, in where) {
 		m := in.member(t, time.Now)
 		m.config.Sessions = clientSide{m.sessions}

@@ -12,10 +12,10 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// TestFrozenOwnerIsAskedLast: once the transport reports a frozen owner as unresponsive, requests try it last, so
+// TestFrozenOwnerIsTriedLast: once the transport reports a frozen owner as unresponsive, requests try it last, so
 // they succeed even with a short deadline. This lasts for as long as the owner is frozen. When it responds again,
 // it is no longer suspected.
-func TestFrozenOwnerIsAskedLast(t *testing.T) {
+func TestFrozenOwnerIsTriedLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()
@@ -45,9 +45,9 @@ func TestFrozenOwnerIsAskedLast(t *testing.T) {
 	})
 }
 
-// TestSilentMemberIsLeft: a request moves on to the next member when the owner misses a ping, without waiting for
+// TestRequestFailsOverAfterMissedPing: a request moves on to the next member when the owner misses a ping, without waiting for
 // the connection to time out.
-func TestSilentMemberIsLeft(t *testing.T) {
+func TestRequestFailsOverAfterMissedPing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()

@@ -148,7 +148,7 @@ func TestTransactionDenied(t *testing.T) {
 
 // Any failed login uses up a transaction's only attempt. That includes a login with a node that cannot run, and
 // one that reaches success without a user.
-func TestTransactionDeniedByAFault(t *testing.T) {
+func TestAnyFailedLoginDeniesTransaction(t *testing.T) {
 	p := newPayments(t)
 	const faulty = "0f3e0000-0000-4000-8000-000000000001"
 	p.members[0].docs.Put(realm.KindTree, "Faulty", fmt.Sprintf(`{"entryNodeId":%q,"nodes":{
@@ -178,7 +178,7 @@ func TestTransactionDeniedByAFault(t *testing.T) {
 
 // Only the intended session or user can approve a transaction, and a transactional tree cannot run without a
 // transaction.
-func TestTransactionOfOthers(t *testing.T) {
+func TestTransactionRejectsOtherUsersAndSessions(t *testing.T) {
 	p := newPayments(t)
 	other := p.demo
 	other.ID, other.Principal.Username, other.Principal.UniversalID = session.ID{9}, "other", "id=other,ou=user,ou=am-config"
@@ -258,7 +258,7 @@ func TestTransactionIsDecidedOnce(t *testing.T) {
 
 // A store outage leaves the login unchanged, and a retry after a lost response from the store has the same
 // outcome.
-func TestTransactionAndTheStore(t *testing.T) {
+func TestTransactionSurvivesStoreOutage(t *testing.T) {
 	p := newPayments(t)
 	id := p.initiate(transaction.Request{Subject: "demo"})
 	first, err := p.begin(0, id, &p.demo)

@@ -46,7 +46,7 @@ func TestVersionsOutliveMembers(t *testing.T) {
 }
 
 // Changes to a tree or its nodes do not affect logins in progress.
-func TestVersionsAreUndisturbed(t *testing.T) {
+func TestTreeChangesDoNotAffectLoginsInProgress(t *testing.T) {
 	tests := []struct {
 		name   string
 		change func(m *testMember)

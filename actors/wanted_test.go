@@ -118,7 +118,7 @@ func TestChoiceAtAnyMember(t *testing.T) {
 	}
 }
 
-func TestWanted(t *testing.T) {
+func TestGoalSelectsTree(t *testing.T) {
 	m := newMember(t, time.Now)
 	m.publishStepUp("StepUp")
 	reaches := journey.Goal{Level: 5, ByLevel: true}

@@ -15,9 +15,9 @@ import (
 // deaths is the number of crashes that are timed for each case.
 const deaths = 6
 
-// TestDeathIsNoticed checks that a crash is detected in bounded time, and is logged as a death.
+// TestCrashIsDetected checks that a crash is detected in bounded time, and is logged as a death.
 // docs/performance.md has the measured times.
-func TestDeathIsNoticed(t *testing.T) {
+func TestCrashIsDetected(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		members int
@@ -62,7 +62,7 @@ func TestDeathIsNoticed(t *testing.T) {
 	}
 }
 
-func TestLeaveIsToldFromDeath(t *testing.T) {
+func TestGracefulLeaveIsDistinguishedFromCrash(t *testing.T) {
 	inBubble(t, func(w *world) {
 		runs := w.form(3)
 		leaver, rest := runs[2], runs[:2]
@@ -98,8 +98,8 @@ func TestLeaveIsToldFromDeath(t *testing.T) {
 	})
 }
 
-// TestSplitHeals checks that a partition heals, even if it lasts longer than memberlist remembers dead members.
-func TestSplitHeals(t *testing.T) {
+// TestPartitionHeals checks that a partition heals, even if it lasts longer than memberlist remembers dead members.
+func TestPartitionHeals(t *testing.T) {
 	for _, lasts := range []time.Duration{10 * time.Second, 2 * time.Minute} {
 		t.Run(lasts.String(), func(t *testing.T) {
 			inBubble(t, func(w *world) {
@@ -210,9 +210,9 @@ func TestFind(t *testing.T) {
 	})
 }
 
-// TestFormerMembersAreSought checks that two processes without a reachable seed find each other through the former
+// TestDiscoveryThroughFormerPeers checks that two processes without a reachable seed find each other through the former
 // peers that one of them remembers.
-func TestFormerMembersAreSought(t *testing.T) {
+func TestDiscoveryThroughFormerPeers(t *testing.T) {
 	inBubble(t, func(w *world) {
 		alone := func(c *cluster.Config) { c.Seeds = nil }
 		first := w.start(1, alone)

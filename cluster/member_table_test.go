@@ -56,9 +56,9 @@ func TestMembersAreBounded(t *testing.T) {
 	}
 }
 
-// TestTheDeadAreForgotten checks that the addresses of dead members are dropped after three days, and when there
+// TestDeadMemberAddressesAreDropped checks that the addresses of dead members are dropped after three days, and when there
 // are too many.
-func TestTheDeadAreForgotten(t *testing.T) {
+func TestDeadMemberAddressesAreDropped(t *testing.T) {
 	tab, join := tableOf(t)
 	for n := range 3 * MaxMembers {
 		if err := join(n); err != nil {

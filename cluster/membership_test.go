@@ -14,7 +14,7 @@ import (
 	"sojourn/cluster/placement"
 )
 
-func TestMembersForm(t *testing.T) {
+func TestMembersFormCluster(t *testing.T) {
 	for _, n := range []int{1, 3, 5} {
 		t.Run(fmt.Sprintf("%d members", n), func(t *testing.T) {
 			inBubble(t, func(w *world) {
@@ -90,7 +90,7 @@ func TestAnnounceDuringLeave(t *testing.T) {
 	})
 }
 
-func TestWatchGivesTheLatest(t *testing.T) {
+func TestWatchDeliversLatestView(t *testing.T) {
 	inBubble(t, func(w *world) {
 		first := w.start(1)
 		ctx, cancel := context.WithCancel(w.t.Context())
@@ -140,9 +140,9 @@ func TestWatchEndsWithClose(t *testing.T) {
 	})
 }
 
-// TestSeedNamesAreLookedUpAnew checks that a seed's name is resolved again after it first resolved to an unused
+// TestSeedNamesAreResolvedAgain checks that a seed's name is resolved again after it first resolved to an unused
 // address.
-func TestSeedNamesAreLookedUpAnew(t *testing.T) {
+func TestSeedNamesAreResolvedAgain(t *testing.T) {
 	inBubble(t, func(w *world) {
 		var mu sync.Mutex
 		found := []string{"10.0.0.77"}

@@ -27,7 +27,7 @@ func sample() metadata {
 	}
 }
 
-func TestRecordTravels(t *testing.T) {
+func TestMetadataRoundTrip(t *testing.T) {
 	want := sample()
 	want.member.Zone, want.member.Standby, want.member.ClockSkewed = "northamerica-northeast1-a", true, true
 	b, err := want.encode()
@@ -59,8 +59,8 @@ func TestEpochIsGossipedWithAndWithoutZone(t *testing.T) {
 	}
 }
 
-// TestRecordIsNeverTooLong checks that encoded metadata never exceeds 512 bytes, above which memberlist panics.
-func TestRecordIsNeverTooLong(t *testing.T) {
+// TestMetadataFitsMemberlistLimit checks that encoded metadata never exceeds 512 bytes, above which memberlist panics.
+func TestMetadataFitsMemberlistLimit(t *testing.T) {
 	if maxMetadataSize > memberlist.MetaMaxSize {
 		t.Fatalf("metadata may have %d bytes, but memberlist accepts only %d", maxMetadataSize, memberlist.MetaMaxSize)
 	}
@@ -88,7 +88,7 @@ func TestRecordIsNeverTooLong(t *testing.T) {
 
 // Release 0.3.0 ignores the flags for standby and clock skew, so it must see such members as
 // starting.
-func TestMemberWithoutKeysLooksStartingToOldReleases(t *testing.T) {
+func TestStandbyOrSkewedLooksStartingToOldReleases(t *testing.T) {
 	for _, standby := range []bool{false, true} {
 		want := sample()
 		want.member.Starting, want.member.Standby, want.member.ClockSkewed = false, standby, !standby
@@ -113,7 +113,7 @@ func TestLongestServerMetadataFits(t *testing.T) {
 	}
 }
 
-func TestRecordRefused(t *testing.T) {
+func TestInvalidMetadataIsRejected(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		spoil func(*metadata)
@@ -145,7 +145,7 @@ func TestRecordRefused(t *testing.T) {
 	}
 }
 
-func TestRecordCutShort(t *testing.T) {
+func TestTruncatedMetadata(t *testing.T) {
 	b, err := sample().encode()
 	if err != nil {
 		t.Fatal(err)
@@ -187,8 +187,8 @@ func FuzzRecord(f *testing.F) {
 	})
 }
 
-// TestRecordFormat checks the encoding of the example in DESIGN.md.
-func TestRecordFormat(t *testing.T) {
+// TestMetadataFormat checks the encoding of the example in DESIGN.md.
+func TestMetadataFormat(t *testing.T) {
 	r := metadata{oldestProtocol: 1, started: time.Unix(1, 0), member: placement.Member{ID: "x", Store: "s1", Name: "a", Address: "h:1", Expect: 3, Protocol: 1}}
 	b, err := r.encode()
 	if err != nil {

@@ -86,9 +86,9 @@ func TestLargeStates(t *testing.T) {
 	})
 }
 
-// TestSlowLogDoesNotHoldGossip checks that adding lines to the log queue does not block while the log's writer is
+// TestSlowLogDoesNotBlockGossip checks that adding lines to the log queue does not block while the log's writer is
 // stuck.
-func TestSlowLogDoesNotHoldGossip(t *testing.T) {
+func TestSlowLogDoesNotBlockGossip(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		n := newLogQueue(slog.New(slog.NewTextHandler(writerFunc(func(b []byte) (int, error) { <-release; return len(b), nil }), nil)))
@@ -106,7 +106,7 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
-func TestMemberlistsLinesBecomeOurs(t *testing.T) {
+func TestMemberlistLogLinesAreConverted(t *testing.T) {
 	for _, c := range []struct {
 		name, line, want string
 	}{

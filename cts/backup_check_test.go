@@ -73,7 +73,7 @@ func TestCheckBackupCounts(t *testing.T) {
 }
 
 // CheckBackup and Restore reject an invalid backup with the same error message.
-func TestCheckBackupJudgesAsRestore(t *testing.T) {
+func TestCheckBackupAndRestoreReportSameErrors(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	c.BackupKey = bytes.Repeat([]byte{9}, 32)
 	var buffer bytes.Buffer

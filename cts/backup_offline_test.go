@@ -16,7 +16,7 @@ import (
 
 // When a cluster has permanently lost its quorum, a backup of the one remaining data directory contains every
 // acknowledged write. Taking the backup does not modify the directory.
-func TestBackupOfTheLastFolder(t *testing.T) {
+func TestOfflineBackupAfterQuorumLoss(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		key, backupKey := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
 		c.change = func(config *Config) { config.Key, config.BackupKey = key, backupKey }
@@ -83,7 +83,7 @@ func TestBackupOfTheLastFolder(t *testing.T) {
 }
 
 // A member that has lost the quorum reports that as the reason for failed readiness checks, reads and writes.
-func TestMajorityMissing(t *testing.T) {
+func TestQuorumLossIsReported(t *testing.T) {
 	inCluster(t, 2, "ab", func(t *testing.T, c *cluster) {
 		c.formed(2)
 		x, _ := login(t, c.member("a"), 1)

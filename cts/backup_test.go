@@ -23,7 +23,7 @@ func (w stalled) Write(p []byte) (int, error) {
 }
 
 // A backup whose client has stopped reading does not block Close, and so cannot block replacing the store either.
-func TestStalledBackupHoldsNothing(t *testing.T) {
+func TestStalledBackupDoesNotBlockClose(t *testing.T) {
 	s, err := Open(t.Context(), testConfig(t, t.TempDir()))
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 
 // Under random faults, a revocation applies on every member as soon as it is acknowledged, and no member reports a
 // session as revoked that never was.
-func TestDenialsUnderFaults(t *testing.T) {
+func TestRevocationsUnderFaults(t *testing.T) {
 	for seed := range testenv.ChooseSize[uint64](3, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {
@@ -120,7 +120,7 @@ func (d *denial) read(t *testing.T, m *member) {
 }
 
 // A member that was down and catches up from a snapshot knows all revocations.
-func TestDenialsInASnapshot(t *testing.T) {
+func TestRevocationsInSnapshot(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		c.change = func(config *Config) { config.segmentSize = 16 << 10 }
 		for _, name := range []string{"a", "b", "c"} {

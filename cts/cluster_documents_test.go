@@ -45,7 +45,7 @@ func numbers(t *testing.T, s *Store) map[string]bool {
 }
 
 // A batch of document writes is atomic: on every member, a concurrent reader sees all of it or none of it.
-func TestWritesAreOneStep(t *testing.T) {
+func TestDocumentBatchIsAtomic(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, _ := c.leader()
@@ -82,7 +82,7 @@ func TestWritesAreOneStep(t *testing.T) {
 
 // Account lockout stores known client IP addresses in nested fields of a user, which an earlier release would drop.
 // They are therefore recorded only after all members have been upgraded.
-func TestPlacesWithTheReleaseBefore(t *testing.T) {
+func TestKnownClientIPsWaitForTheUpgrade(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, _ := c.leader()

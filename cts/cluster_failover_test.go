@@ -154,7 +154,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 
 // A firewall refuses one follower's connections to a healthy leader. No election follows, and the follower keeps
 // its current read lease.
-func TestOneIsRefused(t *testing.T) {
+func TestOneFirewalledFollowerCausesNoElection(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, leader := c.leader()
@@ -180,7 +180,7 @@ func TestOneIsRefused(t *testing.T) {
 // If a firewall refuses all connections to the leader, another member takes over. The old leader is still alive and
 // briefly serves reads, so no logout may be acknowledged until its lease expires. A newly elected leader must not
 // keep the longer lease that it had as a follower.
-func TestAllAreRefused(t *testing.T) {
+func TestFirewalledLeaderIsReplaced(t *testing.T) {
 	for _, fresh := range []bool{false, true} {
 		t.Run(fmt.Sprintf("just elected %t", fresh), func(t *testing.T) {
 			inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
@@ -231,7 +231,7 @@ func (m *member) readsOn(t *testing.T, x session.Session, index uint64, ended *a
 }
 
 // A write that reaches an elected leader that is not yet ready for writes waits there, up to leaderWaitTimeout.
-func TestWritesWaitForTheOffice(t *testing.T) {
+func TestWritesWaitForLeaderReadiness(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, leader := c.leader()

@@ -174,7 +174,7 @@ func (a *applications) refused(err error) {
 
 // A member of an earlier release would log a user out without revoking the OAuth tokens. While such a member is in
 // the cluster, no tokens are issued, and codes stay valid.
-func TestGrantsWithTheReleaseBefore(t *testing.T) {
+func TestGrantsWaitForTheUpgrade(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		for _, old := range []map[string]int{{"c": placement.ProtocolOAuthGrants - 1}, nil} {

@@ -41,7 +41,7 @@ func (c *cluster) agree(t *testing.T, x session.Session, want error) {
 
 // A session that is in constant use on one member is not idle on any member, however rarely its access time is
 // written. Once use stops, the session expires on time on all members.
-func TestUsedElsewhere(t *testing.T) {
+func TestSessionUsedOnOneMemberIsNotIdle(t *testing.T) {
 	for _, every := range []time.Duration{time.Minute, 10 * time.Minute} {
 		t.Run(every.String(), func(t *testing.T) {
 			inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
@@ -66,7 +66,7 @@ func TestUsedElsewhere(t *testing.T) {
 }
 
 // A member that shuts down first passes on the access times that only it knows.
-func TestUsedBeforeARestart(t *testing.T) {
+func TestAccessTimesSurviveGracefulRestart(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, _ := c.leader()
@@ -84,7 +84,7 @@ func TestUsedBeforeARestart(t *testing.T) {
 
 // While a member that may know a later access time is unreachable, a lookup returns an unavailable error instead of
 // reporting the session as expired.
-func TestNobodyToAsk(t *testing.T) {
+func TestIdleCheckIsUnavailableIfMemberIsUnreachable(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, _ := c.leader()
@@ -107,7 +107,7 @@ func TestNobodyToAsk(t *testing.T) {
 
 // The leader's sweep does not delete a session that is in use on a follower, even if the follower's access times
 // never reach the log.
-func TestSweepAsksFirst(t *testing.T) {
+func TestSweepSparesSessionInUseOnFollower(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, _ := c.leader()

@@ -18,7 +18,7 @@ import (
 )
 
 // A single member grows to a cluster of three without a restart, and serves requests throughout.
-func TestGrowth(t *testing.T) {
+func TestSingleMemberGrowsToCluster(t *testing.T) {
 	inCluster(t, 0, "", func(t *testing.T, c *cluster) {
 		c.change = func(config *Config) { config.Join = config.Name != "a" }
 		a := c.start("a")
@@ -122,7 +122,7 @@ func TestReplacedDisk(t *testing.T) {
 
 // Remove succeeds if the member that receives the request considers the target dead, and the leader notices the
 // failure only later.
-func TestRemoveBeforeTheLeaderHears(t *testing.T) {
+func TestRemoveBeforeLeaderDetectsFailure(t *testing.T) {
 	inCluster(t, 3, "abcd", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, _ := c.leader()

@@ -44,7 +44,7 @@ func (m *member) keys(t *testing.T) (n int) {
 
 // Each user change is applied exactly once, although clients retry it until it succeeds while leaders are
 // partitioned or killed. The idempotency keys are deleted once no retry is possible.
-func TestChangesAreMadeOnce(t *testing.T) {
+func TestUserChangesApplyExactlyOnce(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		if err := c.member("a").PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "u"}, true); err != nil {

@@ -178,7 +178,7 @@ func (c *cluster) each(r *rand.Rand, stop <-chan struct{}, do func(m *member, n 
 }
 
 // The quota applies even if a much lower limit evicts more sessions than fit in one raft command.
-func TestQuotaOfFarFewer(t *testing.T) {
+func TestQuotaEvictsMoreThanOneCommandHolds(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	const before = 2*500 + 20
 	var clients sync.WaitGroup

@@ -9,7 +9,7 @@ import (
 )
 
 // An idle cluster sends few lease messages, and yet every member stays ready to serve reads.
-func TestLeasesAtRest(t *testing.T) {
+func TestIdleClusterSendsFewLeaseMessages(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		time.Sleep(time.Second)

@@ -202,7 +202,7 @@ func TestMinority(t *testing.T) {
 }
 
 // When the leader dies, writes continue on the next leader. Callers see a delay, but no error.
-func TestLeaderGone(t *testing.T) {
+func TestWritesContinueAfterLeaderCrash(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		for round := range uint64(3) {
@@ -244,7 +244,7 @@ func TestLeaderGone(t *testing.T) {
 }
 
 // A leader that shuts down gracefully transfers leadership, so no write waits for an election.
-func TestLeaderLeaves(t *testing.T) {
+func TestLeaderTransfersLeadershipOnShutdown(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, _ := c.leader()
@@ -267,7 +267,7 @@ func TestLeaderLeaves(t *testing.T) {
 }
 
 // A leader that gets no responses to its term requests cannot confirm its leadership, so it grants no read leases.
-func TestLeaderThatIsDeafGrantsNothing(t *testing.T) {
+func TestUnconfirmedLeaderGrantsNoLeases(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, leader := c.leader()

@@ -102,7 +102,7 @@ func (c *cluster) step(t *testing.T, m *member, k *chain, id token.ID, body stri
 }
 
 // A lagging member never reports an existing token as not found, even if the read specifies no raft index.
-func TestATokenThatIsNotHereYet(t *testing.T) {
+func TestLaggingMemberNeverReportsTokenNotFound(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, leader := c.leader()

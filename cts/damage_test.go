@@ -93,7 +93,7 @@ func removeFile(t *testing.T, path string) {
 
 // Open either rejects a damaged data directory and names the file, or opens it with all data. It never silently
 // loses data.
-func TestDamagedFolder(t *testing.T) {
+func TestDamagedDataDirectory(t *testing.T) {
 	const sessions = 300
 	source := filepath.Join(t.TempDir(), "cts")
 	filled(t, testConfig(t, source), sessions)
@@ -145,9 +145,9 @@ func TestDamagedFolder(t *testing.T) {
 	}
 }
 
-// Like TestDamagedFolder, but for a data directory after kill -9: Badger has written no table yet, and the log has
+// Like TestDamagedDataDirectory, but for a data directory after kill -9: Badger has written no table yet, and the log has
 // all the data.
-func TestDamagedFolderAfterKill(t *testing.T) {
+func TestDamagedDataDirectoryAfterKill(t *testing.T) {
 	const sessions = 300
 	source := filepath.Join(t.TempDir(), "cts")
 	c := testConfig(t, filepath.Join(t.TempDir(), "cts"))
@@ -251,7 +251,7 @@ func writeFile(t *testing.T, path, text string) {
 	}
 }
 
-func TestFolderIsLocked(t *testing.T) {
+func TestDataDirectoryIsLocked(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	openStore(t, c)
 	if s, err := Open(t.Context(), c); err == nil {
@@ -261,7 +261,7 @@ func TestFolderIsLocked(t *testing.T) {
 	}
 }
 
-func TestKeys(t *testing.T) {
+func TestEncryptionAtRest(t *testing.T) {
 	key := bytes.Repeat([]byte{7}, 32)
 	dir := t.TempDir()
 	c := testConfig(t, dir)

@@ -108,7 +108,7 @@ func TestDiskLevels(t *testing.T) {
 
 // An entry that is already in the log when the disk fills up is neither lost nor partly applied. The caller gets an
 // unknown outcome, and the entry is applied once space is freed.
-func TestFullDiskHoldsWhatIsCommitted(t *testing.T) {
+func TestFullDiskKeepsCommittedEntries(t *testing.T) {
 	var free, looks atomic.Uint64
 	free.Store(1 << 30)
 	c := testConfig(t, t.TempDir())

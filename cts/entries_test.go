@@ -51,7 +51,7 @@ func TestWritersShareEntries(t *testing.T) {
 }
 
 // Writes that arrive at the same moment share a log entry, even if the bursts are far apart.
-func TestWritersWhoComeTogether(t *testing.T) {
+func TestSimultaneousWritesShareLogEntry(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // otherwise the scheduler decides which writes coincide
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)

@@ -108,7 +108,7 @@ func TestEvents(t *testing.T) {
 }
 
 // Without an OnSession callback, a session event allocates nothing.
-func TestEventsOfNobodyCostNothing(t *testing.T) {
+func TestEventsWithoutCallbackAllocateNothing(t *testing.T) {
 	s := &Store{storeDeps: storeDeps{config: &Config{}}}
 	x := aSession(1, time.Now())
 	if n := testing.AllocsPerRun(100, func() { s.notifySessionEnded(record.SessionDeleted{Session: x}) }); n != 0 {

@@ -11,7 +11,7 @@ import (
 
 // A log entry that cannot be applied (here, an invalid command) stops the store, because any later response could
 // be wrong.
-func TestFailed(t *testing.T) {
+func TestUnappliableEntryStopsStore(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	x := aSession(1, time.Now())
 	if _, err := s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {

@@ -60,7 +60,7 @@ func TestStrayFiles(t *testing.T) {
 
 // Open rejects a directory that contains unrelated files, even if all of them are hidden. A directory with only
 // stray operating system files counts as empty.
-func TestForeignFolder(t *testing.T) {
+func TestDirectoryWithUnrelatedFilesIsRejected(t *testing.T) {
 	for name, taken := range map[string]bool{
 		"thesis.txt": false, ".bashrc": false, ".ssh/": false, ".git/": false, "photos/": false, "000001.vlog": false,
 		".DS_Store": true, ".nfs0001": true, "lost+found/": true, ".snapshot/": true, "Thumbs.db": true,

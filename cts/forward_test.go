@@ -8,7 +8,7 @@ import (
 )
 
 // A write that may have been applied is retried only if it is idempotent.
-func TestAgain(t *testing.T) {
+func TestOnlyIdempotentWritesAreRetried(t *testing.T) {
 	once := record.UpdateIdentity{Change: identity.CountLogin{}}
 	for name, test := range map[string]struct {
 		operation record.Operation

@@ -15,7 +15,7 @@ import (
 )
 
 // Members that can each see only some of the others bootstrap one cluster, not two.
-func TestOneClusterIsFounded(t *testing.T) {
+func TestPartialViewsBootstrapOneCluster(t *testing.T) {
 	inCluster(t, 3, "abcde", func(t *testing.T, c *cluster) {
 		c.mu.Lock()
 		for _, pair := range []string{"ad", "ae", "bd", "be"} { // c sees all members
@@ -45,7 +45,7 @@ func TestOneClusterIsFounded(t *testing.T) {
 }
 
 // A member never gives its bootstrap vote to a second candidate, even after a restart.
-func TestPromiseIsKept(t *testing.T) {
+func TestBootstrapVoteSurvivesRestart(t *testing.T) {
 	inCluster(t, 2, "b", func(t *testing.T, c *cluster) {
 		b := c.member("b")
 		ask := func(candidate string) error {
@@ -75,7 +75,7 @@ func TestPromiseIsKept(t *testing.T) {
 
 // A new cluster serves no requests until it has all expected members, even after a restart. A member that is in a
 // cluster refuses to cast a bootstrap vote.
-func TestFoundingWaitsForAll(t *testing.T) {
+func TestBootstrapWaitsForAllMembers(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		var founder string
 		c.until("founder", func() bool {
@@ -123,7 +123,7 @@ func TestFoundingWaitsForAll(t *testing.T) {
 }
 
 // A member with different lease durations gets no lease, does not become a voter, and reports why.
-func TestDifferentTimings(t *testing.T) {
+func TestMismatchedLeaseDurationsAreRejected(t *testing.T) {
 	inCluster(t, 2, "ab", func(t *testing.T, c *cluster) {
 		c.formed(2)
 		c.change = func(config *Config) { config.Slow, config.Expect = 2, 0 }
@@ -145,7 +145,7 @@ func TestDifferentTimings(t *testing.T) {
 }
 
 // A member that first ran alone, without a network, can start a cluster from the same data directory.
-func TestFolderOfOneMember(t *testing.T) {
+func TestStandaloneDataDirectoryStartsCluster(t *testing.T) {
 	dir := t.TempDir()
 	s := openStore(t, testConfig(t, dir))
 	x := aSession(1, time.Now())

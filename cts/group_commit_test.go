@@ -7,7 +7,7 @@ import (
 
 // The target batch size follows from earlier log entries: how many writes ran concurrently, and how often commands
 // arrived.
-func TestPace(t *testing.T) {
+func TestGroupCommitBatchSize(t *testing.T) {
 	const near, far = maxCommandGap / 4, 2 * maxCommandGap
 	type entries struct {
 		n              int // the number of entries

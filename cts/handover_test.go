@@ -25,7 +25,7 @@ func (c *cluster) retire(name string) {
 
 // The leader is restarted twice while clients log in and out. No request fails, and none waits for an election or
 // for the old leader's read lease.
-func TestRestartInTurn(t *testing.T) {
+func TestLeaderRestartsFailNoRequest(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		const calm = 100 * time.Millisecond
@@ -73,7 +73,7 @@ func TestRestartInTurn(t *testing.T) {
 
 // A leader transfers leadership as quickly right after a write as when it is idle, although the successor may not
 // have confirmed yet that it has the whole log.
-func TestHandOverAfterAWrite(t *testing.T) {
+func TestLeadershipTransferAfterWrite(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		c.net = simnet.New(1, simnet.Options{Latency: time.Millisecond, Jitter: 10 * time.Millisecond})
 		for _, name := range "abc" {
@@ -95,7 +95,7 @@ func TestHandOverAfterAWrite(t *testing.T) {
 
 // After a leadership transfer, the old leader's read lease expires soon. It therefore keeps requesting a lease from
 // the new leader right away, instead of only when reads are already waiting.
-func TestReadersOfAFormerLeader(t *testing.T) {
+func TestFormerLeaderRenewsReadLeaseEarly(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		for range 10 {

@@ -9,7 +9,7 @@ import (
 
 // A new leader retries its first log entry if raft rejects it, here because of a leadership transfer to a dead
 // member. It is still the leader, so without the retry no member could write.
-func TestFirstEntryIsTriedAgain(t *testing.T) {
+func TestNewLeaderRetriesFirstEntry(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, old := c.leader()

@@ -7,7 +7,7 @@ import (
 )
 
 // Memory is released once after each write burst has ended, and never because of steady background writes.
-func TestFloodIsOverOnce(t *testing.T) {
+func TestMemoryIsReleasedOncePerWriteBurst(t *testing.T) {
 	var writes burstDetector
 	commands, over := uint64(0), 0
 	for interval := range 1000 {
@@ -50,7 +50,7 @@ func TestGarbagePercent(t *testing.T) {
 }
 
 // Resetting the tuner restores the GC percentage that the process had before.
-func TestCollectorEnds(t *testing.T) {
+func TestGCTunerResetRestoresPercentage(t *testing.T) {
 	before := debug.SetGCPercent(90)
 	defer debug.SetGCPercent(before)
 	var c gcTuner
@@ -64,7 +64,7 @@ func TestCollectorEnds(t *testing.T) {
 	}
 }
 
-func TestHotSessions(t *testing.T) {
+func TestSessionCacheSize(t *testing.T) {
 	for _, tt := range []struct {
 		wanted int
 		limit  int64

@@ -16,7 +16,7 @@ import (
 
 // A store that is verified in the background fails when it finds a missing key. The next process recovers all
 // acknowledged writes from the checkpoint and the log, or refuses to open if the checkpoint lacks the key too.
-func TestHoleIsFoundBesideService(t *testing.T) {
+func TestBackgroundVerificationFindsMissingKey(t *testing.T) {
 	const sessions = 300
 	for name, whole := range map[string]bool{"behind the checkpoint": true, "before the checkpoint": false} {
 		t.Run(name, func(t *testing.T) {
@@ -105,7 +105,7 @@ func loseKey(t *testing.T, dir string, key []byte, index uint64) {
 }
 
 // A backup waits until background verification has finished. After that, the store takes checkpoints again.
-func TestBackupWaitsForProof(t *testing.T) {
+func TestBackupWaitsForVerification(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	filled(t, c, 300)
 	c.backgroundCheckKeys = 1

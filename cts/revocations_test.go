@@ -36,7 +36,7 @@ func denySome(t testing.TB, s *Store, n uint64, until time.Time) {
 }
 
 // Expired revocations and tokens are removed completely, from disk and from memory.
-func TestDenialsShrinkToNothing(t *testing.T) {
+func TestExpiredRevocationsAreRemoved(t *testing.T) {
 	clock := clockAt(time.Now())
 	c := testConfig(t, t.TempDir())
 	c.Now, c.SweepInterval = clock.now, 10*time.Millisecond
@@ -65,7 +65,7 @@ func TestDenialsShrinkToNothing(t *testing.T) {
 }
 
 // Revocations and tokens survive a restart and a restore.
-func TestDenialsSurvive(t *testing.T) {
+func TestRevocationsSurviveRestartAndRestore(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	s, err := Open(t.Context(), c)
 	if err != nil {
@@ -106,7 +106,7 @@ func TestDenialsSurvive(t *testing.T) {
 	same("restored elsewhere", other)
 }
 
-func TestDenyRefuses(t *testing.T) {
+func TestInvalidRevocationsAreNotWritten(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	before := s.Applied()
 	if err := s.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}}); !errors.Is(err, ErrNoExpiry) {
@@ -131,7 +131,7 @@ func TestDenyRefuses(t *testing.T) {
 
 // While a snapshot is being installed, the tombstones that it covers are gone and its revocations are not loaded
 // yet. A lookup that is already running must fail instead of returning "not revoked".
-func TestDeniedDuringASnapshot(t *testing.T) {
+func TestRevocationLookupFailsDuringSnapshotInstall(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	var began atomic.Pointer[func()] // runs once, at the next clock reading
 	c.Boottime = func() time.Duration {
@@ -172,7 +172,7 @@ func BenchmarkDenied(b *testing.B) {
 
 // A lookup fails instead of returning "not revoked" if a snapshot replaced the revocation index while it was
 // reading.
-func TestReplacedWhileRead(t *testing.T) {
+func TestRevocationLookupFailsIfIndexIsReplaced(t *testing.T) {
 	d := newRevocations(storeDeps{gate: coherence.NewGate(func() error { return nil }), config: &Config{}}, nil)
 	all := d.index.Load()
 	if err := d.checkIndexCurrent(all); err != nil {

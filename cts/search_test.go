@@ -47,7 +47,7 @@ func (h hurried) Err() error {
 
 // If one request cannot scan the whole realm in time, later requests continue the scan. Until it is complete,
 // searches return ErrUnavailable instead of "not found".
-func TestSearchGoesOn(t *testing.T) {
+func TestSearchResumesIncompleteScan(t *testing.T) {
 	s := linkedUsers(t, 100)
 	for tries := 1; tries < 20; tries++ {
 		got, err := s.SearchIdentity(hurried{t.Context(), new(20)}, "/", "aliasList", "google-99")

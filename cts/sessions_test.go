@@ -95,7 +95,7 @@ func TestSweepCatchesUp(t *testing.T) {
 
 // Session expiry does not depend on when the sweeper runs: a late sweep extends no session, and an early one ends
 // none.
-func TestSweepMindsTouches(t *testing.T) {
+func TestSessionExpiryIsIndependentOfSweepTime(t *testing.T) {
 	clock := clockAt(time.Now())
 	c := testConfig(t, t.TempDir())
 	c.Now, c.SweepInterval, c.FlushInterval = clock.now, 5*time.Millisecond, 5*time.Millisecond
@@ -124,7 +124,7 @@ func TestSweepMindsTouches(t *testing.T) {
 }
 
 // The last access time is written once per interval, and survives Close and eviction from the cache.
-func TestTouchIsWritten(t *testing.T) {
+func TestLastAccessTimeIsPersisted(t *testing.T) {
 	clock := clockAt(time.Now().Truncate(time.Second))
 	c := testConfig(t, t.TempDir())
 	c.Now, c.HotSessions = clock.now, 1
@@ -193,7 +193,7 @@ func TestSessionWaitsForItsIndex(t *testing.T) {
 	}
 }
 
-func TestWriteThatTakesTooLongIsUnknown(t *testing.T) {
+func TestTimedOutWriteHasUnknownOutcome(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -220,7 +220,7 @@ func TestWriteThatTakesTooLongIsUnknown(t *testing.T) {
 	}
 }
 
-func TestClosedStoreSaysUnavailable(t *testing.T) {
+func TestClosedStoreReturnsUnavailable(t *testing.T) {
 	s, err := Open(t.Context(), testConfig(t, t.TempDir()))
 	if err != nil {
 		t.Fatal(err)
@@ -241,7 +241,7 @@ func TestClosedStoreSaysUnavailable(t *testing.T) {
 	}
 }
 
-func TestStaleDecisionIsNotCarriedOut(t *testing.T) {
+func TestWriteFromAnotherTermIsRejected(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	x := aSession(1, time.Now())
 	_, err := s.actor.Commit(t.Context(), writeOptions{term: s.actor.LeaderTerm() + 1, addsData: true}, record.PutSession{Session: x})

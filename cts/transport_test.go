@@ -14,7 +14,7 @@ import (
 
 // However long a member was partitioned, it catches up and serves again within a second of its return, even if it
 // needs a snapshot because the log was truncated.
-func TestBackWithinASecond(t *testing.T) {
+func TestPartitionedMemberCatchesUpWithinASecond(t *testing.T) {
 	for name, written := range map[string]uint64{"entries": 10, "snapshot": 150} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 3, "", func(t *testing.T, c *cluster) {
@@ -67,7 +67,7 @@ func trim(t *testing.T, m *member) {
 
 // A raft request that the transport holds back for an unreachable member ends promptly when the leader loses
 // leadership, the member is removed, or the store is closed.
-func TestNothingWaitsForTheAbsentForEver(t *testing.T) {
+func TestRequestsToUnreachableMemberAreCanceled(t *testing.T) {
 	for what, do := range map[string]func(c *cluster, leader, lost string){
 		"closed": func(c *cluster, leader, _ string) {
 			begun := time.Now()
@@ -116,7 +116,7 @@ func awaiting() bool {
 
 // In an idle cluster, raft sends little more than the leader's heartbeats. A write after an idle period still
 // reaches all members without extra delay.
-func TestQuietWhileIdle(t *testing.T) {
+func TestIdleClusterSendsLittleTraffic(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		var sent atomic.Int64
 		c.change = func(config *Config) { config.Network = countingNetwork{config.Network, &sent} }

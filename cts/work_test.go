@@ -28,7 +28,7 @@ func (m *member) done(kind, operation string) uint64 {
 
 // An operation counts as unavailable only if the client gets that error. An operation that succeeds on a retry
 // after a leader crash does not count, and neither does one that the client canceled.
-func TestWorkCountsRefusals(t *testing.T) {
+func TestMetricsCountUnavailableOperations(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, _ := c.leader()
@@ -72,7 +72,7 @@ func TestWorkCountsRefusals(t *testing.T) {
 }
 
 // The leader counts the expired sessions that it sweeps, and measures how long writes are queued.
-func TestWorkOfTheLeader(t *testing.T) {
+func TestLeaderSweepAndQueueMetrics(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		name, leader := c.leader()

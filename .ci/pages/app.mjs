@@ -1,5 +1,5 @@
 // Opens a page of an application that asks who is signed in, and signs in where it leads
-// (cmd/internal/e2e, TestAppInABrowser).
+// (cmd/internal/e2e, TestAMSDKAppInABrowser).
 //
 //   node app.mjs PAGE USER PASSWORD
 import { chromium } from 'playwright-core';

@@ -1,4 +1,4 @@
-// Signs in at an identity provider that is not ours, and by a phone (cmd/internal/e2e, TestElsewhereInABrowser).
+// Signs in at an identity provider that is not ours, and by a phone (cmd/internal/e2e, TestSocialLoginAndPushInABrowser).
 //
 //   node elsewhere.mjs BASE ISSUER PHONE [WAY]     the provider is served here, at ISSUER; PHONE is told what to do
 import Provider from 'oidc-provider';

@@ -1,5 +1,5 @@
 // Lives with an account as people do, at a real cluster whose members are killed meanwhile
-// (cmd/internal/e2e, TestWalks): with a click, by keyboard alone, on a phone, and without script.
+// (cmd/internal/e2e, TestAccountLifecycleInABrowser): with a click, by keyboard alone, on a phone, and without script.
 //
 //   node walk.mjs BASE APP [WAY]     BASE is http://localhost:PORT/am, APP where the application "rota" gets its answers;
 //                                    each line of the input is a mail: to, link, text

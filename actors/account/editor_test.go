@@ -62,7 +62,7 @@ func TestEditorRevokes(t *testing.T) {
 	}
 }
 
-func TestEditorSparesTheLoginThatEdits(t *testing.T) {
+func TestEditorDoesNotRevokeTheEditingLogin(t *testing.T) {
 	w, login := embeddedWorld(), identity.Digest{1}
 	if err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Login: login}); err != nil {
 		t.Fatal(err)

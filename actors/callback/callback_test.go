@@ -10,7 +10,7 @@ import (
 	"sojourn/actors/callback"
 )
 
-func TestAnswersMeanWhatLenientClientsSend(t *testing.T) {
+func TestAnswerValuesAreParsedLeniently(t *testing.T) {
 	tests := map[string]struct {
 		value  any
 		text   string
@@ -69,7 +69,7 @@ func zeros(n int) string {
 	return string(text)
 }
 
-func TestIndexStaysInTheList(t *testing.T) {
+func TestIndexRejectsOutOfRangeValues(t *testing.T) {
 	for value, good := range map[any]bool{0.0: true, 1: true, "1": true, 2: false, -1: false, 100: false, "x": false} {
 		i, err := callback.Answer{Type: callback.Choice, Values: []any{value}}.Index(0, 2)
 		if (err == nil) != good || i < 0 || i > 1 {
@@ -78,7 +78,7 @@ func TestIndexStaysInTheList(t *testing.T) {
 	}
 }
 
-func TestAMissingInputIsTold(t *testing.T) {
+func TestMissingInputReturnsErrInput(t *testing.T) {
 	a := callback.Answer{Type: callback.Name, Values: []any{"x"}}
 	_, text := a.Text(1)
 	_, number := a.Int(1)

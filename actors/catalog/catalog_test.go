@@ -52,7 +52,7 @@ func TestAliasesFollowRealms(t *testing.T) {
 }
 
 // After a change, a caller never gets the old tree, even while another caller is still loading the new one.
-func TestNoOldTreeDuringARead(t *testing.T) {
+func TestNoStaleTreeDuringReload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		docs := &pausingDocuments{&catalogtest.Store{}, make(chan struct{}), make(chan struct{})}
 		catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
@@ -102,7 +102,7 @@ func (d *countingDocuments) ViewDocuments(ctx context.Context, read func(realm.D
 
 // The cost of a change does not grow with the size of the realm. Unrelated trees are read neither to load the
 // settings, which every request needs, nor to start a tree.
-func TestChangesCostNoRealm(t *testing.T) {
+func TestChangeDoesNotReloadUnrelatedTrees(t *testing.T) {
 	docs := &countingDocuments{Store: &catalogtest.Store{}}
 	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.DiscardHandler), time.Now)
 	for i := range 300 {

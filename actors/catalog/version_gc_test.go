@@ -19,7 +19,7 @@ import (
 
 // A replaced version is retained until the last login that uses it has expired. A version that becomes current
 // again is not deleted.
-func TestVersionsGo(t *testing.T) {
+func TestReplacedVersionsAreDeletedAfterLoginsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		catalog, docs := newCatalog(t)
 		publish := func(message string) string {
@@ -65,7 +65,7 @@ func TestVersionsGo(t *testing.T) {
 }
 
 // A version is retained for the longest login timeout that the realm, the tree and its nodes allow.
-func TestVersionsStayAsLongAsJourneys(t *testing.T) {
+func TestVersionsAreRetainedForLongestLoginTimeout(t *testing.T) {
 	const waitID = "00000000-0000-4000-8000-00000000000a"
 	tests := []struct {
 		name, tree, limit string

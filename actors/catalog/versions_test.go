@@ -44,7 +44,7 @@ func versionsOf(t testing.TB, docs *catalogtest.Store, name string) map[string]s
 }
 
 // A login cannot start if the version of its tree cannot be stored.
-func TestVersionNotKept(t *testing.T) {
+func TestStartFailsIfVersionCannotBeStored(t *testing.T) {
 	catalog, docs := newCatalog(t)
 	docs.PutMessageTree("Say", "hello")
 	begin := func() error {
@@ -68,7 +68,7 @@ func TestVersionNotKept(t *testing.T) {
 
 // A version that another member has just stored may not be visible yet. The write then reports a conflict, which
 // means that the version exists.
-func TestVersionStoredMeanwhile(t *testing.T) {
+func TestVersionStoredConcurrently(t *testing.T) {
 	catalog, docs := newCatalog(t)
 	docs.PutMessageTree("Say", "hello")
 	conflict := realm.ErrConflict
@@ -104,7 +104,7 @@ func TestVersionDamaged(t *testing.T) {
 }
 
 // Every journey in the corpus compiles to the same plan from its stored version.
-func TestCorpusIsKept(t *testing.T) {
+func TestCorpusCompilesFromStoredVersions(t *testing.T) {
 	files, published := testenv.JourneyFiles(t, "frodo")
 	plans := 0
 	for _, file := range files {

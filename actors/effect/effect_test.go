@@ -12,7 +12,7 @@ import (
 )
 
 // Run handles every effect that package node defines.
-func TestRunDoesAllEffects(t *testing.T) {
+func TestRunHandlesEveryEffect(t *testing.T) {
 	run, err := os.ReadFile("effect.go")
 	if err != nil {
 		t.Fatal(err)

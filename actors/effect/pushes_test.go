@@ -63,7 +63,7 @@ func (p *pushing) says(in realm.Name, sent map[string]string, more map[string]an
 	return p.HandleResponse(p.t.Context(), in, false, post.MessageID, post.Token)
 }
 
-func TestStepThatIsRunAgainSendsTheSameMessage(t *testing.T) {
+func TestRepeatedStepSendsTheSamePush(t *testing.T) {
 	p := newPushing(t)
 	if first, again := p.ask(1, "one"), p.ask(1, "two"); first.Message.ID != again.Message.ID || len(p.sent) != 2 || p.sent[0]["message"] != p.sent[1]["message"] {
 		t.Errorf("sent %v, want the same message twice", p.sent)
@@ -75,7 +75,7 @@ func TestStepThatIsRunAgainSendsTheSameMessage(t *testing.T) {
 	}
 }
 
-func TestOneAnswerCounts(t *testing.T) {
+func TestOnlyOnePushResponseIsAccepted(t *testing.T) {
 	p := newPushing(t)
 	p.ask(1, "one")
 	if err := p.says("/other", p.sent[0], nil); !errors.Is(err, factor.ErrNoPendingPush) {
@@ -100,7 +100,7 @@ func TestOneAnswerCounts(t *testing.T) {
 	}
 }
 
-func TestNobodyIsAskedWithoutEnd(t *testing.T) {
+func TestUnapprovedPushesAreLimited(t *testing.T) {
 	p := newPushing(t)
 	for step := range uint32(2 * maxUnapprovedPushes) {
 		p.ask(step, "c")

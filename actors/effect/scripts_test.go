@@ -125,7 +125,7 @@ const two = `
 
 // Whenever a member crashes, another member resumes the script. It repeats neither a POST that has a response nor
 // a POST whose outcome is unknown.
-func TestScriptGoesOn(t *testing.T) {
+func TestScriptResumesAfterCrash(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	calm := &server{}
 	want, err := visits(t, member(t, &tokens{stored: map[token.ID]token.Token{}}, calm, at), two, at, 1)
@@ -162,7 +162,7 @@ func TestScriptGoesOn(t *testing.T) {
 }
 
 // Repeating a completed step sends no POST again, and has the same outcome.
-func TestScriptTwice(t *testing.T) {
+func TestRepeatedScriptStepResendsNoPOST(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	store, s := &tokens{stored: map[token.ID]token.Token{}}, &server{}
 	for range 2 {
@@ -185,7 +185,7 @@ func TestScriptTwice(t *testing.T) {
 
 // Several members may crash in turn. A request with an unknown outcome stays unknown in later runs, which replay
 // the time at which the lost response was detected.
-func TestScriptGoesOnTwice(t *testing.T) {
+func TestScriptResumesAfterRepeatedCrashes(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	store, s := &tokens{stored: map[token.ID]token.Token{}}, &server{}
 	for n, dies := range []int{2, 3} { // during the first POST, and then during the second
@@ -233,7 +233,7 @@ func TestScriptOutlivesItsClient(t *testing.T) {
 
 // A script that is stopped during a slow HTTP request gets the response when it is replayed. Its log lines are
 // written only once.
-func TestScriptWaitsElsewhere(t *testing.T) {
+func TestStoppedScriptGetsSlowResponseOnReplay(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	calm := &server{}
 	e := member(t, &tokens{stored: map[token.ID]token.Token{}}, calm, at)

@@ -25,7 +25,7 @@ func (c changed) Update(context.Context, realm.Name, string, identity.Change) (i
 }
 
 // An update that conflicts returns the stored user, and is not reported as a store error.
-func TestUpdateTooLate(t *testing.T) {
+func TestUpdateConflictReturnsStoredUser(t *testing.T) {
 	e, err := New(Config{Users: changed{who: identity.Identity{Name: "demo", LoginCount: 3}}, Meter: &Meters{}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)

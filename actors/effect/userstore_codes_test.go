@@ -79,7 +79,7 @@ func TestParallelGuessesAtACode(t *testing.T) {
 
 // Entering the correct password does not reset the limit on code guesses, and neither does locking the account
 // from another IP address between guesses.
-func TestAPasswordGivesNoMoreGuessesAtACode(t *testing.T) {
+func TestCorrectPasswordDoesNotResetCodeGuessLimit(t *testing.T) {
 	const limit = 5
 	g := newGuessers(t, 1)
 	phone := app{code: "123456", compared: new(atomic.Int64)}

@@ -20,7 +20,7 @@ import (
 )
 
 // LDAP users have the same limit on code guesses as other users, and a correct code resets the count.
-func TestCodesOfADirectory(t *testing.T) {
+func TestCodeGuessLimitForLDAPUsers(t *testing.T) {
 	const limit = 5
 	g := newGuessers(t, 2)
 	people := userstoretest.Directory{Repository: newEmbedded(t, userstore.EmbeddedConfig{Users: userstoretest.New(identity.Identity{Name: "demo"})})}

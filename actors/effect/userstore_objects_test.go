@@ -43,7 +43,7 @@ func found(t *testing.T, e *effect.Runner, once effect.Invocation, what any) (id
 
 // A repeated step finds the account that it created, on any member. Another login can neither take over the
 // account nor change its password.
-func TestAnAccountIsMadeOnce(t *testing.T) {
+func TestAccountCreationIsIdempotent(t *testing.T) {
 	g := newGuessers(t, 2)
 	first, ok := found(t, g.effects[0], onceOf(1), sam(horse))
 	if !ok || first.AccountID() == "" || first.Status != identity.Active || first.Attributes["mail"][0] != "sam@example.com" {
@@ -64,7 +64,7 @@ func TestAnAccountIsMadeOnce(t *testing.T) {
 }
 
 // If two logins create the same username concurrently, only one succeeds.
-func TestAnAccountMadeMeanwhileStays(t *testing.T) {
+func TestConcurrentAccountCreationHasOneWinner(t *testing.T) {
 	g := newGuessers(t, 2)
 	g.store.BeforeWrite = func() {
 		g.store.BeforeWrite = nil
@@ -80,7 +80,7 @@ func TestAnAccountMadeMeanwhileStays(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoAccount(t *testing.T) {
+func TestCreateObjectRejectsInvalidAccounts(t *testing.T) {
 	g := newGuessers(t, 1)
 	for name, o := range map[string]node.Object{
 		"a name that none can have":     {Name: "sam/carter"},

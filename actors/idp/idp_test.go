@@ -270,7 +270,7 @@ func TestAppleSecret(t *testing.T) {
 	}
 }
 
-func TestAccessTokensOfOthers(t *testing.T) {
+func TestAccessTokenOfAnotherApplicationIsRejected(t *testing.T) {
 	for app, takes := range map[string]bool{"shop": true, "game": false} {
 		w, all := newWorld()
 		r := code(provider(realm.TypeFacebook, ""))
@@ -285,7 +285,7 @@ func TestAccessTokensOfOthers(t *testing.T) {
 
 // Logins that wait for an unresponsive identity provider are limited in number and duration. Logins through other
 // identity providers do not wait.
-func TestHanging(t *testing.T) {
+func TestUnresponsiveIdentityProvider(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, all := newWorld()
 		hangs, other := code(provider(realm.TypeOIDC, `,"issuer":"`+office+`"`)), code(provider(realm.TypeGoogle, ""))

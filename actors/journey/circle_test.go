@@ -10,7 +10,7 @@ import (
 )
 
 // A tree that loops without a prompt is stopped, even if it runs an effect in each iteration.
-func TestCircle(t *testing.T) {
+func TestLoopWithoutPromptIsStopped(t *testing.T) {
 	p := newPlayer()
 	for _, line := range []string{"tree Main", "node a MeterNode outcome>b", `config a {"metricKey":"rounds"}`, "node b AnonymousUserNode outcome>a"} {
 		if _, err := p.do(line); err != nil {

@@ -88,7 +88,7 @@ func TestMaxLevel(t *testing.T) {
 
 // MaxLevel must agree with a brute-force search of bounded paths through a random graph. If it returns
 // UnboundedLevel, longer paths must reach higher levels.
-func TestMaxLevelAgainstWalks(t *testing.T) {
+func TestMaxLevelMatchesBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const many = 5
 		p := newPlayer()

@@ -41,9 +41,9 @@ func (m model) get(key string) any {
 	return nil
 }
 
-// TestStateIsItsModel applies the same operations to State and to model. It also checks that later operations do
+// TestStateMatchesModel applies the same operations to State and to model. It also checks that later operations do
 // not change earlier copies of the State.
-func TestStateIsItsModel(t *testing.T) {
+func TestStateMatchesModel(t *testing.T) {
 	keys := rapid.SampledFrom([]string{node.KeyUsername, node.KeyPassword, "a", "b"})
 	values := rapid.OneOf(
 		rapid.Just(any("text")), rapid.Just(any("")), rapid.Just(any(true)), rapid.Just(any(nil)),
@@ -171,7 +171,7 @@ func TestNestedAttributes(t *testing.T) {
 	}
 }
 
-func TestEndingIsReplacedNotChanged(t *testing.T) {
+func TestEndingIsCopyOnWrite(t *testing.T) {
 	e := node.Ending{Properties: map[string]string{"a": "1"}}
 	before := e
 	e.SetProperty("a", "")

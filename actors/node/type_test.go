@@ -44,7 +44,7 @@ func sample() *node.Type {
 	}}
 }
 
-func TestMakeReadsExports(t *testing.T) {
+func TestAttributesAreDecodedLeniently(t *testing.T) {
 	defaults := values{Text: "preset", Choice: "A", Flag: true, Whole: 7, Needed: "x", Preset: "there"}
 	with := func(change func(*values)) values {
 		v := defaults
@@ -79,7 +79,7 @@ func TestMakeReadsExports(t *testing.T) {
 	}
 }
 
-func TestMakeNamesEveryFault(t *testing.T) {
+func TestEveryInvalidAttributeIsReported(t *testing.T) {
 	_, err := sample().Build(config(t, "SampleNode",
 		`{"text":{},"choice":"C","flag":"maybe","whole":1,"list":[[]],"dict":"x","preset":""}`))
 	if err == nil {
@@ -129,10 +129,10 @@ func TestRegistryPanicsOnMistakes(t *testing.T) {
 	}
 }
 
-// TestLocalise compares Localize with a direct implementation of its rule. For each requested locale, and then for
+// TestLocalize compares Localize with a direct implementation of its rule. For each requested locale, and then for
 // English, use the text of that exact locale, else of the bare language, else of any variant of the language. If
 // none matches, use the text whose locale sorts first.
-func TestLocalise(t *testing.T) {
+func TestLocalize(t *testing.T) {
 	locales := rapid.SampledFrom([]string{"en", "EN", "en-GB", "en_US", "de", "de-AT", "de_CH", "fr-CA", "pt-BR", "es"})
 	rapid.Check(t, func(rt *rapid.T) {
 		names := rapid.SliceOfNDistinct(locales, 0, 4, func(s string) string {

@@ -112,7 +112,7 @@ func TestRESTRequest(t *testing.T) {
 }
 
 // No value can inject JSON fields or query parameters into the request.
-func TestRESTValuesStayValues(t *testing.T) {
+func TestRESTValuesCannotInjectFields(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := rapid.OneOf(rapid.String(), rapid.StringOf(rapid.SampledFrom([]rune("\"\\{}$,:&=% a1")))).Draw(rt, "value")
 		shared := node.Values{"v": value}

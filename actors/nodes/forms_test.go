@@ -11,9 +11,9 @@ import (
 	"sojourn/actors/tree"
 )
 
-// TestForms checks that each published configuration keeps its meaning in the form that other tools and releases
+// TestConfigurationsAcceptAlternativeEncodings checks that each published configuration keeps its meaning in the form that other tools and releases
 // write: numbers and booleans as strings, also within lists, and the type name with the newer "product-" prefix.
-func TestForms(t *testing.T) {
+func TestConfigurationsAcceptAlternativeEncodings(t *testing.T) {
 	files, _ := exports(t)
 	types, compared := nodes.Builtin(), 0
 	for file, export := range files {

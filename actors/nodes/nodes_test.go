@@ -86,7 +86,7 @@ func TestSchemaAndTemplate(t *testing.T) {
 
 // Every template, which is an editor's starting point for a node, is a valid configuration once its required
 // values are filled in.
-func TestEveryTemplateIsAConfiguration(t *testing.T) {
+func TestEveryTemplateIsValid(t *testing.T) {
 	types := nodes.Builtin()
 	for _, typ := range types.Types() {
 		template, _ := types.Template(typ.Name)

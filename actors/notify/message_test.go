@@ -155,7 +155,7 @@ func TestTemplateOverride(t *testing.T) {
 	}
 }
 
-func TestUserTextStaysText(t *testing.T) {
+func TestUserTextIsEscaped(t *testing.T) {
 	runWithNotifier(t, "markup and control characters", func(t *testing.T, f *fixture) {
 		e := passwordChange()
 		e.After.Name = "<b>\u202e{{object.site}}\r\nTime: never"

@@ -7,8 +7,8 @@ import (
 	"sojourn/actors/journey"
 )
 
-// TestHoldings: the Bloom filter has no false negatives and few false positives.
-func TestHoldings(t *testing.T) {
+// TestBloomFilter: the Bloom filter has no false negatives and few false positives.
+func TestBloomFilter(t *testing.T) {
 	draw := rand.New(rand.NewPCG(1, 1))
 	id := func() (id journey.ID) {
 		for i := range id {

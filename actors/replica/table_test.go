@@ -36,7 +36,7 @@ func (s *table) take1(id journey.ID, r *register.Record, now time.Time) bool {
 	return s.accept(id, r, r.Encode(), false, now).OK
 }
 
-func TestSlotsKeepWhatRegisterSays(t *testing.T) {
+func TestTableFollowsAcceptorRules(t *testing.T) {
 	s, now := tableOf(10, 10), time.Unix(1000, 0)
 	id, end := idOf(1), now.Add(time.Minute)
 	one, two := recordOf("a", 1, record.Waiting, end), recordOf("a", 2, record.Waiting, end)
@@ -70,9 +70,9 @@ func TestSlotsKeepWhatRegisterSays(t *testing.T) {
 	}
 }
 
-// TestSlotsForgetTheOldestEnds: above the limit, the table evicts the oldest finished logins, but never a waiting
+// TestTableEvictsOldestFinishedLogins: above the limit, the table evicts the oldest finished logins, but never a waiting
 // login or a promise.
-func TestSlotsForgetTheOldestEnds(t *testing.T) {
+func TestTableEvictsOldestFinishedLogins(t *testing.T) {
 	s, start := tableOf(100, 5), time.Unix(1000, 0)
 	waiting, promised := idOf(99), idOf(98)
 	s.take1(waiting, recordOf("a", 1, record.Waiting, start.Add(time.Minute)), start)
@@ -142,9 +142,9 @@ func TestPromisesAreBounded(t *testing.T) {
 	}
 }
 
-// TestUnreadBodiesAreKept: a body from a later release is retained unchanged until the login expires. If its
+// TestBodiesFromLaterReleasesAreRetained: a body from a later release is retained unchanged until the login expires. If its
 // version or kind is unknown, it counts as a waiting login.
-func TestUnreadBodiesAreKept(t *testing.T) {
+func TestBodiesFromLaterReleasesAreRetained(t *testing.T) {
 	now := time.Unix(1000, 0)
 	end := now.Add(5 * time.Minute)
 	for name, change := range map[string]func(body []byte) []byte{
@@ -179,7 +179,7 @@ func TestUnreadBodiesAreKept(t *testing.T) {
 	}
 }
 
-func TestSlotsAreBounded(t *testing.T) {
+func TestTableIsBounded(t *testing.T) {
 	s, now := tableOf(4, 10), time.Unix(1000, 0)
 	for n := range uint64(8) {
 		r := recordOf("a", 1, record.Waiting, now.Add(time.Minute))
@@ -195,8 +195,8 @@ func TestSlotsAreBounded(t *testing.T) {
 	}
 }
 
-// TestSlotsAgainstModel compares the table with a simple map, as records are accepted and time passes.
-func TestSlotsAgainstModel(t *testing.T) {
+// TestTableMatchesModel compares the table with a simple map, as records are accepted and time passes.
+func TestTableMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := tableOf(1<<20, 1<<20)
 		now := time.Unix(1_000_000, 0)

@@ -95,7 +95,7 @@ func TestExpand(t *testing.T) {
 }
 
 // The same names are the same journey, whatever else has changed: a login keeps its way.
-func TestIDsStay(t *testing.T) {
+func TestNodeIDsAreStable(t *testing.T) {
 	before, after := read(t, gate), read(t, strings.ReplaceAll(gate, "A password", "Passwords"))
 	if a, b := before.Journeys[0], after.Journeys[0]; !reflect.DeepEqual(a.Tree.Nodes, b.Tree.Nodes) || !reflect.DeepEqual(a.Nodes, b.Nodes) {
 		t.Errorf("%v became %v", a.Tree.Nodes, b.Tree.Nodes)
@@ -108,7 +108,7 @@ func TestIDsStay(t *testing.T) {
 	}
 }
 
-func TestMistakes(t *testing.T) {
+func TestExpandReportsErrors(t *testing.T) {
 	for _, tt := range []struct{ was, is, want string }{
 		{"description:", "descriptions:", `line 3: unknown key "descriptions"; did you mean description?`},
 		{"maximumSessionTime: 30", "maximumSessionTime: long", "line 4: maximumSessionTime: "},
@@ -143,7 +143,7 @@ func TestMistakes(t *testing.T) {
 }
 
 // What belongs to others is left to them.
-func TestOthers(t *testing.T) {
+func TestExpandIgnoresOtherFormats(t *testing.T) {
 	for _, text := range []string{
 		"", "[]", "{", `{"trees":{"journeys":{}}}`, `{"journeys":`, "journeys: login.json\ncases: []\n", "services:\n  journeys:\n    image: x\n", "{{ .Values.journeys }}\n",
 	} {
@@ -154,7 +154,7 @@ func TestOthers(t *testing.T) {
 }
 
 // A node says by these keys what is no attribute of its type.
-func TestKeysAreFree(t *testing.T) {
+func TestReservedKeysAreNotNodeAttributes(t *testing.T) {
 	for _, typ := range nodes.Builtin().Types() {
 		schema, _ := nodes.Builtin().Schema(typ.Name)
 		for _, p := range schema {
@@ -201,7 +201,7 @@ func FuzzExpand(f *testing.F) {
 }
 
 // What takes the place of a type is found in any letter case, and is a type that there is.
-func TestSuccessors(t *testing.T) {
+func TestReplacementNodeTypesExist(t *testing.T) {
 	if got := SuggestReplacement("product-pushregNode"); !strings.Contains(got, "PushRegistrationNode") {
 		t.Errorf("advice for push registration: %q", got)
 	}

@@ -40,7 +40,7 @@ func TestCheck(t *testing.T) {
 }
 
 // A transaction can be started only by the user or session that it is for, and is decided only once.
-func TestLife(t *testing.T) {
+func TestTransactionLifecycle(t *testing.T) {
 	mine, other := session.Session{ID: session.ID{1}}, session.Session{ID: session.ID{2}}
 	mine.Principal.Username, other.Principal.Username = "Demo", "other"
 	tied := transaction.New("/alpha", transaction.Request{Tree: "Pay", Session: mine.ID.Handle()})

@@ -184,7 +184,7 @@ func (e exportTypes) Describe(c tree.Config) (tree.Description, bool) {
 }
 
 // The original published files contain the same journeys as their normalized (frodo) form in the corpus.
-func TestOriginals(t *testing.T) {
+func TestOriginalFilesMatchCorpus(t *testing.T) {
 	common := map[tree.Version]bool{}
 	files, _ := testenv.JourneyFiles(t, "frodo")
 	for _, file := range files {
@@ -234,7 +234,7 @@ func alone(j tree.Journey) tree.Version {
 
 // The published directories, which have one file for each object, contain the same journeys as their normalized
 // (frodo) form in the corpus.
-func TestOriginalFolders(t *testing.T) {
+func TestOriginalDirectoriesMatchCorpus(t *testing.T) {
 	common := map[string][]tree.Version{}
 	files, published := testenv.JourneyFiles(t, "frodo")
 	if !published {

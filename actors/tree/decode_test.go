@@ -86,7 +86,7 @@ func TestDecodeTree(t *testing.T) {
 	}
 }
 
-func TestDecodeTreeFaults(t *testing.T) {
+func TestDecodeTreeErrors(t *testing.T) {
 	many := make([]string, tree.MaxNodes+1)
 	for i := range many {
 		many[i] = fmt.Sprintf(`"%d":{}`, i)

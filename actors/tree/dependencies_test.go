@@ -12,7 +12,7 @@ import (
 	"sojourn/actors/tree"
 )
 
-func TestReach(t *testing.T) {
+func TestDependencies(t *testing.T) {
 	s := loginSet(t)
 	s.Trees["Other"] = &tree.Tree{Name: "Other", Enabled: true, Entry: tree.Success}
 	r, ok := s.Dependencies("Login")
@@ -119,7 +119,7 @@ func TestVersionText(t *testing.T) {
 }
 
 // The version does not depend on how a JSON value is formatted.
-func TestVersionOfValues(t *testing.T) {
+func TestVersionIgnoresJSONFormatting(t *testing.T) {
 	leaf := rapid.OneOf(
 		rapid.Map(rapid.StringMatching(`[a-z<>&é]{0,4}`), func(s string) any { return s }),
 		rapid.Map(rapid.IntRange(-9, 9), func(n int) any { return n }),

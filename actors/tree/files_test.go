@@ -126,7 +126,7 @@ func gather(t *testing.T, folder map[string]string) *tree.Files {
 	return files
 }
 
-func TestFilesForms(t *testing.T) {
+func TestFilesLayouts(t *testing.T) {
 	for name, folder := range forms() {
 		t.Run(name, func(t *testing.T) {
 			files := gather(t, folder)
@@ -182,7 +182,7 @@ func TestFilesOfSeveralRealms(t *testing.T) {
 	}
 }
 
-func TestFilesFaults(t *testing.T) {
+func TestFilesErrors(t *testing.T) {
 	node := func(more string) string { return `{"_id":"` + string(n1) + `","_type":{"_id":"PageNode"}` + more + `}` }
 	withScript := func(script string) map[string]string {
 		return map[string]string{

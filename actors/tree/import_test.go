@@ -83,7 +83,7 @@ func TestDecodeExportForms(t *testing.T) {
 	}
 }
 
-func TestDecodeExportFaults(t *testing.T) {
+func TestDecodeExportErrors(t *testing.T) {
 	journey := `{"tree":` + treeJSON + `,"nodes":{` + page + `}}`
 	other := strings.Replace(strings.ReplaceAll(journey, "Login", "Other"), `"displayName":"x"`, `"displayName":"y"`, 1)
 	many := make([]string, tree.MaxNodes+1)
@@ -299,7 +299,7 @@ func FuzzDecodeExport(f *testing.F) {
 }
 
 // A rejected journey does not prevent the import of the other journeys in its file.
-func TestRefusedAlone(t *testing.T) {
+func TestRejectedJourneyDoesNotBlockImport(t *testing.T) {
 	journey := func(nodes string) string {
 		return `{"tree":{"entryNodeId":"` + string(n1) + `"},"nodes":{` + nodes + `}}`
 	}
@@ -332,7 +332,7 @@ func TestRefusedAlone(t *testing.T) {
 	}
 }
 
-func TestJudgeImport(t *testing.T) {
+func TestValidateImport(t *testing.T) {
 	calls := func(inner string) string {
 		return `{"tree":{"entryNodeId":"` + string(n1) + `","nodes":{"` + string(n1) + `":{"nodeType":"InnerTreeEvaluatorNode","connections":{"true":"` + string(tree.Success) + `"}}}},
 			"nodes":{"` + string(n1) + `":{"_type":{"_id":"InnerTreeEvaluatorNode"},"tree":"` + inner + `"}}}`

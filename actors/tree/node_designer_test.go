@@ -31,7 +31,7 @@ func TestNodeTypes(t *testing.T) {
 }
 
 // A type's definition may be in a separate file from the journey, in the layout of any supported tool.
-func TestNodeTypesBeside(t *testing.T) {
+func TestNodeTypesInSeparateFiles(t *testing.T) {
 	const id = "00000000-0000-4000-8000-000000000001"
 	const journey = `{"trees":{"T":{"tree":{"entryNodeId":"` + id + `","nodes":{"` + id + `":{"nodeType":"designer-5a","connections":{}}}},
 		"nodes":{"` + id + `":{"_type":{"_id":"designer-5a"}}}}}}`

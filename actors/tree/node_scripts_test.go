@@ -10,7 +10,7 @@ import (
 )
 
 // AllScripts returns every script that a journey's nodes run, including the scripts of Node Designer types.
-func TestRunnable(t *testing.T) {
+func TestAllScripts(t *testing.T) {
 	const id, other = "1f0c6a52-7c1b-4a58-9d0e-000000000001", "1f0c6a52-7c1b-4a58-9d0e-000000000002"
 	export, err := tree.DecodeExport([]byte(`{"tree":{"_id":"T","entryNodeId":"` + id + `","nodes":{"` + id + `":{"nodeType":"designer-5a"},"` + other + `":{"nodeType":"ScriptedDecisionNode"}}},
 		"nodes":{"` + id + `":{"_type":{"_id":"designer-5a"}},"` + other + `":{"_type":{"_id":"ScriptedDecisionNode"},"script":"` + other + `"}},

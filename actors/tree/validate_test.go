@@ -55,7 +55,7 @@ func loginSet(t *testing.T) *tree.Set {
 
 const innerCall tree.NodeID = "00000000-0000-4000-8000-0000000000aa"
 
-func TestJudge(t *testing.T) {
+func TestValidate(t *testing.T) {
 	retype := func(s *tree.Set, id tree.NodeID, typeName string) {
 		v, c := s.Trees["Login"].Nodes[id], s.Nodes[id]
 		v.Type, c.Type = typeName, typeName

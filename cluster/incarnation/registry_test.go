@@ -17,7 +17,7 @@ import (
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-func TestFolder(t *testing.T) {
+func TestEntryRegisterAndRetire(t *testing.T) {
 	var f incarnation.Entry
 	begin := func(id placement.MemberID, want bool) {
 		t.Helper()
@@ -64,9 +64,9 @@ func TestFolder(t *testing.T) {
 	state("c|a,b,x")
 }
 
-// TestRetiredRunsAreForgotten checks that retired processes are dropped after a day, and that the oldest are
+// TestRetiredProcessesAreDropped checks that retired processes are dropped after a day, and that the oldest are
 // dropped when there are too many.
-func TestRetiredRunsAreForgotten(t *testing.T) {
+func TestRetiredProcessesAreDropped(t *testing.T) {
 	var f incarnation.Entry
 	for i := range incarnation.MaxRetired + 10 {
 		f, _ = f.Register(placement.MemberID(fmt.Sprint("run", i)), noon.Add(time.Duration(i)*time.Minute))
@@ -89,9 +89,9 @@ func TestRetiredRunsAreForgotten(t *testing.T) {
 	}
 }
 
-// TestHistory checks random sequences of Register and Retire. A retired process never becomes current again, at
+// TestRandomRegisterAndRetireSequences checks random sequences of Register and Retire. A retired process never becomes current again, at
 // most one process is current, and neither method modifies its receiver.
-func TestHistory(t *testing.T) {
+func TestRandomRegisterAndRetireSequences(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var f incarnation.Entry
 		over := map[placement.MemberID]bool{}
@@ -131,7 +131,7 @@ func TestHistory(t *testing.T) {
 	})
 }
 
-func TestCollect(t *testing.T) {
+func TestNewRegistry(t *testing.T) {
 	a, _ := incarnation.Entry{}.Register("a1", noon)
 	a, _ = a.Register("a2", noon)
 	b, _ := incarnation.Entry{}.Register("b1", noon)
@@ -154,7 +154,7 @@ func TestCollect(t *testing.T) {
 	}
 }
 
-func TestFounding(t *testing.T) {
+func TestReplicaChoice(t *testing.T) {
 	f := incarnation.ReplicaChoice{Set: []placement.MemberID{"2f", "3a"}, Expires: noon.Add(5 * time.Minute)}
 	const want = `{"set":["2f","3a"],"expires":"2026-03-01T12:05:00Z"}`
 	if got := string(f.Encode()); got != want {

@@ -37,7 +37,7 @@ func TestDocumentedBytes(t *testing.T) {
 	}
 }
 
-func TestBlocksSurviveTheWire(t *testing.T) {
+func TestBlocksRoundTrip(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		id := rapid.StringMatching(`[-_.a-zA-Z0-9]{1,64}`)
 		lowest := rapid.ByteMin(1).Draw(rt, "min")
@@ -69,7 +69,7 @@ func TestBlocksSurviveTheWire(t *testing.T) {
 	})
 }
 
-func TestFramesSurviveTheWire(t *testing.T) {
+func TestFramesRoundTrip(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		var stream []byte
 		var sent []frame

@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-func TestDerivedAuthorityIsOfTheSeedAlone(t *testing.T) {
+func TestDerivedCADependsOnlyOnSeed(t *testing.T) {
 	first, err := deriveCA(ed25519.NewKeyFromSeed(seed(1)))
 	if err != nil {
 		t.Fatal(err)
@@ -192,7 +192,7 @@ func TestFilesAreChecked(t *testing.T) {
 	}
 }
 
-func TestFilesAreReadAgain(t *testing.T) {
+func TestCertificateFilesAreReloaded(t *testing.T) {
 	dir := t.TempDir()
 	ours, next := newAuthority(t, "ours"), newAuthority(t, "next")
 	cert, key, ca := ours.issue(t, dir, nil)

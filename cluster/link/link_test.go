@@ -129,7 +129,7 @@ func echo(_ context.Context, from string, body []byte) ([]byte, error) {
 	return append([]byte(from+":"), body...), nil
 }
 
-func TestCallAnswers(t *testing.T) {
+func TestCallReturnsResponse(t *testing.T) {
 	a, b := start(t, "a", 1), start(t, "b", 1)
 	b.Handle(1, echo)
 	for _, body := range []string{"", "hello", strings.Repeat("x", MaxBody-2)} {

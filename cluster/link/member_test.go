@@ -12,7 +12,7 @@ import (
 
 // A new process at an address never receives calls for its predecessor. Calls for the new process reach it
 // immediately, even if the predecessor's crash has left a half-open connection.
-func TestOnlyWhoIsMeant(t *testing.T) {
+func TestCallsReachOnlyTheAddressedProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
 		a, before := simulate(t, n, "a", 1), simulate(t, n, "b", 1)

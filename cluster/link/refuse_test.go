@@ -60,7 +60,7 @@ func issued(t *testing.T, change func(*x509.Certificate)) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: pair.PrivateKey}
 }
 
-func TestStrangersAreRefused(t *testing.T) {
+func TestUnauthenticatedPeersAreRefused(t *testing.T) {
 	good := derived(t, 1, "x").configs.client
 	tests := []struct {
 		name   string
@@ -190,7 +190,7 @@ func acceptor(t *testing.T, secret byte, name string, serve func(conn *tls.Conn)
 	return ln.Addr().String()
 }
 
-func TestAcceptorsAnswerIsChecked(t *testing.T) {
+func TestPreambleResponseIsValidated(t *testing.T) {
 	tests := []struct {
 		name   string
 		answer []byte
@@ -223,7 +223,7 @@ func TestAcceptorsAnswerIsChecked(t *testing.T) {
 	}
 }
 
-func TestPreamblesAreJudged(t *testing.T) {
+func TestPreamblesAreValidated(t *testing.T) {
 	mine := [16]byte{1}
 	tests := []struct {
 		name string
@@ -280,7 +280,7 @@ func TestPreamblesAreJudged(t *testing.T) {
 	})
 }
 
-func TestClusterLearntLater(t *testing.T) {
+func TestSetClusterAfterConnecting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
 		a, b := simulate(t, n, "a", 1), simulate(t, n, "b", 1)
@@ -351,7 +351,7 @@ func TestRefusalsAreLoggedOnceAMinute(t *testing.T) {
 	})
 }
 
-func TestProbesAreNotWarnedOf(t *testing.T) {
+func TestProbesLogNoWarning(t *testing.T) {
 	m := start(t, "m", 1)
 	if err := dialTCP(t, m.addr()).Close(); err != nil {
 		t.Fatal(err)
@@ -362,7 +362,7 @@ func TestProbesAreNotWarnedOf(t *testing.T) {
 	}
 }
 
-func TestStreamsThatNobodyTakes(t *testing.T) {
+func TestUnacceptedStreamsAreClosed(t *testing.T) {
 	a, b := start(t, "a", 1), start(t, "b", 1)
 	ln := b.Listen(Gossip)
 	ended := make(chan error, acceptBacklog+1)

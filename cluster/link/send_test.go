@@ -77,7 +77,7 @@ func TestSend(t *testing.T) {
 
 // An inline handler responds immediately and in order. A request that it declines goes to the normal handler, and
 // does not block later requests.
-func TestHandleAtOnce(t *testing.T) {
+func TestInlineHandler(t *testing.T) {
 	inBubble(t, func(t *testing.T, _ *simnet.Network, a, b *member) {
 		release := make(chan struct{})
 		atOnce := func(from string, body []byte) ([]byte, bool) {

@@ -14,7 +14,7 @@ import (
 
 // If a connection is lost while requests are queued, the unwritten requests fail with errNotWritten, so that they
 // can be retried.
-func TestUnwrittenRequestsGoOnceMore(t *testing.T) {
+func TestUnwrittenRequestsAreRetryable(t *testing.T) {
 	c := newRPCClient("x", &stream{raw: discarded(t)}, 1, func() {})
 	errs := make(chan error)
 	for range 2 {
@@ -51,7 +51,7 @@ func discarded(t *testing.T) net.Conn {
 	return a
 }
 
-func TestCloseLetsAnswersGo(t *testing.T) {
+func TestCloseCompletesInFlightRequests(t *testing.T) {
 	inBubble(t, func(t *testing.T, _ *simnet.Network, a, b *member) {
 		b.Handle(3, func(context.Context, string, []byte) ([]byte, error) {
 			time.Sleep(200 * time.Millisecond)
@@ -81,7 +81,7 @@ func TestCloseLetsAnswersGo(t *testing.T) {
 	})
 }
 
-func TestCloseDoesNotWaitForAnswersForEver(t *testing.T) {
+func TestCloseWaitsForHandlersWithTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T, _ *simnet.Network, a, b *member) {
 		errs := make(chan error)
 		go func() {
@@ -113,7 +113,7 @@ func (c thin) Write(b []byte) (n int, err error) {
 }
 
 // A ping that is queued behind a large request must not make the peer look unresponsive.
-func TestLongRequestsOnAThinLine(t *testing.T) {
+func TestLargeRequestOnSlowLinkDoesNotFailPing(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
 		a.config.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 			conn, err := n.Host("a").Dial(ctx, addr)

@@ -97,7 +97,7 @@ func TestCallTakesOneRoundTrip(t *testing.T) {
 	})
 }
 
-func TestDeadPeerEndsItsCallsAtOnce(t *testing.T) {
+func TestPeerCrashFailsCallsImmediately(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
 		time.AfterFunc(100*time.Millisecond, n.Host("b").Crash)
 		began := time.Now()
@@ -205,7 +205,7 @@ func TestSilentPeer(t *testing.T) {
 }
 
 // An idle connection stays open, and so does a connection whose only call is slow.
-func TestQuietConnectionStays(t *testing.T) {
+func TestIdleConnectionStaysOpen(t *testing.T) {
 	inBubble(t, func(t *testing.T, _ *simnet.Network, a, b *member) {
 		b.Handle(3, func(context.Context, string, []byte) ([]byte, error) {
 			time.Sleep(time.Minute)
@@ -248,7 +248,7 @@ func TestSilenceOfAnIdlePeerIsNoticed(t *testing.T) {
 }
 
 // The kernel accepts TCP connections for a paused process, so only a response proves that the peer is alive.
-func TestBacklogIsNotAPeer(t *testing.T) {
+func TestTCPAcceptDoesNotProveLiveness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
 		a := simulate(t, n, "a", 1)
@@ -313,7 +313,7 @@ func TestCallerGivesUp(t *testing.T) {
 	})
 }
 
-func TestHandlerHasTheCallersTime(t *testing.T) {
+func TestCallerDeadlinePropagatesToHandler(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, b *member) {
 		left := make(chan time.Duration, 1)
 		b.Handle(3, func(ctx context.Context, _ string, _ []byte) ([]byte, error) {

@@ -76,7 +76,7 @@ func run(t *testing.T, seed uint64, loss float64, count int) (got []string) {
 	return got
 }
 
-func TestLossIsOfTheSeed(t *testing.T) {
+func TestPacketLossIsDeterministicPerSeed(t *testing.T) {
 	const count = 2000
 	first, second, other := run(t, 7, 0.3, count), run(t, 7, 0.3, count), run(t, 8, 0.3, count)
 	if !slices.Equal(first, second) {
@@ -102,7 +102,7 @@ func byNumber(x, y string) int {
 }
 
 // Traffic between one pair of hosts must not change the random numbers of another pair.
-func TestDrawsAreIndependent(t *testing.T) {
+func TestRandomnessIsIndependentPerHostPair(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		seed := rapid.Uint64().Draw(rt, "seed")
 		noise := rapid.IntRange(0, 50).Draw(rt, "noise")
@@ -167,7 +167,7 @@ func TestPacketsAreLost(t *testing.T) {
 	})
 }
 
-func TestPacketSocketEnds(t *testing.T) {
+func TestPacketSocketLimitsAndClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New(1, Options{})
 		a, b, err := sockets(n)

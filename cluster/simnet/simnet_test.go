@@ -108,7 +108,7 @@ func TestStreamKeepsOrderUnderJitter(t *testing.T) {
 	})
 }
 
-func TestHostsTalkToThemselvesAtOnce(t *testing.T) {
+func TestLoopbackHasNoLatency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New(3, Options{Latency: 10 * ms, Jitter: 10 * ms})
 		n.Cut("a", "a")
@@ -130,7 +130,7 @@ func TestHostsTalkToThemselvesAtOnce(t *testing.T) {
 	})
 }
 
-func TestCutStallsAndHealGoesOn(t *testing.T) {
+func TestPartitionStallsStreamUntilHealed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New(4, Options{Latency: 10 * ms})
 		a, b := pair(t, n)
@@ -179,7 +179,7 @@ func TestCutOneWay(t *testing.T) {
 	})
 }
 
-func TestDialWaitsOutACut(t *testing.T) {
+func TestDialWaitsForPartitionToHeal(t *testing.T) {
 	tests := []struct {
 		name     string
 		from, to string
@@ -268,7 +268,7 @@ func TestCrash(t *testing.T) {
 	})
 }
 
-func TestCrashIsSilentAcrossACut(t *testing.T) {
+func TestCrashIsSilentAcrossPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New(9, Options{Latency: 10 * ms})
 		_, b := pair(t, n)

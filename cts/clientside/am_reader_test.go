@@ -152,7 +152,7 @@ func TestSecrets(t *testing.T) {
 }
 
 // AM escapes special characters in a universal ID, and the reader unescapes them.
-func TestNamesWithSigns(t *testing.T) {
+func TestUniversalIDIsUnescaped(t *testing.T) {
 	a := newAM(t, realm.HS256, realm.Direct)
 	r := a.reader()
 	for universal, want := range map[string]string{
@@ -176,7 +176,7 @@ func TestNamesWithSigns(t *testing.T) {
 // An AM session expires at the earliest of its exp claim, the configured date, and the maximum lifetime of
 // client-side sessions. Its creation time follows from maxtime. If maxtime is missing or gives a time in the
 // future, the session counts as created long ago.
-func TestEnds(t *testing.T) {
+func TestAMSessionExpiry(t *testing.T) {
 	a := newAM(t, realm.HS256, realm.Direct)
 	a.config.Until = now.Add(time.Hour)
 	r := a.reader()
@@ -231,7 +231,7 @@ func TestEnds(t *testing.T) {
 
 // The reader accepts only the configured algorithms and token form. Knowing a public key is not enough to forge a
 // token.
-func TestOnlyWhatIsConfigured(t *testing.T) {
+func TestReaderAcceptsOnlyConfiguredAlgorithms(t *testing.T) {
 	signed := newAM(t, realm.RS256, realm.EncryptionNone)
 	r := signed.reader()
 	// Use the public key as an HMAC secret.

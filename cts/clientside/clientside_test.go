@@ -92,7 +92,7 @@ func readable(t *testing.T, text string) string {
 }
 
 // A change at any position makes a token invalid, even a change that does not alter its meaning.
-func TestEveryChangeIsRefused(t *testing.T) {
+func TestTamperedTokenIsRejected(t *testing.T) {
 	c := codec(t, allKeys(t))
 	for _, how := range settings() {
 		t.Run(label(how), func(t *testing.T) {
@@ -190,7 +190,7 @@ func TestSealRefuses(t *testing.T) {
 }
 
 // A compressed token that would expand to more than MaxClaimsBytes is rejected, however small it is.
-func TestBombIsRefused(t *testing.T) {
+func TestDecompressionBombIsRejected(t *testing.T) {
 	c := codec(t, allKeys(t))
 	how := realm.ClientSide{Signing: realm.HS256, Encryption: realm.Direct, Compression: true}
 	k := c.keys()

@@ -30,7 +30,7 @@ func golden(tb testing.TB) map[string]string {
 	return all
 }
 
-func TestTokensStay(t *testing.T) {
+func TestGoldenTokens(t *testing.T) {
 	all := allKeys(t)
 	keys, err := NewKeys(all)
 	if err != nil {

@@ -165,7 +165,7 @@ func TestLayersCannotBeMoved(t *testing.T) {
 
 // ECDSA signatures are malleable: negating s gives a second valid signature for the same token. Open must reject
 // it.
-func TestSignaturesHaveNoTwin(t *testing.T) {
+func TestMalleatedECDSASignatureIsRejected(t *testing.T) {
 	all := allKeys(t)
 	c := codec(t, all)
 	for _, how := range []realm.Signing{realm.ES256, realm.ES384, realm.ES512} {
@@ -193,7 +193,7 @@ func TestSignaturesHaveNoTwin(t *testing.T) {
 	}
 }
 
-func TestKeysPrintNothing(t *testing.T) {
+func TestKeysAreRedacted(t *testing.T) {
 	var out bytes.Buffer
 	for _, k := range allKeys(t) {
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {
@@ -219,7 +219,7 @@ func TestKeysPrintNothing(t *testing.T) {
 }
 
 // Any content survives Seal and Open unchanged, with any settings.
-func TestAnyContent(t *testing.T) {
+func TestAnyContentRoundTrips(t *testing.T) {
 	c := codec(t, allKeys(t))
 	ways := settings()
 	rapid.Check(t, func(t *rapid.T) {

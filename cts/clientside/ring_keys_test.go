@@ -26,7 +26,7 @@ func derive(_, label string, size int) []byte {
 }
 
 // Key derivation must never change, because members of different releases must derive the same keys.
-func TestDerivedKeysStay(t *testing.T) {
+func TestDerivedKeysAreStable(t *testing.T) {
 	r := rotated(t, InitialRing(), noon, time.Hour)
 	got := map[string]string{}
 	for _, p := range []RingID{AuthID, TokenMAC, GrantEncryption} {
@@ -76,7 +76,7 @@ func TestDerivedKeysStay(t *testing.T) {
 // sealedByFirst is a private key that the first release encrypted.
 const sealedByFirst = "AfocRTcCYz7hdzBbqn8Xm7j9DoQUs2Osffm3s50KM7Dgu8zgLVIuYXB0/JSourR0XDnNCDoch/elmXwvjsmK5H6dezeREcUIDX5nImRSx7M+VtKLrJik9v7BIxSjkRNi0iM7OM7svyWvfL88qFm14468uq6+8Ck7jin44A5B9p4ge9DiHVD5rxALDoGL/4VcWr1loZJ0U3ZX+tNvfd6rhxRBnCnaRco="
 
-func TestSealedKeysStay(t *testing.T) {
+func TestSealedKeyFormatIsStable(t *testing.T) {
 	sealed, err := base64.StdEncoding.DecodeString(sealedByFirst)
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestPrivateKeys(t *testing.T) {
 	}
 }
 
-func TestEveryBitOfASealedKeyCounts(t *testing.T) {
+func TestTamperedSealedKeyIsRejected(t *testing.T) {
 	sealed, err := base64.StdEncoding.DecodeString(sealedByFirst)
 	if err != nil {
 		t.Fatal(err)
@@ -172,7 +172,7 @@ func TestEveryBitOfASealedKeyCounts(t *testing.T) {
 	}
 }
 
-func TestSecretsPrintNothing(t *testing.T) {
+func TestSecretsAreRedacted(t *testing.T) {
 	s := InitialRing().DeriveSecrets(AuthID, derive, noon)
 	var out bytes.Buffer
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%x", "%d", "%q"} {

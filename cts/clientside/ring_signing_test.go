@@ -62,7 +62,7 @@ func TestKeysArePublicBeforeTheySign(t *testing.T) {
 
 // Frequent rotations drop the oldest keys instead of failing, but only if ID tokens signed with those keys are no
 // longer in use.
-func TestRoomForKeysThatSign(t *testing.T) {
+func TestFullRingDropsOnlyUnusedSigningKeys(t *testing.T) {
 	r := InitialRing()
 	at := noon
 	for range 3 * MaxGenerations {

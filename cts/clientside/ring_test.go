@@ -63,7 +63,7 @@ func TestRotation(t *testing.T) {
 }
 
 // A rotation can shorten the validity of older generations, but never extends it.
-func TestKeepIsNeverLonger(t *testing.T) {
+func TestRotationNeverExtendsKeyRetention(t *testing.T) {
 	r := rotated(t, InitialRing(), noon, time.Hour)
 	r = rotated(t, r, noon.Add(time.Minute), 24*time.Hour)
 	if got := r.Generations[0].Until; !got.Equal(noon.Add(time.Hour)) {
@@ -75,7 +75,7 @@ func TestKeepIsNeverLonger(t *testing.T) {
 	}
 }
 
-func TestFull(t *testing.T) {
+func TestAnnounceFailsOnFullRing(t *testing.T) {
 	r := InitialRing()
 	for range MaxGenerations - 1 {
 		r = rotated(t, r, noon, time.Hour)
@@ -91,7 +91,7 @@ func TestFull(t *testing.T) {
 
 // After any sequence of operations, a ring survives encoding and decoding, its active generation is accepted, and
 // each earlier generation is accepted for exactly as long as promised.
-func TestRingsAreSound(t *testing.T) {
+func TestRingInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, now := InitialRing(), noon
 		promised := map[uint32]time.Time{} // generation -> accepted until then
@@ -155,7 +155,7 @@ func TestDecodeRefuses(t *testing.T) {
 }
 
 // The stored format of a ring must never change.
-func TestDocument(t *testing.T) {
+func TestStoredRingFormatIsStable(t *testing.T) {
 	r := rotated(t, InitialRing(), noon, 30*24*time.Hour)
 	r.Generations[1].Private = map[Algorithm][]byte{ES256: {1, 2, 3}}
 	const want = `{"version":1,"active":2,"generations":[{"number":1,"until":"2026-12-22T12:00:00Z"},` +

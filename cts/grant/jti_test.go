@@ -10,7 +10,7 @@ import (
 	"sojourn/cts/grant"
 )
 
-func TestOnce(t *testing.T) {
+func TestConsumeJTISucceedsOnce(t *testing.T) {
 	s := newStand(t)
 	until := s.clock.Now().Add(time.Hour)
 	var used sync.WaitGroup

@@ -98,7 +98,7 @@ func (s *stand) good(t *testing.T, k grant.Kind, text string) bool {
 	return err == nil
 }
 
-func TestWhatIsTakenBack(t *testing.T) {
+func TestRevocationScope(t *testing.T) {
 	for name, c := range map[string]struct {
 		end func(*stand, grant.Token) error
 		// gone says which tokens must be revoked: the token itself, another token of its grant, another token of
@@ -147,7 +147,7 @@ func TestWhatIsTakenBack(t *testing.T) {
 
 // Revoke handles many grants in one call. Revoking an application's access can cover a week of sign-ins, one for
 // each page load.
-func TestManyAreTakenBack(t *testing.T) {
+func TestRevokeManyGrants(t *testing.T) {
 	s := newStand(t)
 	var all []grant.Grant
 	var texts []string
@@ -172,7 +172,7 @@ func TestManyAreTakenBack(t *testing.T) {
 }
 
 // Shortening the realm's token lifetimes does not make tokens valid again that a logout has revoked.
-func TestLivesBecomeShorter(t *testing.T) {
+func TestShorterLifetimesReviveNoRevokedToken(t *testing.T) {
 	s := newStand(t)
 	g := s.used(t, anns(), 30*24*time.Hour)
 	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, 30*24*time.Hour)
@@ -187,7 +187,7 @@ func TestLivesBecomeShorter(t *testing.T) {
 }
 
 // With any configuration, no token is valid for longer than revocations are retained.
-func TestNoLifeIsEndless(t *testing.T) {
+func TestTokensNeverOutliveRevocations(t *testing.T) {
 	s := newStand(t)
 	s.life = 200 * 366 * 24 * time.Hour
 	g := s.used(t, anns(), s.life)
@@ -215,7 +215,7 @@ func (crowded) ListTokens(_ context.Context, _ token.Kind, _ []byte, limit int) 
 
 // A user with very many grants cannot fill the members' memory with revocations, because revoking one grant then
 // revokes all of them with a single record.
-func TestManyGrants(t *testing.T) {
+func TestManyGrantsNeedOneRevocationRecord(t *testing.T) {
 	s := newStand(t)
 	c := s.config
 	c.Store = crowded{s.store}
@@ -233,7 +233,7 @@ func TestManyGrants(t *testing.T) {
 	}
 }
 
-func TestNothingToTakeBack(t *testing.T) {
+func TestRevokeSessionWithoutTokensWritesNothing(t *testing.T) {
 	s := newStand(t)
 	s.life = 0
 	before := s.store.Applied()
@@ -242,7 +242,7 @@ func TestNothingToTakeBack(t *testing.T) {
 	}
 }
 
-func TestOf(t *testing.T) {
+func TestListByUser(t *testing.T) {
 	s := newStand(t)
 	s.used(t, anns(), time.Hour)
 	s.clock.Advance(time.Second)
@@ -277,7 +277,7 @@ func TestOf(t *testing.T) {
 }
 
 // Without a grace period, a refresh token cannot be reused, even on a member whose clock is behind.
-func TestNoGrace(t *testing.T) {
+func TestRefreshTokenReuseWithoutGracePeriod(t *testing.T) {
 	s := newStand(t)
 	g := s.used(t, anns(), time.Hour)
 	first := grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}
@@ -306,7 +306,7 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-func TestKeysOfGrants(t *testing.T) {
+func TestTokenKeyRotation(t *testing.T) {
 	s := newStand(t)
 	text := s.Seal(grant.Token{Grant: s.begin(t, anns()), Kind: grant.Access}, time.Hour)
 	s.keys = keysOf(t, 2, 1)

@@ -59,7 +59,7 @@ func (f *failing) RevokeBefore(ctx context.Context, key session.RevocationKey, b
 
 // Each code and refresh token of a grant can be used once, and a refresh token again within the grace period. Later
 // reuse revokes the grant. A write that was not applied changes nothing.
-func TestTurns(t *testing.T) {
+func TestCodeAndRefreshTokenReuse(t *testing.T) {
 	const (
 		life  = time.Hour
 		grace = 10 * time.Second

@@ -255,7 +255,7 @@ func TestRetriesAreBoundedAndListed(t *testing.T) {
 	})
 }
 
-func TestOwnOutageIsNoAttempt(t *testing.T) {
+func TestLocalOutageDoesNotCountAsAttempt(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		recovery := time.Now().Add(time.Minute)
 		f.respond = func(context.Context, string) (int, error) {

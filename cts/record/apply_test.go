@@ -106,7 +106,7 @@ func aSession(n byte) session.Session {
 	}
 }
 
-func TestOneSessionFromOneJourney(t *testing.T) {
+func TestOneLoginCreatesOneSession(t *testing.T) {
 	tx := newTable()
 	first := aSession(1)
 	result, effects := apply(t, tx, 10, record.PutSession{Session: first})
@@ -126,7 +126,7 @@ func TestOneSessionFromOneJourney(t *testing.T) {
 	}
 }
 
-func TestReplacedSessionEndsWithThePut(t *testing.T) {
+func TestPutSessionDeletesReplacedSession(t *testing.T) {
 	tx := newTable()
 	apply(t, tx, 1, record.PutSession{Session: aSession(1)})
 	old := session.ID{1}
@@ -151,7 +151,7 @@ func dues(t *table, at time.Time) (found []record.ExpiryEntry) {
 
 // A user change is applied only once while its idempotency key is stored. A sweep deletes the key in its expiry
 // minute.
-func TestAChangeIsMadeOnce(t *testing.T) {
+func TestIdempotencyKeyAppliesChangeOnce(t *testing.T) {
 	tx := newTable()
 	name := func(count int) record.ChangeIdentity {
 		return record.ChangeIdentity{
@@ -291,7 +291,7 @@ func genCommand(rt *rapid.T) record.Command {
 }
 
 // Every command is idempotent: applying it twice gives the same store as applying it once.
-func TestEachCommandTwiceIsOnce(t *testing.T) {
+func TestCommandsAreIdempotent(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		once, twice := newTable(), newTable()
 		for i, c := range rapid.SliceOfN(rapid.Custom(genCommand), 1, 30).Draw(rt, "commands") {
@@ -405,7 +405,7 @@ func TestApplyStopsAtARecordOfALaterRelease(t *testing.T) {
 	}
 }
 
-func TestUserKeysDoNotRunTogether(t *testing.T) {
+func TestUserKeyPrefixesDoNotOverlap(t *testing.T) {
 	keys := map[string]string{}
 	for _, r := range []realm.Name{"/", "/a", "/a/b", "/ab"} {
 		for _, user := range []string{"", "a", "b", "ab", "b\x00a"} {

@@ -8,7 +8,7 @@ import (
 	"sojourn/cts/record"
 )
 
-func TestNote(t *testing.T) {
+func TestBackupInfoEncoding(t *testing.T) {
 	want := record.BackupInfo{Created: time.Unix(1_700_000_000, 123_456_789).UTC(), Release: "v1.2.3"}
 	if got := record.DecodeBackupInfo(want.Encode()); got != want {
 		t.Errorf("read %+v, want %+v", got, want)

@@ -238,7 +238,7 @@ func TestAppendRefuses(t *testing.T) {
 
 // The zero time survives, and all times come back in UTC without a monotonic
 // reading.
-func TestTimes(t *testing.T) {
+func TestTimeEncoding(t *testing.T) {
 	local := time.Now()
 	in := record.DeleteSessions{At: local}
 	data, _ := record.AppendCommand(nil, in)

@@ -11,7 +11,7 @@ import (
 )
 
 // Fields that a later release has stored in a user survive every change by this release.
-func TestLaterFields(t *testing.T) {
+func TestUnknownUserFieldsArePreserved(t *testing.T) {
 	const later = `"devices":[{"id":1}],"zone":"x<y"`
 	key := record.IdentityKey("/", "demo")
 	tx := newTable()
@@ -36,7 +36,7 @@ func TestLaterFields(t *testing.T) {
 
 // An earlier release treats new fields of a user as unknown, and stores them after all others, sorted by name. This
 // release must store the same bytes, so new fields must be declared in that order.
-func TestFieldsInOrder(t *testing.T) {
+func TestNewUserFieldsAreDeclaredInSortedOrder(t *testing.T) {
 	before := strings.Fields("realm name attributes hash status admin loginCount failures permits retries")
 	var names []string
 	for field := range reflect.TypeFor[identity.Identity]().Fields() {

@@ -348,7 +348,7 @@ func answers() []struct {
 	}
 }
 
-func TestRequests(t *testing.T) {
+func TestRequestEncoding(t *testing.T) {
 	for _, test := range requests() {
 		t.Run(test.name, func(t *testing.T) {
 			b, err := record.AppendMessage(nil, test.request)
@@ -371,7 +371,7 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-func TestAnswers(t *testing.T) {
+func TestResponseEncoding(t *testing.T) {
 	for _, test := range answers() {
 		t.Run(test.name, func(t *testing.T) {
 			b, err := record.AppendMessage(nil, test.answer)

@@ -84,7 +84,7 @@ func TestTokensAgainstAMap(t *testing.T) {
 }
 
 // A token has one entry in the expiry index however often it is written, and is never deleted before it expires.
-func TestATokensEndMoves(t *testing.T) {
+func TestTokenHasOneExpiryIndexEntry(t *testing.T) {
 	tx := newTable()
 	p := token.Put{Kind: token.Suspended, ID: token.ID{1}, Expires: start.Add(time.Minute)}
 	for index := range uint64(5) {
@@ -112,7 +112,7 @@ func TestATokensEndMoves(t *testing.T) {
 
 // A revocation is stored once however often it is repeated. It is retained until shortly after its expiry, and then
 // leaves no keys.
-func TestDenialsEnd(t *testing.T) {
+func TestRevocationsExpire(t *testing.T) {
 	tx := newTable()
 	one := session.Revocation{ID: session.ID{1}, Until: start.Add(5 * time.Minute)}
 	count := func(c record.Command, want ...record.Effect) {

@@ -6,7 +6,7 @@ import (
 	"sojourn/cts/session"
 )
 
-func TestDeviceOf(t *testing.T) {
+func TestDescribeDevice(t *testing.T) {
 	for agent, want := range map[string]string{
 		"Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0":                                                           "Firefox, Linux",
 		"Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/143.0.0.0 Safari/537.36 Edg/143.0":        "Edge, Windows",

@@ -31,7 +31,7 @@ func TestHandleNamesItsSession(t *testing.T) {
 	})
 }
 
-func TestKeptByHolder(t *testing.T) {
+func TestAsClientSide(t *testing.T) {
 	tests := map[string]struct {
 		max  time.Duration
 		want time.Duration // from creation to expiry
@@ -58,7 +58,7 @@ func TestKeptByHolder(t *testing.T) {
 	}
 }
 
-func TestCarries(t *testing.T) {
+func TestClientSideJWT(t *testing.T) {
 	token := session.NewClientSideToken("a.b.c", "01")
 	const want = "*AAJTSQACMDEABHR5cGUAA0pXVAACUzEAAA..*a.b.c"
 	if string(token) != want {
@@ -82,14 +82,14 @@ func TestCarries(t *testing.T) {
 	}
 }
 
-func TestCarriesAllocatesNothing(t *testing.T) {
+func TestClientSideJWTAllocatesNothing(t *testing.T) {
 	token := session.NewClientSideToken("a.b.c", "01")
 	if n := testing.AllocsPerRun(100, func() { _, _ = token.ClientSideJWT() }); n != 0 {
 		t.Errorf("ClientSideJWT allocates %v times, want 0", n)
 	}
 }
 
-func TestProtected(t *testing.T) {
+func TestIsProtectedProperty(t *testing.T) {
 	for _, name := range []string{
 		"AMCtxId", "XUSRef", "NodeType", "AuthLevel", "Service", "UserId", "sun.am.UniversalIdentifier", "successURL", "amlbcookie", "Host", "am.protected.proved",
 	} {

@@ -22,7 +22,7 @@ func minutesOld(n byte, created, used int) session.Session {
 	return s.WithLastAccess(start.Add(-time.Duration(used) * time.Minute))
 }
 
-func TestEvict(t *testing.T) {
+func TestSelectEvictions(t *testing.T) {
 	const (
 		next  = realm.DestroyNextExpiring
 		old   = realm.DestroyOldest
@@ -134,7 +134,7 @@ func slowly(q realm.Quota, now time.Time, others []session.Session) ([]session.E
 	return ends, nil
 }
 
-func TestEvictAgainstSlowModel(t *testing.T) {
+func TestSelectEvictionsMatchesModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		minutes := func(name string, least, most int) time.Duration {
 			return time.Duration(rapid.IntRange(least, most).Draw(rt, name)) * time.Minute

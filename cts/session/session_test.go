@@ -49,7 +49,7 @@ func TestExpires(t *testing.T) {
 	}
 }
 
-func TestTouch(t *testing.T) {
+func TestShouldPersistAccess(t *testing.T) {
 	s := session.New(session.Policy{TouchInterval: time.Minute}, session.Principal{}, start)
 	if got := s.WithLastAccess(start.Add(-time.Hour)).LastAccess; !got.Equal(start) {
 		t.Errorf("an older access moved the last access to %v", got)
@@ -75,7 +75,7 @@ func TestTouch(t *testing.T) {
 
 // After any accesses, a session is valid if and only if it is within both its maximum lifetime and its idle
 // timeout.
-func TestValidAgainstPlainRule(t *testing.T) {
+func TestValidMatchesLifetimeAndIdleTimeout(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		minutes := func(name string) time.Duration {
 			return time.Duration(rapid.IntRange(0, 300).Draw(rt, name)) * time.Minute

@@ -16,7 +16,7 @@ import (
 )
 
 // A client-side token contains the session from which it was created, and creating it writes nothing to the store.
-func TestHolderKeepsWhatWasMade(t *testing.T) {
+func TestClientSideTokenContainsSession(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newRig(t)
 		text := rapid.StringN(1, 20, 60)
@@ -51,7 +51,7 @@ func TestHolderKeepsWhatWasMade(t *testing.T) {
 	})
 }
 
-func TestHolderSessionEnds(t *testing.T) {
+func TestClientSideSessionExpires(t *testing.T) {
 	r := newRig(t)
 	made := r.hold(1, "demo")
 	end := noon.Add(2 * time.Hour)
@@ -67,7 +67,7 @@ func TestHolderSessionEnds(t *testing.T) {
 }
 
 // A forged, modified or foreign client-side token is invalid.
-func TestHolderTokensThatOpenNothing(t *testing.T) {
+func TestInvalidClientSideTokens(t *testing.T) {
 	r := newRig(t)
 	token := string(r.hold(1, "demo").Token)
 	if _, ok := session.TokenID(token).ClientSideJWT(); !ok || len(token) > session.MaxTokenBytes {
@@ -93,7 +93,7 @@ func TestHolderTokensThatOpenNothing(t *testing.T) {
 	}
 }
 
-func TestHolderKeysComeAndGo(t *testing.T) {
+func TestClientSideKeyRotation(t *testing.T) {
 	r := newRig(t)
 	first := r.hold(1, "demo").Token
 	r.holders = holderKeys(t, 1, 2)
@@ -117,7 +117,7 @@ func TestHolderKeysComeAndGo(t *testing.T) {
 }
 
 // Client-side sessions are unavailable too while the member cannot check or store revocations.
-func TestHolderUnavailable(t *testing.T) {
+func TestClientSideSessionsDuringOutage(t *testing.T) {
 	r := newRig(t)
 	made := r.hold(1, "demo")
 	r.store.fail = &unavailable.Error{Reason: "no lease"}
@@ -134,7 +134,7 @@ func TestHolderUnavailable(t *testing.T) {
 	}
 }
 
-func TestHolderSessionIsTooLarge(t *testing.T) {
+func TestClientSideSessionIsTooLarge(t *testing.T) {
 	r := newRig(t)
 	for name, n := range map[string]int{"a little": 3000, "far": 40_000} {
 		c := wanted(1, "demo", func(x *session.Session) {
@@ -155,7 +155,7 @@ func TestHolderSessionIsTooLarge(t *testing.T) {
 }
 
 // One login creates one session, however many client-side tokens are issued for it.
-func TestHolderTokensOfOneJourney(t *testing.T) {
+func TestClientSideTokensOfOneLoginShareSession(t *testing.T) {
 	r := newRig(t)
 	one := r.hold(1, "demo").Token
 	r.now = noon.Add(time.Minute)
@@ -177,7 +177,7 @@ func TestHolderTokensOfOneJourney(t *testing.T) {
 }
 
 // Server-side and client-side sessions stay valid when the realm's signing and encryption settings change.
-func TestRealmIsSwitched(t *testing.T) {
+func TestSessionsSurviveRealmSettingChanges(t *testing.T) {
 	r := newRig(t)
 	held, stored := r.hold(1, "demo"), r.create(wanted(2, "demo"))
 	for _, how := range []realm.ClientSide{
@@ -198,7 +198,7 @@ func TestRealmIsSwitched(t *testing.T) {
 	}
 }
 
-func TestWhatAHolderSessionCannot(t *testing.T) {
+func TestUnsupportedClientSideOperations(t *testing.T) {
 	r := newRig(t)
 	made := r.hold(1, "demo")
 	if _, err := r.s.SetProperties(t.Context(), made.Session, map[string]string{"a": "1"}, ""); !errors.Is(err, session.ErrClientSide) {

@@ -72,7 +72,7 @@ func TestEndByHandle(t *testing.T) {
 	}
 }
 
-func TestEndAllOfAUser(t *testing.T) {
+func TestEndAllForUser(t *testing.T) {
 	for name, end := range map[string]func(*sessions.Service) ending{"all of a user": endAllOf, "closed": closed, "expelled": expel} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -97,7 +97,7 @@ func TestEndAllOfAUser(t *testing.T) {
 	}
 }
 
-func TestEndedSince(t *testing.T) {
+func TestAllEndedSince(t *testing.T) {
 	r := newRig(t)
 	endedSince := func(since time.Time) bool {
 		t.Helper()
@@ -120,7 +120,7 @@ func TestEndedSince(t *testing.T) {
 
 // When all other sessions of a user end, one session can continue. A client-side session needs a reissued token for
 // that.
-func TestOneSessionGoesOn(t *testing.T) {
+func TestEndAllForUserExceptOneSession(t *testing.T) {
 	r := newRig(t)
 	held, mine, other := r.hold(1, "demo"), r.create(wanted(2, "demo")), r.create(wanted(3, "demo"))
 	r.now = noon.Add(time.Minute)
@@ -144,7 +144,7 @@ func TestOneSessionGoesOn(t *testing.T) {
 
 // A persistent cookie can be revoked on its own or with all sessions of its user. A cookie that is issued
 // immediately afterward is valid.
-func TestRemembered(t *testing.T) {
+func TestPersistentCookieRevocation(t *testing.T) {
 	r := newRig(t)
 	given := func(n byte, at time.Time) clientside.Content {
 		t.Helper()
@@ -242,7 +242,7 @@ func TestUpgrade(t *testing.T) {
 
 // Deleting a user writes a revocation only if the realm may have client-side sessions. The realm marker that
 // records this is written before the first client-side session, and outlives the last.
-func TestWhereSessionsAreKept(t *testing.T) {
+func TestUserDeletionRevokesOnlyWithRealmMarker(t *testing.T) {
 	r := newRig(t)
 	expel := func() int {
 		t.Helper()
@@ -287,7 +287,7 @@ func TestWhereSessionsAreKept(t *testing.T) {
 
 // A session of another system, such as AM, ends like any client-side session, although no realm marker was written
 // for it.
-func TestEndOfForeignSessions(t *testing.T) {
+func TestEndSessionOfAnotherSystem(t *testing.T) {
 	x := wanted(1, "demo").Session.AsClientSide()
 	var told []session.EndReason
 	r := newRig(t, func(c *sessions.Config) {

@@ -14,7 +14,7 @@ import (
 
 // A session that looks idle on this member is still deleted with all sessions of its user, or by its token, because
 // another member may know of a later access.
-func TestEndOfWhatLooksIdle(t *testing.T) {
+func TestEndSessionThatLooksIdle(t *testing.T) {
 	for name, end := range map[string]func(context.Context, *sessions.Service, session.TokenID) error{
 		"all of a user": func(ctx context.Context, s *sessions.Service, _ session.TokenID) error {
 			return s.EndAllForUser(ctx, logout(), "/alpha", "demo", session.ID{})
@@ -63,7 +63,7 @@ func TestEndOfVeryManySessions(t *testing.T) {
 // Ending all sessions of a user allows for clock skew. It includes sessions created on a member whose clock is
 // ahead, but not a login immediately afterward. For a deleted or disabled account, it also includes a login that
 // was in progress.
-func TestEndAllByDifferentClocks(t *testing.T) {
+func TestEndAllForUserWithClockSkew(t *testing.T) {
 	at := func(d time.Duration) func(*session.Session) {
 		return func(x *session.Session) { x.Created, x.LastAccess = noon.Add(d), noon.Add(d) }
 	}
@@ -94,7 +94,7 @@ func TestEndAllByDifferentClocks(t *testing.T) {
 }
 
 // A session that has just expired on this member is still revoked, because another member's clock may be behind.
-func TestEndByHandleByDifferentClocks(t *testing.T) {
+func TestEndByHandleWithClockSkew(t *testing.T) {
 	r := newRig(t)
 	held := r.hold(1, "demo")
 	for after, want := range map[time.Duration]int{50 * time.Second: 1, 129 * time.Second: 1, 3 * time.Minute: 0} {
@@ -125,7 +125,7 @@ func (s overtaken) PutToken(ctx context.Context, p token.Put) (token.Token, bool
 
 // The realm marker lasts long enough even if another member wrote it first, and is written again after a restore
 // has deleted it.
-func TestTheNoteOfKeptSessions(t *testing.T) {
+func TestClientSideRealmMarkerIsRenewed(t *testing.T) {
 	r := newRig(t, func(c *sessions.Config) { c.Store = overtaken{c.Store.(*store), &token.Put{}} }) //nolint:forcetypeassert // always the rig's store
 	noted := func(what string) {
 		t.Helper()

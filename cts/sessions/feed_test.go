@@ -155,7 +155,7 @@ func TestNextWaits(t *testing.T) {
 	})
 }
 
-func TestPlaces(t *testing.T) {
+func TestParsePosition(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		p := Position{rapid.Uint64().Draw(rt, "index"), rapid.Uint32().Draw(rt, "nth")}
 		if got, ok := ParsePosition(p.String()); !ok || got != p {
@@ -171,7 +171,7 @@ func TestPlaces(t *testing.T) {
 
 // For any sequence of publishing, reading and resuming, a listener receives all events after its position in order,
 // or gets ErrMissed.
-func TestAgainstTheModel(t *testing.T) {
+func TestFeedMatchesModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		f := NewFeed(rapid.IntRange(1, 4).Draw(rt, "kept"))
 		var all []FeedEvent // the model: an unbounded buffer

@@ -33,7 +33,7 @@ func (g *given) IssuesTokens(context.Context, realm.Name) (bool, error) { return
 
 // Explicitly ending a session revokes its OAuth grants, however the session is identified. Replacing or evicting a
 // session does not.
-func TestWhatWasGivenEnds(t *testing.T) {
+func TestEndingSessionRevokesGrants(t *testing.T) {
 	for name, c := range map[string]struct {
 		end  func(*rig, session.CreateResult) error
 		want string
@@ -79,7 +79,7 @@ func TestWhatWasGivenEnds(t *testing.T) {
 }
 
 // If a logout cannot revoke the grants, it fails and leaves the session valid, so that it can be retried.
-func TestALogoutIsWholeOrFails(t *testing.T) {
+func TestLogoutFailsIfGrantRevocationFails(t *testing.T) {
 	g := &given{fail: &unavailable.Error{Reason: "no quorum"}}
 	r := newRig(t, func(c *sessions.Config) { c.Grants = g })
 	x := r.create(wanted(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = x.ID.String() }))
@@ -90,7 +90,7 @@ func TestALogoutIsWholeOrFails(t *testing.T) {
 
 // A client-side session does not record whether it has grants, so its logout always revokes them. A deleted user's
 // revocation lasts as long as any grant can.
-func TestWhatMayHaveBeenGiven(t *testing.T) {
+func TestClientSideLogoutAlwaysRevokesGrants(t *testing.T) {
 	g := &given{gives: true}
 	r := newRig(t, func(c *sessions.Config) { c.Grants = g })
 	held := r.hold(1, "demo").Session
@@ -114,7 +114,7 @@ func TestWhatMayHaveBeenGiven(t *testing.T) {
 
 // A logout also revokes grants that were issued after it read the session, whether they are the session's first or
 // have a different OIDC session ID.
-func TestWhatIsGivenDuringALogout(t *testing.T) {
+func TestLogoutRevokesConcurrentlyIssuedGrants(t *testing.T) {
 	for was, want := range map[string][]string{
 		"":                     {"/alpha demo 0700"},
 		session.ID{6}.String(): {"/alpha demo 0600", "/alpha demo 0700"},

@@ -316,9 +316,9 @@ func (w *twin) check(t *rapid.T) {
 	}
 }
 
-// TestRules applies random operations to server-side and client-side sessions, and compares the results with the
+// TestSessionsMatchModel applies random operations to server-side and client-side sessions, and compares the results with the
 // reference model.
-func TestRules(t *testing.T) {
+func TestSessionsMatchModel(t *testing.T) {
 	keys := holderKeys(t, 1, 1)
 	clock := ctstest.NewClock(noon)
 	store := ctstest.Open(t, cts.Config{Now: clock.Now})

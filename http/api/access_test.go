@@ -357,7 +357,7 @@ func TestEveryRouteHasItsPolicy(t *testing.T) {
 
 // Each route enforces its policy. The test calls it without credentials, with a wrong operator token, and as a
 // user of each role, both from the root realm and from a subrealm.
-func TestPoliciesHold(t *testing.T) {
+func TestRoutesEnforceTheirPolicies(t *testing.T) {
 	r, all := mounted(t)
 	r.Realms["/beta"], r.Realms["/alpha/sub"] = r.Realms["/alpha"], r.Realms["/alpha"]
 	for _, e := range all {

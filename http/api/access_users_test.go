@@ -117,7 +117,7 @@ func allowed(t *testing.T, r *apitest.Rig, caller identity.Identity, what string
 	return strings.Join(may, " ")
 }
 
-func TestWhatRolesMayDoToWhom(t *testing.T) {
+func TestRolePermissionsOnUsers(t *testing.T) {
 	r, all := mounted(t)
 	r.Realms["/beta"], r.Realms["/alpha/sub"] = r.Realms["/alpha"], r.Realms["/alpha"]
 	tried := map[string]bool{}

@@ -7,7 +7,7 @@ import (
 
 // A body without a Content-Type is accepted, except from a cross-site page, because browsers send such a body
 // without a CORS preflight.
-func TestBodyWithoutType(t *testing.T) {
+func TestBodyWithoutContentType(t *testing.T) {
 	s := newStand(t)
 	s.cfg.Origins = []string{"https://app.example.com"}
 	for name, c := range map[string]struct {

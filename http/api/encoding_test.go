@@ -11,7 +11,7 @@ import (
 
 // Users send files as they were saved. A UTF-8 byte order mark is ignored, and any other encoding is rejected with
 // an error that mentions UTF-8.
-func TestBodiesFromFiles(t *testing.T) {
+func TestBodyTextEncodings(t *testing.T) {
 	r := apitest.New(t)
 	const mark = "\ufeff"
 	put := func(body string) apitest.Request {

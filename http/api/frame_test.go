@@ -58,7 +58,7 @@ func TestRealmOfTheURL(t *testing.T) {
 	}
 }
 
-func TestPathsThatAreNone(t *testing.T) {
+func TestInvalidPaths(t *testing.T) {
 	for _, path := range []string{
 		"/", "/am", "/am/", "/am/json", "/am/json/", "/am/jsonx/authenticate", "/json/authenticate",
 		"/am/json/realms", "/am/json/realms/", "/am/json/realms/root", "/am/json/realms/root/realms",
@@ -241,7 +241,7 @@ func TestCORS(t *testing.T) {
 	}
 }
 
-func TestNewReportsEveryFault(t *testing.T) {
+func TestNewReportsEveryConfigError(t *testing.T) {
 	_, err := api.New(api.Config{Path: "am/", ProcessSettings: realm.Deployment{Cookies: realm.Cookies{Name: "a b"}}, Origins: []string{"*"}},
 		login.Config{}, session.Config{}, users.Config{}, admin.Config{})
 	if err == nil {

@@ -36,7 +36,7 @@ func serve(t *testing.T, cfg client.Config, h http.HandlerFunc) *client.Client {
 	return c
 }
 
-func TestRequestsAsTheyTravel(t *testing.T) {
+func TestRequestWireFormat(t *testing.T) {
 	var line string
 	var header http.Header
 	c := serve(t, client.Config{Operator: "op"}, func(w http.ResponseWriter, r *http.Request) {
@@ -98,7 +98,7 @@ func TestRequestsAsTheyTravel(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestErrorResponses(t *testing.T) {
 	for _, tt := range []struct {
 		name, body string
 		status     int
@@ -166,7 +166,7 @@ func TestRedirectIsNotFollowed(t *testing.T) {
 	}
 }
 
-func TestLoginEnds(t *testing.T) {
+func TestLoginOutcomes(t *testing.T) {
 	const step = `{"authId":"a","callbacks":[{"type":"NameCallback","output":[],"input":[{"name":"IDToken1","value":""}]},{"type":"PasswordCallback","output":[],"input":[{"name":"IDToken2","value":""}]}]}`
 	c := serve(t, client.Config{}, func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)

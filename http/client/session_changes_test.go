@@ -13,7 +13,7 @@ import (
 	"sojourn/http/wire"
 )
 
-func TestChanges(t *testing.T) {
+func TestSessionChangeStream(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	sent := []wire.SessionChange{
 		{Kind: wire.ChangeEnded, Place: "7.0", Reason: "LOGOUT", Handle: "shandle:x", Realm: "/alpha", Username: "a\nb", Time: &at},
@@ -59,7 +59,7 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-func TestChangesRefused(t *testing.T) {
+func TestSessionChangeStreamRejected(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Retry-After", "10")
 		w.WriteHeader(http.StatusServiceUnavailable)

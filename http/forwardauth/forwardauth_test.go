@@ -59,7 +59,7 @@ func visit(method, accept string) []string {
 	}
 }
 
-func TestVerdicts(t *testing.T) {
+func TestForwardAuthResponses(t *testing.T) {
 	s := newStand(t)
 	token, x := s.Login("/alpha", "jürgen")
 	x = x.WithProperties(map[string]string{session.PropertyForwardPrefix + "remote-email": "j@example.test"})
@@ -124,7 +124,7 @@ func TestVerdicts(t *testing.T) {
 
 // Two configuration problems are each logged once: users from several realms, whom an application could confuse,
 // and a login page at a host name that only the proxy can resolve.
-func TestToldOnce(t *testing.T) {
+func TestConfigProblemsAreLoggedOnce(t *testing.T) {
 	var log bytes.Buffer
 	s := stand{Rig: apitest.New(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })}
 	s.http = s.MountPage(api.AllRealms, s.guard(false).Serve)
@@ -159,7 +159,7 @@ func TestToldOnce(t *testing.T) {
 }
 
 // If the session cannot be verified, the response is 503, never a redirect to the login page.
-func TestCannotJudge(t *testing.T) {
+func TestUnverifiableSessionReturns503(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.Login("/alpha", "bjensen")
 	s.Store.Fail = &unavailable.Error{Reason: "a test", RetryAfter: time.Second}
@@ -170,7 +170,7 @@ func TestCannotJudge(t *testing.T) {
 }
 
 // A forward auth request resets the session's idle time.
-func TestUse(t *testing.T) {
+func TestRequestResetsIdleTime(t *testing.T) {
 	s := newStand(t)
 	token, x := s.Login("/alpha", "bjensen")
 	s.Now = s.Now.Add(10 * time.Minute)

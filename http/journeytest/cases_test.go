@@ -7,7 +7,7 @@ import (
 )
 
 // The guide shows the same file that TestExample runs.
-func TestPage(t *testing.T) {
+func TestGuideShowsExampleFile(t *testing.T) {
 	page, err := os.ReadFile("../../docs/guides/testing-journeys.md")
 	if err != nil {
 		t.Fatal(err)
@@ -23,7 +23,7 @@ func TestPage(t *testing.T) {
 
 const login = "journeys: login.json\njourney: Login\nusers: {bjensen: Secret1!, old: {password: Secret1!, status: inactive}}\nvariables: {esv.api: https://a}\ncases:\n- name: n\n"
 
-func TestFaults(t *testing.T) {
+func TestFailureMessages(t *testing.T) {
 	for name, tt := range map[string]struct{ text, want string }{
 		"another question":  {"  steps: [ask: [PasswordCallback]]", `step 1: asked NameCallback "User Name", PasswordCallback "Password", expected PasswordCallback`},
 		"another text":      {"  steps: [ask: [NameCallback: User, PasswordCallback]]", `expected NameCallback "User", PasswordCallback`},

@@ -139,7 +139,7 @@ func passes(t *testing.T, parts []part, rest string) {
 
 // A node can continue with an error outcome when its script fails. The error is logged, because the node path does
 // not show it.
-func TestSurvived(t *testing.T) {
+func TestScriptErrorOutcomeIsLogged(t *testing.T) {
 	f, err := ParseFile([]byte("journeys: x\njourney: Chain\ncases:\n- name: n\n  end: failure"))
 	if err != nil {
 		t.Fatal(err)
@@ -157,7 +157,7 @@ func TestSurvived(t *testing.T) {
 
 // The two journey scripts in docs/guides/scripts.md behave as the guide says. Its third script is a claims script,
 // which TestScriptedClaims runs.
-func TestScriptsPage(t *testing.T) {
+func TestScriptsGuideExamples(t *testing.T) {
 	page, err := os.ReadFile("../../docs/guides/scripts.md")
 	if err != nil {
 		t.Fatal(err)

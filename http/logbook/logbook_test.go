@@ -52,7 +52,7 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-func TestTextFinds(t *testing.T) {
+func TestTextQueryMatches(t *testing.T) {
 	l := logbook.Login{ID: "932b054dd7b3e885fbb0cd12cf6c6dae", User: "Alice"}
 	add(&l, logbook.Step{At: at(1), Request: "tx-1", Client: "192.0.2.1", Outcome: logbook.Succeeded})
 	for text, want := range map[string]bool{

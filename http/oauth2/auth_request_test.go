@@ -44,7 +44,7 @@ func some(t *rapid.T, name string, from ...string) []string {
 }
 
 // Whatever the request, a client gets no more than its configuration allows.
-func TestJudgeKeepsToTheClient(t *testing.T) {
+func TestAuthRequestIsLimitedByClientConfig(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := &realm.Client{
 			Public: rapid.Bool().Draw(t, "public"), Scopes: some(t, "scopes", "openid", "email", "admin"), GrantTypes: some(t, "grants", grantTypeCode, grantTypeRefresh), Journey: rapid.SampledFrom([]string{"", "Own"}).Draw(t, "journey"),
@@ -77,7 +77,7 @@ func TestJudgeKeepsToTheClient(t *testing.T) {
 }
 
 // A user who completed the requested login is not asked to log in again, however late the browser returns.
-func TestLoginLeadsOn(t *testing.T) {
+func TestCompletedLoginIsNotRequestedAgain(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		asked := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 		within := func(name string, from, to time.Duration) time.Duration {
@@ -99,7 +99,7 @@ func TestLoginLeadsOn(t *testing.T) {
 	})
 }
 
-func TestVerifies(t *testing.T) {
+func TestVerifyPKCE(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		verifier := rapid.StringMatching(`[A-Za-z0-9._~-]{0,140}`).Draw(t, "verifier")
 		sum := sha256.Sum256([]byte(verifier))

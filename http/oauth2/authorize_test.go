@@ -28,7 +28,7 @@ func (s *stand) follow(path string, cookie session.TokenID) (to string, told url
 	return s.sent(s.ask(asked{path: path, cookie: cookie}))
 }
 
-func TestCode(t *testing.T) {
+func TestAuthorizeIssuesCode(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	to, told := s.authorize(token, "prompt", "Welcome back!") // a prompt value of another provider, which is ignored
@@ -58,7 +58,7 @@ func TestLoginPage(t *testing.T) {
 	}
 }
 
-func TestSilent(t *testing.T) {
+func TestPromptNone(t *testing.T) {
 	s := newStand(t)
 	other, _ := s.login("ann", func(c *session.CreateRequest) { c.Session.Principal.Realm = "/" })
 	own, _ := s.login("ann")
@@ -77,7 +77,7 @@ func TestSilent(t *testing.T) {
 
 // prompt=login requires a new login, but does not end the old session. After the login, the return URL works more
 // than once, but only with the login marker of the same request.
-func TestLoginAgain(t *testing.T) {
+func TestPromptLogin(t *testing.T) {
 	s := newStand(t)
 	old, x := s.login("ann")
 	s.clock.Advance(2 * time.Minute)
@@ -123,7 +123,7 @@ func TestLoginAgain(t *testing.T) {
 
 // With prompt=login, a user who was signed in by a persistent cookie is sent to the login page once more, with
 // ForceAuth. If that happens again, the request fails instead of looping.
-func TestLoginByCookie(t *testing.T) {
+func TestPromptLoginWithPersistentCookie(t *testing.T) {
 	s := newStand(t)
 	to, told := s.authorize("", "prompt", "login")
 	path := s.back(to, told)
@@ -142,7 +142,7 @@ func TestLoginByCookie(t *testing.T) {
 }
 
 // id_token_hint specifies which user must be signed in. It is enforced again after a login.
-func TestHint(t *testing.T) {
+func TestIDTokenHint(t *testing.T) {
 	s := newStand(t)
 	ann, _ := s.login("ann")
 	bob, _ := s.login("bob")
@@ -166,7 +166,7 @@ func TestHint(t *testing.T) {
 
 // If the session store is unavailable, the request fails with a temporary error. The user is not treated as logged
 // out.
-func TestSessionsAway(t *testing.T) {
+func TestAuthorizeDuringSessionStoreOutage(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	s.away = &unavailable.Error{Reason: "cut off"}
@@ -179,7 +179,7 @@ func TestSessionsAway(t *testing.T) {
 }
 
 // A client-side session cannot get a new OIDC session ID, so its user must log in again once that ID is revoked.
-func TestHeldRootTakenBack(t *testing.T) {
+func TestRevokedOIDCSessionIDOfClientSideSession(t *testing.T) {
 	s := newStand(t)
 	token, x := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = true })
 	s.code(token)
@@ -211,7 +211,7 @@ func TestLongState(t *testing.T) {
 
 // If a session upgrade keeps the old session, both sessions share an OIDC session ID. After the logout of one has
 // revoked that ID, the other can still get tokens.
-func TestRootTakenBack(t *testing.T) {
+func TestRevokedOIDCSessionIDOfUpgradedSession(t *testing.T) {
 	s := newStand(t)
 	old, _ := s.login("ann")
 	s.code(old)
@@ -244,7 +244,7 @@ func TestRealmInQuery(t *testing.T) {
 	}
 }
 
-func TestAddressWithQuery(t *testing.T) {
+func TestRedirectURIWithQuery(t *testing.T) {
 	s := newStand(t)
 	s.clients["app"].RedirectURIs = []string{home + "?a=b"}
 	token, _ := s.login("ann")
@@ -254,7 +254,7 @@ func TestAddressWithQuery(t *testing.T) {
 }
 
 // A login with another journey does not count as a new login with the journey that acr_values requests.
-func TestLoginAgainByAnotherJourney(t *testing.T) {
+func TestReauthenticationRequiresRequestedJourney(t *testing.T) {
 	s := newStand(t)
 	by := func(tree string, old *session.Session) session.TokenID {
 		token, x := s.login("ann", func(c *session.CreateRequest) {
@@ -305,7 +305,7 @@ func TestMaxAge(t *testing.T) {
 	s.code(token, "max_age", "10000")
 }
 
-func TestJourneys(t *testing.T) {
+func TestJourneySelection(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	if to, told := s.authorize(token, "acr_values", "x mfa"); to != "/am/XUI/" || told.Get("service") != "Second" {
@@ -329,7 +329,7 @@ func TestJourneys(t *testing.T) {
 
 // If the client is unknown, the redirect URI is not registered or the request is malformed, the server shows an
 // error page and does not redirect.
-func TestFaultsAreShown(t *testing.T) {
+func TestAuthorizeErrorsThatShowErrorPage(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	for name, query := range map[string]string{
@@ -355,7 +355,7 @@ func TestFaultsAreShown(t *testing.T) {
 	}
 }
 
-func TestFaultsAreTold(t *testing.T) {
+func TestAuthorizeErrorsThatRedirectToClient(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	for name, tt := range map[string]struct {
@@ -389,7 +389,7 @@ func TestFormPost(t *testing.T) {
 	}
 }
 
-func TestByPost(t *testing.T) {
+func TestAuthorizeByPOST(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	out := s.ask(asked{path: "/alpha/authorize", form: params(), cookie: token})
@@ -408,7 +408,7 @@ func TestByPost(t *testing.T) {
 
 // A user can cancel without logging in, and returns to the application with access_denied. Consent cannot be given
 // without a login.
-func TestDeclined(t *testing.T) {
+func TestCancelReturnsAccessDenied(t *testing.T) {
 	s := newStand(t)
 	path := s.back(s.authorize(""))
 	if to, told := s.follow(path+"&decision=deny", ""); to != home || told.Get("error") != "access_denied" || told.Get("state") != "s 1" {

@@ -150,7 +150,7 @@ func TestAssertion(t *testing.T) {
 }
 
 // A client's JWKS is fetched only when needed, and is cached.
-func TestPublishedKeys(t *testing.T) {
+func TestClientJWKSIsFetchedAndCached(t *testing.T) {
 	sign, first := signing(t, "1")
 	later, second := signing(t, "2")
 	other, _ := signing(t, "3")
@@ -192,7 +192,7 @@ func TestPublishedKeys(t *testing.T) {
 	}
 }
 
-func TestKeysIn(t *testing.T) {
+func TestParseClientPublicKeys(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)

@@ -77,7 +77,7 @@ func TestConsent(t *testing.T) {
 
 // Consent is not remembered for a native application, because any other application on the device could use the
 // same redirect URI.
-func TestConsentForPrograms(t *testing.T) {
+func TestConsentIsNotRememberedForNativeApps(t *testing.T) {
 	s := newStand(t)
 	s.Realms["/alpha"].Provider.AllowSkipConsent = false
 	token, _ := s.login("ann")

@@ -39,7 +39,7 @@ func TestIssuer(t *testing.T) {
 	}
 }
 
-func TestNothingThere(t *testing.T) {
+func TestUnknownPathsAndRealms(t *testing.T) {
 	s := newStand(t)
 	for path, status := range map[string]int{
 		"/.well-known/openid-configuration":              404, // a realm without a provider
@@ -74,7 +74,7 @@ func TestDiscoveryWithoutProviderNamesNextStep(t *testing.T) {
 	}
 }
 
-func TestKeys(t *testing.T) {
+func TestJWKSEndpoint(t *testing.T) {
 	s := newStand(t)
 	out := s.ask(asked{path: "/alpha/connect/jwk_uri"})
 	var set jose.JSONWebKeySet
@@ -83,7 +83,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-func TestOrigins(t *testing.T) {
+func TestCORSOrigins(t *testing.T) {
 	s := newStand(t)
 	for _, tt := range []struct {
 		path, origin string

@@ -296,7 +296,7 @@ func TestRegistrationsExpire(t *testing.T) {
 	}
 }
 
-func TestMetadataDocumentFaults(t *testing.T) {
+func TestMetadataDocumentErrors(t *testing.T) {
 	s, policy := newDynamicStand(t)
 	valid := s.documentHost.body
 	expect := func(want string) {

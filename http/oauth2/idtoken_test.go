@@ -85,7 +85,7 @@ func TestIDTokenWithoutProfile(t *testing.T) {
 }
 
 // Claims without a value are omitted, because a client would compare an empty value with the one it expects.
-func TestIDTokenLeavesOut(t *testing.T) {
+func TestIDTokenOmitsEmptyClaims(t *testing.T) {
 	raw, err := idToken{Grant: grant.Grant{Realm: "/", Client: "app", Username: "ann"}, Issuer: "https://sso.example.com"}.marshalClaims(realm.Provider{})
 	var all map[string]any
 	if err != nil || json.Unmarshal(raw, &all) != nil {
@@ -97,7 +97,7 @@ func TestIDTokenLeavesOut(t *testing.T) {
 	}
 }
 
-func TestReadHint(t *testing.T) {
+func TestParseIDTokenHint(t *testing.T) {
 	sign, keys := signing(t, "1")
 	forge, _ := signing(t, "1")
 	unknown, _ := signing(t, "2")

@@ -61,7 +61,7 @@ func TestEndSession(t *testing.T) {
 }
 
 // An id_token_hint works even if its sub is a pseudonym that is not the name of any user.
-func TestHintOfPseudonym(t *testing.T) {
+func TestIDTokenHintWithPseudonymousSubject(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token))
@@ -83,7 +83,7 @@ func TestHintOfPseudonym(t *testing.T) {
 }
 
 // Logout also ends a client-side session, which is not in the token store.
-func TestEndOfHeldSession(t *testing.T) {
+func TestLogoutEndsClientSideSession(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = true })
 	got, _ := s.redeem(s.code(token))
@@ -92,7 +92,7 @@ func TestEndOfHeldSession(t *testing.T) {
 	}
 }
 
-func TestAfterLogout(t *testing.T) {
+func TestPostLogoutRedirect(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token))
@@ -108,7 +108,7 @@ func TestAfterLogout(t *testing.T) {
 }
 
 // At the logout endpoint, browsers get pages where other clients get only a status code.
-func TestPeopleLogOut(t *testing.T) {
+func TestLogoutShowsPagesToBrowsers(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token))
@@ -179,7 +179,7 @@ func TestWhoMayIntrospect(t *testing.T) {
 	}
 }
 
-func TestInfo(t *testing.T) {
+func TestTokenInfoEndpoints(t *testing.T) {
 	s := newStand(t)
 	session, _ := s.login("ann")
 	got, _ := s.redeem(s.code(session))

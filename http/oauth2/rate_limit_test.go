@@ -11,7 +11,7 @@ import (
 
 // Guesses at a short client secret are rate limited. A client that has already authenticated is not delayed by
 // them. Long secrets are not rate limited.
-func TestGuesses(t *testing.T) {
+func TestClientSecretGuessesAreRateLimited(t *testing.T) {
 	s := newStand(t)
 	const short = "letmein"
 	hash, err := realm.HashClientSecret(short, [16]byte{1})

@@ -45,7 +45,7 @@ func (s *stand) refresh(token string, more ...string) (tokens, int) {
 	return got, out.Code
 }
 
-func TestCodeBecomesTokens(t *testing.T) {
+func TestCodeExchange(t *testing.T) {
 	s := newStand(t)
 	token, x := s.login("ann")
 	s.clock.Advance(time.Minute)
@@ -72,7 +72,7 @@ func TestCodeBecomesTokens(t *testing.T) {
 
 // A login with prompt=none writes at most two Raft log entries, and a second login in the same session at most
 // one.
-func TestWrites(t *testing.T) {
+func TestRaftWritesPerLogin(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	for _, most := range []uint64{2, 1} {
@@ -216,7 +216,7 @@ func TestRefresh(t *testing.T) {
 	}
 }
 
-func TestRefreshAnswerLost(t *testing.T) {
+func TestRefreshRetryAfterLostResponse(t *testing.T) {
 	s := newStand(t)
 	s.Realms["/alpha"].Provider.RefreshGracePeriod = 10 * time.Second
 	token, _ := s.login("ann")
@@ -238,7 +238,7 @@ func TestRefreshAnswerLost(t *testing.T) {
 	}
 }
 
-func TestClients(t *testing.T) {
+func TestClientAuthentication(t *testing.T) {
 	s := newStand(t)
 	odd := *s.clients["app"]
 	hash, err := realm.HashClientSecret("a+b, and some more of it", [16]byte{})
@@ -305,7 +305,7 @@ func TestOtherRealm(t *testing.T) {
 	}
 }
 
-func TestWhatAClientMayNot(t *testing.T) {
+func TestClientGrantTypeAndScopeRestrictions(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token, "scope", "email"))
@@ -328,7 +328,7 @@ func TestWhatAClientMayNot(t *testing.T) {
 }
 
 // Refresh tokens of public clients are always rotated, even if the provider disables rotation.
-func TestPublicRefresh(t *testing.T) {
+func TestPublicClientRefreshTokensAlwaysRotate(t *testing.T) {
 	s := newStand(t)
 	s.Realms["/alpha"].Provider.RotateRefreshTokens = false
 	token, _ := s.login("ann")
@@ -358,7 +358,7 @@ func TestUserDisabled(t *testing.T) {
 }
 
 // Without the openid scope, a client may omit redirect_uri from the authorization request.
-func TestNoAddress(t *testing.T) {
+func TestOmittedRedirectURI(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	for _, address := range []string{"", home} {
@@ -370,7 +370,7 @@ func TestNoAddress(t *testing.T) {
 }
 
 // Existing tokens do not give a client what its current configuration no longer allows.
-func TestLessForAClient(t *testing.T) {
+func TestTokensFollowNarrowedClientConfig(t *testing.T) {
 	s := newStand(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token, "scope", "openid email"))

@@ -19,7 +19,7 @@ import (
 	"sojourn/actors/script"
 )
 
-func TestInternal(t *testing.T) {
+func TestInternalIPAddresses(t *testing.T) {
 	for text, want := range map[string]bool{
 		"127.0.0.1": true, "::1": true, "169.254.169.254": true, "fe80::1": true, "0.0.0.0": true, "::": true, "224.0.0.1": true, "ff02::1": true, "fd00:ec2::254": true,
 		"fd00:ec2::23": true, "fd20:ce::254": true, "fd00:c1::a9fe:a9fe": true, "fd00:42::42": true, "fd00:a9fe:a9fe::1": true, "100.100.100.200": true,
@@ -33,7 +33,7 @@ func TestInternal(t *testing.T) {
 }
 
 // All addresses of this machine's interfaces are blocked, not only loopback addresses.
-func TestOwnAddresses(t *testing.T) {
+func TestLocalInterfaceAddressesAreBlocked(t *testing.T) {
 	all, err := net.InterfaceAddrs()
 	if err != nil {
 		t.Fatal(err)
@@ -122,7 +122,7 @@ func TestCall(t *testing.T) {
 }
 
 // A client certificate is sent only with the call that specifies it, not with other calls to the same server.
-func TestOwnCertificate(t *testing.T) {
+func TestClientCertificateAppliesToOneCall(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, len(r.TLS.PeerCertificates))
 	}))

@@ -119,7 +119,7 @@ func TestContentType(t *testing.T) {
 
 // No session property can inject anything into a webhook request. The host, the number of query parameters and the
 // number of JSON members stay the same, and a header value stays on one line.
-func TestValuesStayValues(t *testing.T) {
+func TestSessionPropertiesCannotInject(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := rapid.String().Draw(rt, "value")
 		x := aSession(map[string]string{"p": value})
@@ -144,7 +144,7 @@ func TestValuesStayValues(t *testing.T) {
 }
 
 // In an XML body, any session property remains plain text: in an element, an attribute and a CDATA section.
-func TestValuesStayTextInXML(t *testing.T) {
+func TestSessionPropertiesAreEscapedInXML(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := rapid.OneOf(rapid.String(), rapid.StringOf(rapid.SampledFrom([]rune("]]>]]><![CDATA[&;'\"ü\x01")))).Draw(rt, "value")
 		c, err := renderWebhook(realm.Webhook{
@@ -172,7 +172,7 @@ func TestValuesStayTextInXML(t *testing.T) {
 
 // expand agrees with a simple reference implementation that replaces one variable after another. The values
 // contain no variables.
-func TestExpandIsReplacement(t *testing.T) {
+func TestExpandMatchesReference(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		values := rapid.MapOf(rapid.StringMatching(`[a-c.]{1,3}`), rapid.StringMatching(`[x-z]*`)).Draw(rt, "values")
 		template := rapid.StringMatching(`([a-c.$]|\$\{[a-c.]{1,3}\}){0,20}`).Draw(rt, "template")

@@ -122,7 +122,7 @@ func settled(t *testing.T, s *Webhooks, n int64) WebhookMetrics {
 }
 
 // When a session ends, each of its webhooks is called once with the reason, over a real connection.
-func TestEachReasonIsToldOnce(t *testing.T) {
+func TestSessionEndCallsEachWebhookOnce(t *testing.T) {
 	r := newReceiver(t)
 	s := newSender(t, WebhooksConfig{Hosts: []string{r.host()}, Documents: stored{
 		"one": `{"url":"` + r.URL + `/one?id=${AMCtxId}","body":"{\"type\":\"${WebhookEventType}\"}","headers":{"X-Key":"k"}}`,
@@ -146,7 +146,7 @@ func TestEachReasonIsToldOnce(t *testing.T) {
 }
 
 // Temporary failures are retried, rejections are not, and redirects are never followed.
-func TestAttempts(t *testing.T) {
+func TestWebhookRetries(t *testing.T) {
 	for name, tt := range map[string]struct {
 		answer func(n int, w http.ResponseWriter)
 		calls  int
@@ -192,7 +192,7 @@ func cutOff(n int) {
 
 // A host that is not on the allowlist is never called without TLS or at an internal address, whichever name
 // resolves to it.
-func TestHosts(t *testing.T) {
+func TestWebhookHostRestrictions(t *testing.T) {
 	r := newReceiver(t)
 	_, port, err := net.SplitHostPort(r.host())
 	if err != nil {
@@ -228,7 +228,7 @@ func TestHosts(t *testing.T) {
 }
 
 // A receiver that hangs delays only the calls of its own webhook.
-func TestOneThatHangs(t *testing.T) {
+func TestHangingReceiverDelaysNoOtherWebhook(t *testing.T) {
 	r, release := newReceiver(t), make(chan struct{})
 	var hanging atomic.Int64
 	s := newSender(t, WebhooksConfig{
@@ -267,7 +267,7 @@ func TestOneThatHangs(t *testing.T) {
 
 // A receiver that hangs does not delay the ending of sessions. Calls that do not fit into the queue are dropped
 // and counted.
-func TestBounded(t *testing.T) {
+func TestWebhookQueueIsBounded(t *testing.T) {
 	release := make(chan struct{})
 	s := newSender(t, WebhooksConfig{
 		Hosts: []string{"h"}, Documents: stored{"one": `{"url":"http://h/"}`},
@@ -300,7 +300,7 @@ func TestBounded(t *testing.T) {
 }
 
 // A call fails without retries if its webhook is missing or invalid.
-func TestDefinitions(t *testing.T) {
+func TestMissingOrInvalidWebhookIsNotRetried(t *testing.T) {
 	s := newSender(t, WebhooksConfig{Documents: stored{"none": `{"url":"ftp://h/"}`}})
 	s.Ended(with("none"), session.Logout)
 	s.Ended(with("absent"), session.Logout)

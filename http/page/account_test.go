@@ -77,7 +77,7 @@ func TestAccountWithoutPassword(t *testing.T) {
 }
 
 // The account page lists the applications that have access and their scopes, and the user can revoke access.
-func TestAllowed(t *testing.T) {
+func TestAccountPageListsAuthorizedApplications(t *testing.T) {
 	g, token := owner(t)
 	g.rig.Realms["/alpha"].Provider = &realm.Provider{Scopes: map[string]map[string]string{"openid": {"": ""}}}
 	g.rig.Grants.Clients = map[string]*realm.Client{"plans/1": {ID: "plans/1", Name: map[string]string{"": "Plans <1>"}}}
@@ -153,7 +153,7 @@ func TestAccountForms(t *testing.T) {
 }
 
 // A user whose login is old must sign in again before a sensitive change, and then returns to the same page.
-func TestAccountAsksAgain(t *testing.T) {
+func TestSensitiveChangeRequiresRecentLogin(t *testing.T) {
 	g, _ := owner(t)
 	token, _ := g.rig.Login("/alpha", "bjensen", func(s *session.Session) { s.Created = s.Created.Add(-time.Hour) }, apitest.WithSecondFactor)
 	const path = account + "/device?id=w1&kind=webauthn"

@@ -13,7 +13,7 @@ import (
 )
 
 // A link from another site never signs the user out, whether the browser sends Sec-Fetch-Site or only Referer.
-func TestForeignLinks(t *testing.T) {
+func TestCrossSiteLinksDoNotSignOut(t *testing.T) {
 	for _, tc := range []struct {
 		name  string
 		from  func(*http.Request)
@@ -57,7 +57,7 @@ func plainly(referer string) func(*http.Request) {
 }
 
 // If a proxy changes the Host header, forms are rejected. The log then shows both the origin and the host.
-func TestRefusedForm(t *testing.T) {
+func TestOriginMismatchIsRejectedAndLogged(t *testing.T) {
 	var log bytes.Buffer
 	g := newGallery(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 	sent := parse(t, g.get(login).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"bjensen"}})

@@ -7,7 +7,7 @@ import (
 
 // Links in PingAM's format, with the route in the URL fragment, are rewritten so that they work without
 // JavaScript.
-func TestLinks(t *testing.T) {
+func TestFragmentLinksAreRewritten(t *testing.T) {
 	g := newGallery(t)
 	shown := parse(t, g.get(login+"?authIndexType=service&authIndexValue=Links&goto=%2Fa").Body.String())
 	var got []string

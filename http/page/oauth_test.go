@@ -132,7 +132,7 @@ func TestConsent(t *testing.T) {
 
 // An invalid authorization request shows an error for the application's developers, and does not send the user to
 // the application.
-func TestFault(t *testing.T) {
+func TestAuthorizationErrorPage(t *testing.T) {
 	g := newGallery(t)
 	answer := g.get(asks("wrong"))
 	page := parse(t, answer.Body.String())
@@ -143,7 +143,7 @@ func TestFault(t *testing.T) {
 
 // The error page for a busy or failing server lets the user repeat the authorization request with all its
 // parameters.
-func TestApplicationWaits(t *testing.T) {
+func TestOutagePageRetriesAuthorizationRequest(t *testing.T) {
 	g := newGallery(t)
 	for state, status := range map[string]int{"busy": http.StatusServiceUnavailable, "broken": http.StatusInternalServerError} {
 		answer := g.get(asks(state))
@@ -157,7 +157,7 @@ func TestApplicationWaits(t *testing.T) {
 }
 
 // The form_post page submits itself to the application, and has no other form.
-func TestPost(t *testing.T) {
+func TestFormPostPage(t *testing.T) {
 	g := newGallery(t)
 	page := parse(t, g.get(asks("post")).Body.String())
 	to, _ := attr(page.all("form")[0], "action")

@@ -19,7 +19,7 @@ const login = "/am/XUI/"
 // entered.
 func TestCallbacks(t *testing.T) {
 	const token = `"unsupported"`
-	seen := map[string]bool{"Impossible": true, "Suspended": true, "Away": true} // covered by TestNothingToAnswer
+	seen := map[string]bool{"Impossible": true, "Suspended": true, "Away": true} // covered by TestUnsupportedAndWaitingSteps
 	for tree, tc := range map[string]struct {
 		fill   url.Values
 		button string
@@ -124,7 +124,7 @@ func TestAuthenticatorApps(t *testing.T) {
 }
 
 // A step that this page cannot answer shows an error. A step that waits for an email or a redirect has no form.
-func TestNothingToAnswer(t *testing.T) {
+func TestUnsupportedAndWaitingSteps(t *testing.T) {
 	g := newGallery(t)
 	for tree, want := range map[string]struct {
 		status int
@@ -189,7 +189,7 @@ func TestFailures(t *testing.T) {
 // A repeated step shows the reason, unless the journey shows its own message. The user is never told to check
 // input that the step does not ask for. A password-only page shows the username from the earlier page, for the
 // user and for password managers.
-func TestNextPage(t *testing.T) {
+func TestRepeatedAndFollowingStepPages(t *testing.T) {
 	for who, want := range map[string]struct {
 		alert string
 		named bool
@@ -251,7 +251,7 @@ func TestOutages(t *testing.T) {
 
 // While the server is busy, one button resends the same answers, including passwords. The page contains them only
 // in encrypted form.
-func TestBusyKeepsAnswers(t *testing.T) {
+func TestOverloadPageResendsAnswers(t *testing.T) {
 	g := newGallery(t)
 	page := parse(t, g.get(login).Body.String())
 	g.busy = 2
@@ -273,7 +273,7 @@ func TestBusyKeepsAnswers(t *testing.T) {
 }
 
 // The request ID on an error page leads to the reason in the log.
-func TestNumberInLog(t *testing.T) {
+func TestErrorPageRequestIDIsLogged(t *testing.T) {
 	for path, why := range map[string]string{"?realm=/none": "Invalid realm, /none", "?authIndexType=x": "Unknown Authentication Index Type"} {
 		var log bytes.Buffer
 		g := newGallery(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })
@@ -286,7 +286,7 @@ func TestNumberInLog(t *testing.T) {
 
 // A user who goes back to correct an answer sees no timeout message, unless the journey now asks for something
 // else.
-func TestBack(t *testing.T) {
+func TestBackButtonShowsNoTimeout(t *testing.T) {
 	g := newGallery(t)
 	page := parse(t, g.get(login).Body.String())
 	wrong := page.submit(t, 0, "", url.Values{"IDToken1": {"wrong"}})
@@ -309,7 +309,7 @@ func TestBack(t *testing.T) {
 }
 
 // If the repeated password differs and the browser did not catch it, the server asks again.
-func TestRepeated(t *testing.T) {
+func TestPasswordConfirmationMismatch(t *testing.T) {
 	g := newGallery(t)
 	page := parse(t, g.get(login+"?service=Repeat").Body.String())
 	answer := g.do(http.MethodPost, login+"?service=Repeat", page.submit(t, 0, "", url.Values{"IDToken1": {"a"}, "IDToken1again": {"b"}}).Encode())
@@ -322,7 +322,7 @@ func TestRepeated(t *testing.T) {
 	}
 }
 
-func TestAddresses(t *testing.T) {
+func TestEntryURLRedirects(t *testing.T) {
 	g := newGallery(t)
 	token, _ := g.rig.Login("/", "bjensen")
 	for path, want := range map[string]string{
@@ -356,7 +356,7 @@ func TestAddresses(t *testing.T) {
 }
 
 // Cross-site posts and malformed forms are rejected.
-func TestForeignPosts(t *testing.T) {
+func TestCrossSiteAndMalformedPostsAreRejected(t *testing.T) {
 	g := newGallery(t)
 	sent := parse(t, g.get(login).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"eve"}, "IDToken2": {"x"}})
 	answer := g.do(http.MethodPost, login, sent.Encode(), with("Sec-Fetch-Site", "cross-site"), with("Origin", "https://evil.test"))
@@ -374,7 +374,7 @@ func TestForeignPosts(t *testing.T) {
 }
 
 // Only a press of the button uses an emailed link, and only the browser that pressed it can come back.
-func TestMailedLink(t *testing.T) {
+func TestEmailedLinkRequiresButtonPress(t *testing.T) {
 	g := newGallery(t)
 	const link = login + "?suspendedId=mailed&realm=%2F"
 	if page := parse(t, g.get(link).Body.String()); !strings.Contains(page.text, "Continue signing in?") || strings.Contains(page.text, "data-press") || len(g.gone) != 0 {

@@ -13,7 +13,7 @@ import (
 
 // A user who was sent to an identity provider returns to the same login, by a redirect or by the provider's form
 // post. A return with another state is rejected.
-func TestComeBack(t *testing.T) {
+func TestReturnFromIdentityProvider(t *testing.T) {
 	for _, post := range []bool{false, true} {
 		g := newGallery(t, func(c *apitest.Config) { c.API.ProcessSettings.Cookies.Secure = post })
 		for _, settings := range g.rig.Realms {
@@ -46,7 +46,7 @@ func TestComeBack(t *testing.T) {
 
 // A user who returns during an outage can retry without losing the login. The error page is in the language of the
 // page that the user left.
-func TestComeBackToAnOutage(t *testing.T) {
+func TestReturnFromIdentityProviderDuringOutage(t *testing.T) {
 	g := newGallery(t)
 	cookie := reentry(g.get(login + "?service=Away&realm=%2Falpha&locale=de"))
 	g.busy = 1
@@ -78,7 +78,7 @@ func TestLinksToProviders(t *testing.T) {
 
 // On return, state comes from the identity provider, even if the login page's URL had one. The realm comes from
 // the login page, because another realm would reject the step.
-func TestWhoseParametersCount(t *testing.T) {
+func TestParameterPrecedenceOnProviderReturn(t *testing.T) {
 	g := newGallery(t)
 	cookie := reentry(g.get(login + "?service=Away&state=of-an-application"))
 	answer := g.get("/am/XUI/return?code=7&state=xyz&realm=%2Falpha&authIndexValue=Login", with("Cookie", cookie))
@@ -89,7 +89,7 @@ func TestWhoseParametersCount(t *testing.T) {
 
 // In a realm without identity providers, the provider parameter has no special meaning, so a wrong password shows
 // the form again.
-func TestParameterProviderOfOthers(t *testing.T) {
+func TestProviderParameterIsIgnoredWithoutProviders(t *testing.T) {
 	g := newGallery(t)
 	const at = login + "?provider=billing"
 	fields := parse(t, g.get(at).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"wrong"}, "IDToken2": {"wrong"}})

@@ -9,7 +9,7 @@ import (
 )
 
 // Some request slots are reserved: requests that start new work cannot use them.
-func TestReservedPlaces(t *testing.T) {
+func TestReservedRequestSlots(t *testing.T) {
 	entered, release := make(chan struct{}), make(chan struct{})
 	r := start(t, func(c *server.Config) {
 		c.Limits.InFlight, c.Limits.Reserved = 3, 1

@@ -67,7 +67,7 @@ func TestClientIP(t *testing.T) {
 
 // Behind a proxy that is not trusted, all clients appear to have the same IP address, so the server logs one
 // warning.
-func TestNotBelieved(t *testing.T) {
+func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 	var log bytes.Buffer
 	from, err := ClientIP([]string{"10.0.0.0/8"}, slog.New(slog.NewTextHandler(&log, nil)))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 // When the server is at its request limit, a browser that requests an event stream gets a 200 with a retry delay.
 // EventSource would not reconnect after an error status.
-func TestBrowsersComeAgain(t *testing.T) {
+func TestEventSourceGetsRetryAtRequestLimit(t *testing.T) {
 	entered, release := make(chan struct{}), make(chan struct{})
 	r := start(t, func(c *server.Config) {
 		c.Limits.InFlight, c.Limits.Reserved = 2, 1

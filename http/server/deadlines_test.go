@@ -147,7 +147,7 @@ func TestEveryStateHasADeadline(t *testing.T) {
 }
 
 // A streaming request may take any total time, because each read and write has its own deadline.
-func TestStreamingGoesOn(t *testing.T) {
+func TestStreamingRequestHasNoTotalDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &pipes{conns: make(chan net.Conn), over: make(chan struct{})}
 		s, err := server.Listen(server.Config{

@@ -8,7 +8,7 @@ import (
 
 // At the limit, the connection that has been idle longest is closed, regardless of when it was opened. An active
 // connection is never closed.
-func TestIdlestGoes(t *testing.T) {
+func TestLongestIdleConnectionIsClosed(t *testing.T) {
 	all := newConnTracker(3, true)
 	open := func() *trackedConn {
 		t.Helper()

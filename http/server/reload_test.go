@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestCertificateFollowsItsFiles(t *testing.T) {
+func TestCertificateReload(t *testing.T) {
 	dir := t.TempDir()
 	one, two := SelfSigned(t, "one"), SelfSigned(t, "two")
 	files := TLS{CertFile: dir + "/cert.pem", KeyFile: dir + "/key.pem"}

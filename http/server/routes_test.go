@@ -11,7 +11,7 @@ import (
 
 // Request metrics use the route name of the mount, or else the name that the handler sets. A name that a client
 // made up is counted as "other".
-func TestRoutes(t *testing.T) {
+func TestRouteNamesInMetrics(t *testing.T) {
 	r := start(t, func(c *server.Config) {
 		c.Routes = []string{"sessions", "users"}
 		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -130,7 +130,7 @@ func post(body string) string {
 	return fmt.Sprintf("POST /am/json/x HTTP/1.1\r\nHost: a\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
 }
 
-func TestWhatMatchesNothing(t *testing.T) {
+func TestUnmatchedPaths(t *testing.T) {
 	r := start(t, func(c *server.Config) {
 		c.Mounts = append(c.Mounts, server.Mount{Path: "/isAlive.jsp", Handler: http.HandlerFunc(echo)}, server.Mount{Path: "/relayed", Handler: http.HandlerFunc(echo), OmitHSTS: true})
 		c.HSTS = time.Minute
@@ -185,7 +185,7 @@ func TestKeepAliveAndPipelining(t *testing.T) {
 	}
 }
 
-func TestSlowHeaderIsCut(t *testing.T) {
+func TestSlowHeaderTimesOut(t *testing.T) {
 	r := start(t, func(c *server.Config) { c.Limits.HeaderTime = 150 * time.Millisecond })
 	c := r.dial()
 	send(t, c, "GET /am/json/x HTTP/1.1\r\nHost: a\r\nX-Slow: ")
@@ -196,7 +196,7 @@ func TestSlowHeaderIsCut(t *testing.T) {
 	}
 }
 
-func TestSlowBodyIsCut(t *testing.T) {
+func TestSlowBodyTimesOut(t *testing.T) {
 	r := start(t, func(c *server.Config) { c.Limits.BodyTime = 150 * time.Millisecond })
 	c := r.dial()
 	send(t, c, "POST /am/json/x HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{")
@@ -209,7 +209,7 @@ func TestSlowBodyIsCut(t *testing.T) {
 
 // The body deadline ends once the body has been read. It must not cancel a slow handler as if the client had
 // disconnected.
-func TestBodyTimeEndsWithTheBody(t *testing.T) {
+func TestBodyDeadlineDoesNotCancelHandler(t *testing.T) {
 	released := make(chan struct{})
 	r := start(t, func(c *server.Config) {
 		c.Limits.BodyTime = 50 * time.Millisecond
@@ -231,7 +231,7 @@ func TestBodyTimeEndsWithTheBody(t *testing.T) {
 	}
 }
 
-func TestSizes(t *testing.T) {
+func TestHeaderAndBodySizeLimits(t *testing.T) {
 	r := start(t, func(c *server.Config) { c.Limits.Header, c.Limits.Body = 4<<10, 1000 })
 	large := strings.Repeat("x", 1001)
 	for _, tt := range []struct {
@@ -399,7 +399,7 @@ func TestAccessLog(t *testing.T) {
 	}
 }
 
-func TestRequestTime(t *testing.T) {
+func TestRequestTimeout(t *testing.T) {
 	r := start(t, func(c *server.Config) {
 		c.Limits.RequestTime = 20 * time.Millisecond
 		c.Mounts[0].Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -414,7 +414,7 @@ func TestRequestTime(t *testing.T) {
 	}
 }
 
-func TestConfigFaults(t *testing.T) {
+func TestInvalidConfig(t *testing.T) {
 	_, err := server.Listen(server.Config{
 		ContextPath: "am/",
 		Mounts:      []server.Mount{{Path: "x"}, {Path: "/y", Handler: http.NotFoundHandler()}, {Path: "/y", Handler: http.NotFoundHandler()}},

@@ -50,7 +50,7 @@ func TestStopWaitsForRequests(t *testing.T) {
 	}
 }
 
-func TestStopCutsWhatDoesNotEnd(t *testing.T) {
+func TestStopAbortsUnfinishedRequests(t *testing.T) {
 	entered := make(chan struct{})
 	cause := make(chan error, 1)
 	r := start(t, func(c *server.Config) {

@@ -53,7 +53,7 @@ func (r *running) stream() (io.Closer, *bufio.Reader) {
 }
 
 // A stream is exempt from request timeouts and the in-flight limit, and ends at once when the server stops.
-func TestStreamLasts(t *testing.T) {
+func TestStreamIsExemptFromRequestLimits(t *testing.T) {
 	ended := make(chan error, 1)
 	r := start(t, func(c *server.Config) {
 		c.Limits.InFlight, c.Limits.Reserved = 1, 0
@@ -118,7 +118,7 @@ func TestStreamsAreLimited(t *testing.T) {
 }
 
 // The last quarter of the stream slots is reserved for preferred streams.
-func TestStreamsForThePreferred(t *testing.T) {
+func TestReservedStreamSlots(t *testing.T) {
 	ended := make(chan error, 4)
 	r := start(t, func(c *server.Config) {
 		c.Limits.Streams = 4

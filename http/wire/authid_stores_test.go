@@ -14,7 +14,7 @@ import (
 
 // The authId of each store has a fixed encoding. The In-Memory format is the one that every release has written,
 // and running clients and older members depend on it.
-func TestAuthIDsOfTheStores(t *testing.T) {
+func TestAuthIDEncodingPerStoreType(t *testing.T) {
 	sealed := wire.Sealed("eyJ0eXAiOiJKV1QifQ.Y29udGVudA.c2ln-_")
 	listed := [16]byte{0x0f, 0x1e, 0x2d, 0x3c, 0x4b, 0x5a, 0x69, 0x78, 0x87, 0x96, 0xa5, 0xb4, 0xc3, 0xd2, 0xe1, 0xf0}
 	const (
@@ -124,7 +124,7 @@ func TestSessionIDClaims(t *testing.T) {
 }
 
 // Only an authId with client-side state may be longer than MaxAuthID.
-func TestSealedAuthIDsMayBeLonger(t *testing.T) {
+func TestClientSideAuthIDsMayBeLonger(t *testing.T) {
 	a := example()
 	a.Trace, a.Store, a.Sealed = nil, realm.JWT, wire.Sealed(strings.Repeat("x", wire.MaxSealedAuthID/2))
 	signed, err := keys.Sign(a)

@@ -45,7 +45,7 @@ func example() wire.AuthID {
 
 // An authId has PingAM's format: the same header, the same order of claims, and a session ID that PingAM can
 // parse.
-func TestAuthIDIsReadableAsAMs(t *testing.T) {
+func TestAuthIDHasPingAMFormat(t *testing.T) {
 	signed, err := keys.Sign(example())
 	if err != nil {
 		t.Fatal(err)

@@ -156,7 +156,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-func TestRoundTripOfEnds(t *testing.T) {
+func TestSuccessAndFailureRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		detail := rapid.SliceOfNDistinct(rapid.Custom(func(t *rapid.T) callback.Entry {
 			return callback.Entry{Name: "d" + text().Draw(t, "name"), Value: values(2).Draw(t, "value")}

@@ -39,7 +39,7 @@ func FuzzNamedToken(f *testing.F) {
 }
 
 // encoding/json reads back the session responses that the Append functions write.
-func TestSessionShapes(t *testing.T) {
+func TestSessionResponsesRoundTrip(t *testing.T) {
 	info := SessionInfo{Username: "a\"b", Properties: Properties{{"x", "1"}, {"a", ""}}}
 	var back SessionInfo
 	if err := json.Unmarshal(AppendSessionInfo(nil, info), &back); err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // A login step is encoded exactly as PingAM encodes it.
-func TestStepIsAMsByteForByte(t *testing.T) {
+func TestStepMatchesPingAMByteForByte(t *testing.T) {
 	name, password := callback.NewName("User Name", ""), callback.NewPassword("Password")
 	name.Numbered, password.Numbered, password.ID = true, true, 1
 	got := string(wire.AppendStep(nil, wire.Step{
@@ -132,7 +132,7 @@ func TestInputsAreNumberedByPosition(t *testing.T) {
 	}
 }
 
-func TestSuccessIsAMsByteForByte(t *testing.T) {
+func TestSuccessMatchesPingAMByteForByte(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		in   wire.Success
@@ -177,7 +177,7 @@ func TestSuccessIsAMsByteForByte(t *testing.T) {
 	}
 }
 
-func TestFailureIsAMsByteForByte(t *testing.T) {
+func TestFailureMatchesPingAMByteForByte(t *testing.T) {
 	plain := wire.Failure{Code: 401, Reason: "Unauthorized", Message: "Login failure"}
 	gone := wire.Failure{
 		Code: 401, Reason: "Unauthorized", Message: "Session has timed out",

@@ -198,7 +198,7 @@ func TestDuration(t *testing.T) {
 }
 
 // An unlimited duration still yields an expiry time, which must fit into the Unix nanoseconds that records store.
-func TestLongest(t *testing.T) {
+func TestUnlimitedDurationFitsUnixNanoseconds(t *testing.T) {
 	for _, unit := range []time.Duration{time.Second, time.Minute, time.Hour} {
 		now := time.Date(2060, 1, 1, 0, 0, 0, 0, time.UTC)
 		end := now.Add(amjson.Duration(math.MaxInt64, unit))

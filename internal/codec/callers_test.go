@@ -21,7 +21,7 @@ const self = "sojourn/internal/codec"
 
 // Serialize accepts any value, and panics on an unsupported type. This test type-checks all calls to Serialize in
 // the module, and verifies that the type of every argument is supported.
-func TestCallersPassWhatThereIsAFormFor(t *testing.T) {
+func TestSerializeCallersPassSupportedTypes(t *testing.T) {
 	type listed struct {
 		ImportPath, Dir, Export string
 		GoFiles, Imports        []string

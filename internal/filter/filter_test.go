@@ -24,7 +24,7 @@ func TestQuoted(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoFilter(t *testing.T) {
+func TestSyntaxErrors(t *testing.T) {
 	for filter, want := range map[string]string{
 		``: "at byte 0: expected an attribute name", `()`: "an attribute", `(true`: "parenthesis", `true)`: "at byte 4",
 		`true false`: `expected "and" or "or"`, `mail`: `"" is not a comparison operator`, `mail eq`: "expected a value", `mail eq x`: "a value",

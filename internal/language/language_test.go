@@ -10,7 +10,7 @@ import (
 )
 
 // Every language has all texts, with the same placeholders as in English.
-func TestComplete(t *testing.T) {
+func TestEveryLanguageHasAllTexts(t *testing.T) {
 	all, err := Load()
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func texts(t *testing.T, l *Language) map[string]string {
 	return flat
 }
 
-func TestPick(t *testing.T) {
+func TestNegotiate(t *testing.T) {
 	all, err := Load()
 	if err != nil {
 		t.Fatal(err)
@@ -89,7 +89,7 @@ func TestPick(t *testing.T) {
 }
 
 // Custom texts override only the built-in texts that they name.
-func TestWith(t *testing.T) {
+func TestCustomTextsOverrideBuiltInTexts(t *testing.T) {
 	all, err := Load()
 	if err != nil {
 		t.Fatal(err)

@@ -89,7 +89,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-func TestMailbox(t *testing.T) {
+func TestNormalizeAddressAndParseSender(t *testing.T) {
 	for text, want := range map[string]string{
 		"ann@example.com": "ann@example.com", "a.b+c@sub.example.com": "a.b+c@sub.example.com", "Ann@Example.com": "Ann@Example.com",
 		" ann@example.com": "ann@example.com", "ann@example.com \r\n": "ann@example.com", "\ufeffann@example.com\u00a0\u200b": "ann@example.com",
@@ -116,7 +116,7 @@ func TestMailbox(t *testing.T) {
 	}
 }
 
-func TestConditions(t *testing.T) {
+func TestTemplateConditionals(t *testing.T) {
 	values := map[string]any{"name": "ann", "none": "", "off": "false", "zero": 0.0, "preferences/news": "true", "all": []any{"a"}}
 	for text, want := range map[string]string{
 		"{{#if object.name}}Hi {{object.name}}{{else}}Hi{{/if}}.":                                              "Hi ann.",
@@ -147,7 +147,7 @@ func TestFrom(t *testing.T) {
 }
 
 // No value can inject markup or headers. In HTML it is escaped, and in the subject it stays on one line.
-func TestValuesStayTexts(t *testing.T) {
+func TestValuesCannotInjectMarkupOrHeaders(t *testing.T) {
 	const before, after = `<a href="`, `">x</a>`
 	template := decode(t, `{"subject":{"en":"Hi {{object.v}}"},"message":{"en":"<a href=\"{{object.v}}\">x</a>"}}`)
 	rapid.Check(t, func(t *rapid.T) {

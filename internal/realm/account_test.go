@@ -3,7 +3,7 @@ package realm
 import "testing"
 
 // Attributes that control login or administration can never be made editable by the user.
-func TestCheckOwnAttribute(t *testing.T) {
+func TestCheckEditableAttribute(t *testing.T) {
 	for _, name := range append(DefaultAccountPolicy().EditableAttributes, "mail", "description", "preferences/updates") {
 		if err := CheckEditableAttribute(name); err != nil {
 			t.Errorf("%s was rejected: %v", name, err)

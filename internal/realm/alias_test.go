@@ -43,7 +43,7 @@ func TestAliases(t *testing.T) {
 	}
 }
 
-func TestClaimed(t *testing.T) {
+func TestFindAliasConflict(t *testing.T) {
 	others := []realm.Document{realmDocument("/alpha", `["login.example.com"]`), realmDocument("/beta", `["partners"]`)}
 	for _, c := range []struct {
 		by    realm.Name

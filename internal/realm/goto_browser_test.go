@@ -211,7 +211,7 @@ func listed(patterns []string, l location) bool {
 }
 
 // Every allowed target, as browsers parse it, leads to this site or to a URL that matches a pattern.
-func TestGotoAsBrowsersRead(t *testing.T) {
+func TestAllowedGotoIsSafeAsBrowsersParseIt(t *testing.T) {
 	b := newBrowser(t)
 	allowed := 0
 	for _, a := range attacks(t) {

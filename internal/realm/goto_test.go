@@ -12,7 +12,7 @@ import (
 
 // A goto URL that returns to the OAuth authorization endpoint may be longer than other URLs, because it carries
 // the whole authorization request.
-func TestAuthorizes(t *testing.T) {
+func TestGotoToAuthorizeEndpointMayBeLonger(t *testing.T) {
 	const at = "/am/oauth2/realms/root/realms/alpha/authorize"
 	settings := realm.Settings{Deployment: realm.DefaultDeployment()}
 	for target, want := range map[string]bool{
@@ -234,7 +234,7 @@ func TestGotoLiteral(t *testing.T) {
 	})
 }
 
-func TestOnSite(t *testing.T) {
+func TestIsSameOrigin(t *testing.T) {
 	s := realm.DefaultSettings()
 	s.Deployment.PublicOrigin = "https://login.example.com"
 	for target, want := range map[string]bool{

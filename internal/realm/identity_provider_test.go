@@ -10,7 +10,7 @@ func providerOf(typ, more string) []byte {
 	return fmt.Appendf(nil, `{"_type":{"_id":%q},"clientId":"c"%s}`, typ, more)
 }
 
-func TestIdentityProviderFaults(t *testing.T) {
+func TestInvalidIdentityProviders(t *testing.T) {
 	for _, tt := range []struct{ name, typ, more, want string }{
 		{"google", TypeGoogle, `,"enabled":true,"transform":"[Empty]","unknown":1,"redirectURI":"com.example.app:/back"`, ""},
 		{"office", TypeOIDC, `,"issuer":"&{esv.issuer}"`, ""},

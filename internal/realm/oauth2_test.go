@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestRedirected(t *testing.T) {
+func TestAllowsRedirectURI(t *testing.T) {
 	c := Client{RedirectURIs: []string{"https://a.example/cb", "com.example.app:/back", "http://127.0.0.1:8000/cb?x=1", "http://[::1]/cb", "http://localhost/cb", ""}}
 	tests := []struct {
 		to              string
@@ -45,7 +45,7 @@ func TestRedirected(t *testing.T) {
 	}
 }
 
-func TestCheckRedirect(t *testing.T) {
+func TestCheckRedirectURI(t *testing.T) {
 	for text, want := range map[string]string{
 		"https://a.example/cb?x=1":       "",
 		"http://localhost:3000/":         "",

@@ -41,7 +41,7 @@ func TestUniversalID(t *testing.T) {
 
 // Usernames that are distinct in the store must have distinct universal IDs, because the ID identifies the owner
 // of a session.
-func TestUniversalIDsOfTwoUsers(t *testing.T) {
+func TestDistinctUsersHaveDistinctUniversalIDs(t *testing.T) {
 	if a, b := Root.UniversalID("İPEK", "ou=am-config"), Root.UniversalID("ipek", "ou=am-config"); IsSameUser(a, b) {
 		t.Errorf("%s and %s are treated as the same user", a, b)
 	}

@@ -2,7 +2,7 @@ package stringprep
 
 import "testing"
 
-func TestUnmarked(t *testing.T) {
+func TestStripInvisible(t *testing.T) {
 	for name, tc := range map[string]struct{ text, want string }{
 		"plain":             {"demo", "demo"},
 		"letters":           {"Ägypten 日本", "Ägypten 日本"},

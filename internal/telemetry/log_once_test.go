@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestOnce(t *testing.T) {
+func TestLogOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var o LogOnce
 		if !o.ShouldLog("a") || o.ShouldLog("a") {

@@ -87,7 +87,7 @@ func TestLongText(t *testing.T) {
 }
 
 // A line from a pipe is returned at once, without waiting for the pipe to close.
-func TestNoWaitForTheEnd(t *testing.T) {
+func TestPipeIsDecodedWithoutWaitingForEOF(t *testing.T) {
 	from, to := io.Pipe()
 	defer to.Close() //nolint:errcheck // never fails
 	go func() { _, _ = io.WriteString(to, "ab\n") }()

@@ -19,7 +19,7 @@ func encoded(t testing.TB, text string, order unicode.Endianness, marks unicode.
 	return out
 }
 
-func TestArmour(t *testing.T) {
+func TestDecodeArmored(t *testing.T) {
 	const pem = "-----BEGIN X-----\r\nAAAA\r\n-----END X-----\r\n"
 	for name, tc := range map[string]struct{ raw, want string }{
 		"plain":                      {pem, pem},
@@ -35,7 +35,7 @@ func TestArmour(t *testing.T) {
 	}
 }
 
-func TestFiles(t *testing.T) {
+func TestReadPasswordFile(t *testing.T) {
 	write := func(raw string) string {
 		name := filepath.Join(t.TempDir(), "file")
 		if err := os.WriteFile(name, []byte(raw), 0o600); err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestPlain(t *testing.T) {
+func TestYAMLToJSON(t *testing.T) {
 	tests := map[string]string{
 		"{true: no, on: yes}":                `{"on":"yes","true":"no"}`,
 		"[true, False, null, ~, '', text]":   `[true,false,null,null,"","text"]`,
@@ -44,7 +44,7 @@ func TestPlain(t *testing.T) {
 	}
 }
 
-func TestNearest(t *testing.T) {
+func TestDidYouMean(t *testing.T) {
 	known := map[string]bool{"registration": true, "passkey": true}
 	for name, want := range map[string]string{"registratoin": "; did you mean registration?", "PassKeys": "; did you mean passkey?", "x": ""} {
 		if got := DidYouMean(name, known); got != want {

@@ -8,8 +8,8 @@ import (
 	"sojourn/actors/journey"
 )
 
-// TestDecodeCarried: a client payload survives a round trip, and malformed payloads are rejected.
-func TestDecodeCarried(t *testing.T) {
+// TestClientPayloadRoundTrip: a client payload survives a round trip, and malformed payloads are rejected.
+func TestClientPayloadRoundTrip(t *testing.T) {
 	want := ClientPayload{register.ReplicaSet{"a", "b"}, []byte("state")}
 	raw := want.Encode()
 	if hex.EncodeToString(raw) != "01"+"02"+"0361"+"0362"+"7374617465" { // version, set, state

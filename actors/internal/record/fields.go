@@ -11,7 +11,7 @@ import (
 )
 
 // The functions in this file each encode or decode the fields of one type. A field that is missing
-// here does not reach the other member, which TestEveryFieldCrosses detects.
+// here does not reach the other member, which TestEveryMessageFieldRoundTrips detects.
 
 // serializeRef encodes or decodes the reference to a login step, which is the content of an authId.
 // The store, log index, client-side state and allowlist value are included only in messages of

@@ -90,9 +90,9 @@ func filled[T any](t *testing.T) (v T, paths []string) {
 	return v, paths
 }
 
-// TestEveryFieldCrosses: a message with every field set survives a round trip. If a new field of a request or
+// TestEveryMessageFieldRoundTrips: a message with every field set survives a round trip. If a new field of a request or
 // reply were not encoded, forwarded requests would behave differently from local ones.
-func TestEveryFieldCrosses(t *testing.T) {
+func TestEveryMessageFieldRoundTrips(t *testing.T) {
 	start, paths := filled[ForwardedStart](t)
 	start.Request.Username, start.Request.Password, start.Request.Answers = nil, nil, nil // never forwarded
 	start.Request.Goal = nil                                                              // resolved to a tree before forwarding
@@ -114,9 +114,9 @@ func TestEveryFieldCrosses(t *testing.T) {
 	}
 }
 
-// TestEveryFieldIsKept: every field of a login's state that is needed between requests survives a round trip, in
+// TestEveryStateFieldRoundTrips: every field of a login's state that is needed between requests survives a round trip, in
 // each format. The checksums must not change, because later releases read what this one writes.
-func TestEveryFieldIsKept(t *testing.T) {
+func TestEveryStateFieldRoundTrips(t *testing.T) {
 	want, _ := filled[journey.State](t)
 	want.Values.Transient, want.Transaction.Data = nil, nil
 	want.HasStartNonce = false // used only before the first page is sent
@@ -140,8 +140,8 @@ func TestEveryFieldIsKept(t *testing.T) {
 	}
 }
 
-// TestRecordsCross: replication messages survive a round trip, and malformed ones are rejected.
-func TestRecordsCross(t *testing.T) {
+// TestReplicationMessagesRoundTrip: replication messages survive a round trip, and malformed ones are rejected.
+func TestReplicationMessagesRoundTrip(t *testing.T) {
 	epoch := register.Epoch{Counter: 7, Member: "0123456789abcdef0123456789abcdef"}
 	for _, m := range []Message{
 		&PrepareRequest{ID: journey.ID{1}, Epoch: epoch, Expires: 1_700_000_000},
@@ -192,8 +192,8 @@ func TestRecordsCross(t *testing.T) {
 	}
 }
 
-// TestNothingIsSomething: the encoding distinguishes nil from empty, because nodes do.
-func TestNothingIsSomething(t *testing.T) {
+// TestEncodingDistinguishesNilFromEmpty: the encoding distinguishes nil from empty, because nodes do.
+func TestEncodingDistinguishesNilFromEmpty(t *testing.T) {
 	crosses(t, &ForwardedStart{})
 	crosses(t, &ForwardedStep{})
 	crosses(t, &ForwardedStep{Request: journey.ResumeRequest{
@@ -224,8 +224,8 @@ func crosses(t *testing.T, m Message) {
 	}
 }
 
-// TestValues: values keep their types in a round trip, so that a client gets the same response from every member.
-func TestValues(t *testing.T) {
+// TestValuesRoundTripWithTheirTypes: values keep their types in a round trip, so that a client gets the same response from every member.
+func TestValuesRoundTripWithTheirTypes(t *testing.T) {
 	all := []any{
 		nil, true, false, "", "text", 0.5, -1.0, 7, -7,
 		[]any{},
@@ -275,9 +275,9 @@ func TestTooDeepOrTooLarge(t *testing.T) {
 	}
 }
 
-// TestErrorsCross: each known error keeps its identity, text and data when it is sent to another member, even if
+// TestErrorsRoundTrip: each known error keeps its identity, text and data when it is sent to another member, even if
 // it is wrapped.
-func TestErrorsCross(t *testing.T) {
+func TestErrorsRoundTrip(t *testing.T) {
 	for name, err := range map[string]error{
 		"ErrGone":        journey.ErrGone,
 		"ErrNoTree":      journey.ErrNoTree,

@@ -150,7 +150,7 @@ func TestOneWriter(t *testing.T) {
 	}
 }
 
-func TestChangesOfASet(t *testing.T) {
+func TestReplicaSetChanges(t *testing.T) {
 	e := Epoch{3, "a"}
 	r := &Record{Epoch: e, Seq: 4, Replicas: ReplicaSet{"a", "b"}, Expires: 9, Body: []byte("x")}
 	amid := &Record{Epoch: e, Seq: 5, Replicas: ReplicaSet{"a", "c"}, PrevReplicas: ReplicaSet{"a", "b"}, Expires: 9, Body: []byte("x")}

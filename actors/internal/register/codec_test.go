@@ -62,7 +62,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-func TestRefused(t *testing.T) {
+func TestMalformedEncodingsAreRejected(t *testing.T) {
 	epoch := func(raw string) func() error {
 		return func() error { return read(raw, func(f *codec.Codec) { new(Epoch).Serialize(f, nil) }) }
 	}
@@ -135,7 +135,7 @@ func drawSet(t *rapid.T, most int) ReplicaSet {
 	return s
 }
 
-func TestEveryRecordComesBack(t *testing.T) {
+func TestEveryRecordRoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := &Record{
 			Epoch:    Epoch{Counter: rapid.Uint64Max(maxCounter).Draw(t, "counter")},

@@ -25,9 +25,9 @@ func seeded(seed uint64) func(n int) int {
 	return rand.New(rand.NewPCG(seed, 0)).IntN
 }
 
-// TestOneHistory: the committed records form a single history, despite network faults, exits, false suspicions,
+// TestCommittedRecordsFormOneHistory: the committed records form a single history, despite network faults, exits, false suspicions,
 // takeovers and replica set changes. Once the faults stop, the login continues if a quorum survives.
-func TestOneHistory(t *testing.T) {
+func TestCommittedRecordsFormOneHistory(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		pick := func(n int) int { return rapid.IntRange(0, n-1).Draw(rt, "pick") }
 		if err := history(pick, sound()); err != nil {
@@ -40,9 +40,9 @@ func TestOneHistory(t *testing.T) {
 // caught.
 const runs = 5_000
 
-// TestManyHistories is TestOneHistory with uniformly random choices, which reach deeper states than rapid's
+// TestOneHistoryWithUniformRandomChoices is TestCommittedRecordsFormOneHistory with uniformly random choices, which reach deeper states than rapid's
 // choices, which are biased for shrinking.
-func TestManyHistories(t *testing.T) {
+func TestOneHistoryWithUniformRandomChoices(t *testing.T) {
 	for seed := range uint64(runs) {
 		if err := history(seeded(seed), sound()); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
@@ -121,9 +121,9 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-// TestWhyAChangeIsSettled: one replica is replaced, and then another exits. The login keeps its quorum only
+// TestSecondWriteOfReplicaChangePreservesQuorum: one replica is replaced, and then another exits. The login keeps its quorum only
 // because of the second write of the replica set change.
-func TestWhyAChangeIsSettled(t *testing.T) {
+func TestSecondWriteOfReplicaChangePreservesQuorum(t *testing.T) {
 	joint := BeginChange(&Record{Epoch: InitialEpoch("a"), Seq: 1, Replicas: ReplicaSet{"a", "b", "c"}, Body: []byte("x")}, ReplicaSet{"a", "b", "d"})
 	living := ReplicaSet{"a", "b", "d"} // c has exited
 	if !IsQuorum(joint, living.Has, nil) {

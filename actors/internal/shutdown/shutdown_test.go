@@ -44,7 +44,7 @@ func TestDeadlines(t *testing.T) {
 
 // An error from the watchdog cancels the open contexts, but not those that are created later. The watchdog is not
 // called while no context is open.
-func TestGuard(t *testing.T) {
+func TestWatchdogCancelsOpenContexts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := New()
 		defer g.Close(errors.New("the end"))

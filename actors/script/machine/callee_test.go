@@ -49,7 +49,7 @@ func TestCallee(t *testing.T) {
 }
 
 // An error in a library names the library and the line.
-func TestLibraryFault(t *testing.T) {
+func TestLibraryErrorNamesLibraryAndLine(t *testing.T) {
 	p := &script.Program{Name: "s", Next: true, Libraries: map[string]string{"my lib (1)": "exports.f = function (x) {\n  return x.nope();\n}", "broken": "var a = 1;\nvar b = ;"}}
 	for text, want := range map[string]string{
 		`require("my lib (1)").f({})`:                    `script "my lib (1)", line 2: TypeError: x.nope is not a function`,

@@ -65,7 +65,7 @@ const resolving = `(function () {
 	return new fr.UserInfoClaims(values, scoped);
 }());`
 
-func TestScriptOfClaims(t *testing.T) {
+func TestClaimsScript(t *testing.T) {
 	const made = `new org.forgerock.oauth2.core.UserInfoClaims(%, new java.util.LinkedHashMap())`
 	for name, tt := range map[string]struct {
 		next       bool

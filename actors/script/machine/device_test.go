@@ -7,7 +7,7 @@ import (
 )
 
 // Device match scripts can read the state and the device profiles in the way that PingAM's template does.
-func TestDevice(t *testing.T) {
+func TestDeviceMatchScript(t *testing.T) {
 	const known, other = `{"identifier":"a","metadata":{"v":[1,"é"]}}`, `{"identifier":"b"}`
 	for _, tc := range []struct {
 		name, text, want string

@@ -104,7 +104,7 @@ func TestClasses(t *testing.T) {
 }
 
 // Next-generation scripts get JavaScript strings, and maps that print as JSON.
-func TestJavaNext(t *testing.T) {
+func TestNextGenerationScriptsGetJavaScriptValues(t *testing.T) {
 	for _, tc := range []struct{ name, text, want string }{
 		{"a text", `var v = nodeState.get("text"); var r = [typeof v, v === "a.b|c.d,,", v.split(",").length]`, `["string",true,3]`},
 		{"an object that was put", `nodeState.putShared("a", {x: 1, all: [1]}); var r = [String(nodeState.get("a")), String(nodeState.getObject("a"))]`, `["[object Object]","{ \"x\": 1.0, \"all\": [ 1.0 ] }"]`},
@@ -170,7 +170,7 @@ func TestSyntax(t *testing.T) {
 }
 
 // Errors report the column in the original script, not in the translated one.
-func TestColumn(t *testing.T) {
+func TestErrorColumnRefersToOriginalScript(t *testing.T) {
 	for _, text := range []string{
 		`if (sharedState.get("username") === "bjensen") here()`, "\u200b\u200bhere()", `switch (sharedState.get("username")) { case "bjensen": here() }`,
 		`try { null.x } catch (e) { here() }`, `const a = 1; a = 2; here()`, `here(sharedState.get("username") === "bjensen")`,

@@ -74,7 +74,7 @@ func TestUtils(t *testing.T) {
 }
 
 // A replayed script generates the same keys and ciphertexts.
-func TestKeysAgain(t *testing.T) {
+func TestReplayGeneratesSameKeys(t *testing.T) {
 	const text = `var s = utils.crypto.subtle, k = s.generateKey({name: "RSA", modulusLength: 1024}), e = s.generateKey("ECDSA"), d = [1, 2];
 		var r = [k, s.encrypt("RSA", k.publicKey, d), e, s.sign("ECDSA", e.privateKey, d), s.generateKey("AES")]`
 	one, two := value(t, true, text), value(t, true, text)
@@ -105,7 +105,7 @@ func asked(t *testing.T, next bool, text string) string {
 }
 
 // Each callback has the same outputs and inputs as in PingAM.
-func TestAsked(t *testing.T) {
+func TestCallbacksMatchAM(t *testing.T) {
 	const classes = `var j = javax.security.auth.callback, am = com.sun.identity.authentication.callbacks, spi = com.sun.identity.authentication.spi, fr = org.forgerock.openam.authentication.callbacks,
 		A = org.forgerock.openam.auth.node.api.Action, P = org.forgerock.json.JsonValue; `
 	for _, tc := range []struct{ older, newer, want string }{
@@ -218,9 +218,9 @@ func TestBindings(t *testing.T) {
 	}
 }
 
-// TestCodes checks Java's URIs, UUIDs, digests and encodings. The expected values come from Rhino 1.7.14 on Java
+// TestJavaURIsUUIDsDigestsAndEncodings checks Java's URIs, UUIDs, digests and encodings. The expected values come from Rhino 1.7.14 on Java
 // 17.
-func TestCodes(t *testing.T) {
+func TestJavaURIsUUIDsDigestsAndEncodings(t *testing.T) {
 	const begin = `function fails(f) { try { f(); return "no" } catch (e) { return String(e) } } function b(x) { return new java.lang.String(x).getBytes() } `
 	for _, tc := range []struct{ name, text, want string }{
 		{"parts of an address", `["https://u:p@a.example:8443/p%20q?x=%20y#f%20g", "mailto:x@y", "//a/b"].map(function (a) { var i = new java.net.URI(a); return [i.getScheme(), i.getUserInfo(), i.getHost(), i.getPort(), i.getPath(), i.getRawQuery(), i.getQuery(), i.getFragment()].join("|") })`, `["https|u:p|a.example|8443|/p q|x=%20y|x= y|f g","mailto|||-1||||","||a|-1|/b|||"]`},
@@ -241,7 +241,7 @@ func TestCodes(t *testing.T) {
 }
 
 // The function that a script passes to suspend runs after the rest of the script.
-func TestSuspendLast(t *testing.T) {
+func TestSuspendFunctionRunsAfterScript(t *testing.T) {
 	for _, p := range []script.Program{
 		{Name: "newer", Next: true, Text: `action.suspend("see {0}", function (at) { nodeState.putShared("at", later + at) }); var later = "x "`},
 		{Name: "older", Text: `var api = org.forgerock.openam.auth.node.api;

@@ -26,7 +26,7 @@ func profileOf(t *testing.T, s script.Definition) string {
 	return string(r.Config)
 }
 
-func TestProfiles(t *testing.T) {
+func TestProfileMappingScripts(t *testing.T) {
 	stock, _ := script.Builtin(script.DefaultAccountScriptID)
 	const imports = "import static org.forgerock.json.JsonValue.field\nimport org.forgerock.json.JsonValue\n"
 	for name, tt := range map[string]struct {

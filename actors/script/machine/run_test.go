@@ -270,7 +270,7 @@ func said(r script.Result, err error) string {
 }
 
 // A script that is replayed with the same input sends the same request.
-func TestRunsAgain(t *testing.T) {
+func TestReplaySendsSameRequest(t *testing.T) {
 	p := script.Program{Name: "S", Next: true, Text: `httpClient.send("https://x/", {method: "POST", body: {id: utils.crypto.randomUUID(), at: Date.now(), r: Math.random()}}); action.goTo("a")`}
 	var bodies []string
 	for range 2 {
@@ -286,7 +286,7 @@ func TestRunsAgain(t *testing.T) {
 }
 
 // A script's changes to the state are returned in its result.
-func TestStateAfter(t *testing.T) {
+func TestResultContainsStateChanges(t *testing.T) {
 	h := newHost()
 	p := script.Program{Name: "S", Text: `sharedState.put("a", {b: [1, "x"]}); sharedState.remove("n"); transientState.put("password", "p"); sharedState.get("objectAttributes").put("sn", "J"); logger.message("{}", "seen"); outcome = "true"`}
 	r, err := run(t, p, h)
@@ -313,7 +313,7 @@ func BenchmarkRun(b *testing.B) {
 
 // A configuration provider script returns its config variable instead of an outcome. In other scripts, config is
 // an ordinary variable.
-func TestConfigures(t *testing.T) {
+func TestConfigProviderScriptReturnsConfig(t *testing.T) {
 	for _, tc := range []struct {
 		name, text string
 		next       bool

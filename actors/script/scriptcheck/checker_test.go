@@ -70,7 +70,7 @@ func TestScript(t *testing.T) {
 }
 
 // A claims script is checked against different bindings than a journey script.
-func TestScriptOfClaims(t *testing.T) {
+func TestClaimsScriptBindings(t *testing.T) {
 	for text, want := range map[string]string{
 		`new org.forgerock.oauth2.core.UserInfoClaims(claims, null)`: "",
 		`sharedState.get("a")`:                                       "there is no binding sharedState",
@@ -86,7 +86,7 @@ func TestScriptOfClaims(t *testing.T) {
 }
 
 // A script that refers to thousands of missing classes produces a bounded number of errors.
-func TestMany(t *testing.T) {
+func TestErrorCountIsBounded(t *testing.T) {
 	var text strings.Builder
 	for i := range 5000 {
 		fmt.Fprintf(&text, "var a%d = JavaImporter(com.acme.B); new a%d.B(); new com.acme.C%d();\n", i, i, i)

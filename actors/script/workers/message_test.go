@@ -31,7 +31,7 @@ func FuzzHear(f *testing.F) {
 	})
 }
 
-func TestTooLong(t *testing.T) {
+func TestOversizedMessageIsRejected(t *testing.T) {
 	for _, raw := range [][]byte{{byte(msgResult), maxMessageFields + 1}, {byte(msgResult), 1, 0xff, 0xff, 0xff, 0xff, 0x1f}} {
 		if _, err := newConn(bytes.NewReader(raw), nil).receive(); !errors.Is(err, errMessageTooLong) {
 			t.Errorf("%x: got %v, want errMessageTooLong", raw, err)

@@ -122,7 +122,7 @@ func TestRun(t *testing.T) {
 }
 
 // Scripts in an endless computation do not block other scripts.
-func TestBeside(t *testing.T) {
+func TestEndlessScriptsDoNotBlockOthers(t *testing.T) {
 	s := openFor(t, time.Minute, 4)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second) // so that a failing test ends soon
 	defer cancel()
@@ -144,7 +144,7 @@ func TestBeside(t *testing.T) {
 }
 
 // A script that waits for a slow host call does not occupy a worker.
-func TestSlowAnswer(t *testing.T) {
+func TestSlowHostCallDoesNotOccupyWorker(t *testing.T) {
 	s := open(t, 1)
 	h := &host{wait: make(chan struct{})}
 	done := make(chan error)
@@ -162,7 +162,7 @@ func TestSlowAnswer(t *testing.T) {
 	}
 }
 
-func TestLost(t *testing.T) {
+func TestKilledWorkerIsReplaced(t *testing.T) {
 	s := open(t, 1)
 	if _, err := runs(t.Context(), s, `outcome = "a"`, nil); err != nil {
 		t.Fatal(err)

@@ -69,7 +69,7 @@ func TestSubjects(t *testing.T) {
 }
 
 // Every incorrect response counts as an error, even if it is almost correct.
-func TestWrongAnswersAreErrors(t *testing.T) {
+func TestWrongResponsesAreErrors(t *testing.T) {
 	onSession := func(body string) func(*http.Request) string {
 		return func(r *http.Request) string {
 			if strings.Contains(r.URL.Path, "/sessions/") {
@@ -132,7 +132,7 @@ func TestWrongAnswersAreErrors(t *testing.T) {
 
 // The echo server's tasks really run: a password hash that does not match fails the request, both in the hash
 // subject and in the login subject. Nothing else would show that the hash is verified at all.
-func TestEchoChores(t *testing.T) {
+func TestEchoServerVerifiesPasswordHash(t *testing.T) {
 	hash, password, err := BcryptHash()
 	if err != nil {
 		t.Fatal(err)
@@ -280,7 +280,7 @@ func TestLoopback(t *testing.T) {
 	}
 }
 
-func TestYardstickHasItsSize(t *testing.T) {
+func TestPaddedEchoBodySize(t *testing.T) {
 	for _, size := range []int{60, 120, 4000} {
 		if got := len(paddedEchoBody(size)); got != size {
 			t.Errorf("%d bytes, want %d", got, size)
@@ -311,7 +311,7 @@ func TestCPUTime(t *testing.T) {
 }
 
 // RunOperations performs exactly the requested number of operations, and returns an error if one of them fails.
-func TestDo(t *testing.T) {
+func TestRunOperations(t *testing.T) {
 	var done atomic.Int64
 	count := Subject{Name: "count", PIDs: []int{os.Getpid()}, prepare: func(context.Context) (operation, error) {
 		return operation{close: func() {}, do: func(context.Context) error {

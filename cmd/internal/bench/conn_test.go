@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// TestAnswers checks that conn reads the status and body of each form of HTTP response, and that the next request
+// TestConnReadsHTTPResponses checks that conn reads the status and body of each form of HTTP response, and that the next request
 // on the connection gets the next response.
-func TestAnswers(t *testing.T) {
+func TestConnReadsHTTPResponses(t *testing.T) {
 	const plain = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 7\r\n\r\n{\"a\":1}"
 	for name, tt := range map[string]struct {
 		pieces []string

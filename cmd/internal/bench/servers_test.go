@@ -17,7 +17,7 @@ import (
 
 // Requests go to the members round-robin: the two requests of a login go to two different members, and the next
 // login continues with the member after those.
-func TestMembersInTurn(t *testing.T) {
+func TestRequestsAreRoundRobin(t *testing.T) {
 	for name, tc := range map[string]struct {
 		subject func(Server) Subject
 		before  int   // number of requests that prepare sends
@@ -68,7 +68,7 @@ func TestMembersInTurn(t *testing.T) {
 }
 
 // The response of every member of a cluster is checked. Here, one of three members does not know the session.
-func TestOneMemberAnswersWrong(t *testing.T) {
+func TestWrongResponseFromOneMemberIsAnError(t *testing.T) {
 	s := serve(t, am{})
 	ignorant := serve(t, am{instead: func(r *http.Request) string {
 		if strings.Contains(r.URL.Path, "/sessions/") {

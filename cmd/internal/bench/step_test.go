@@ -8,7 +8,7 @@ import (
 )
 
 // A step succeeds only if the response has a new authId and the next page.
-func TestStepsThatAreNone(t *testing.T) {
+func TestStepSubjectRejectsInvalidResponses(t *testing.T) {
 	page := func(at int, callbacks string) string {
 		return fmt.Sprintf(`{"authId":"loop.%d.c","callbacks":%s}`, at, callbacks)
 	}
@@ -54,7 +54,7 @@ func TestStepsThatAreNone(t *testing.T) {
 
 // The step subject rejects a journey that asks for a password, and a journey that does not return to its first
 // page.
-func TestLoopsThatAreNone(t *testing.T) {
+func TestStepSubjectRejectsUnsuitableJourneys(t *testing.T) {
 	s := serve(t, am{})
 	s.LoopJourney = s.Journey
 	if _, err := StepSubject("step", s).prepare(t.Context()); err == nil {
@@ -74,7 +74,7 @@ func TestLoopsThatAreNone(t *testing.T) {
 
 // The step subject abandons a login after maxStepsPerLogin steps. The start of the next login is the only extra
 // request.
-func TestJourneysAreLeft(t *testing.T) {
+func TestStepSubjectAbandonsLoginAfterMaxSteps(t *testing.T) {
 	starts, answers := 0, 0
 	s := serve(t, am{instead: func(r *http.Request) string {
 		if r.ContentLength > 0 {

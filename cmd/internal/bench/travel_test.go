@@ -58,7 +58,7 @@ func (p *threePages) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // Each operation runs the journey to its end, and an incorrect response at any step is an error.
-func TestJourneyOfPages(t *testing.T) {
+func TestMultiPageJourneySubject(t *testing.T) {
 	m := &threePages{t: t}
 	s := serve(t, m)
 	s.Realm = "/alpha"

@@ -28,7 +28,7 @@ func journeys(t *testing.T, f File) []tree.Journey {
 }
 
 // Each built-in file loads together with its dependencies, and validation reports no problems.
-func TestNothingIsWrong(t *testing.T) {
+func TestBuiltInJourneysAreValid(t *testing.T) {
 	for _, f := range Files() {
 		export, err := LoadJourneys(f.Name)
 		if err != nil || export.Err() != nil {
@@ -136,7 +136,7 @@ func untried() map[string][]string {
 }
 
 // The test cases of each built-in file pass, and together they reach every outcome except those in untried.
-func TestCases(t *testing.T) {
+func TestBuiltInTestCasesPassAndCoverOutcomes(t *testing.T) {
 	left := map[string][]string{} // outcomes by journey and node
 	seen := map[string]bool{}
 	for _, f := range Files() {
@@ -202,7 +202,7 @@ func TestCases(t *testing.T) {
 }
 
 // The guide to writing journeys quotes the built-in login.yaml as its example.
-func TestManual(t *testing.T) {
+func TestGuideQuotesBuiltInLoginJourney(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/guides/journeys.md")
 	if err != nil {
 		t.Fatal(err)

@@ -79,8 +79,8 @@ func TestPlannedRounds(t *testing.T) {
 	}
 }
 
-// TestJudge checks the report for a history: its rows, violated guarantees, missed limits and failed logins.
-func TestJudge(t *testing.T) {
+// TestReportFromHistory checks the report for a history: its rows, violated guarantees, missed limits and failed logins.
+func TestReportFromHistory(t *testing.T) {
 	step := func(journey, number, member int, o history.Outcome, at, took time.Duration) history.Step {
 		s := history.Step{Journey: journey, Number: number, TotalSteps: 1, AnswerHash: uint64(number), Member: member, Outcome: o, Start: at, End: at + took} //nolint:gosec // small
 		if o == history.OK {

@@ -23,7 +23,7 @@ func reads(o history.Outcome, starts ...int) []history.Op {
 	return ops
 }
 
-func TestRowMissed(t *testing.T) {
+func TestRowReportsMissedLimits(t *testing.T) {
 	for name, tc := range map[string]struct {
 		step Step
 		ops  []history.Op
@@ -82,7 +82,7 @@ func TestReport(t *testing.T) {
 	}
 }
 
-func TestWhole(t *testing.T) {
+func TestClusterHealthCheck(t *testing.T) {
 	member := func(name, state string, voter, leader bool) wire.ClusterMember {
 		return wire.ClusterMember{Name: name, State: state, Voter: voter, Leader: leader}
 	}
@@ -117,8 +117,8 @@ func TestWhole(t *testing.T) {
 	}
 }
 
-// TestWholeBeyondVoters checks that a large cluster is healthy with five voters, if all members are alive.
-func TestWholeBeyondVoters(t *testing.T) {
+// TestLargeClusterIsHealthyWithFiveVoters checks that a large cluster is healthy with five voters, if all members are alive.
+func TestLargeClusterIsHealthyWithFiveVoters(t *testing.T) {
 	var all []wire.ClusterMember
 	for i := range 7 {
 		all = append(all, wire.ClusterMember{Name: string(rune('a' + i)), State: "alive", Voter: i < 5, Leader: i == 3})

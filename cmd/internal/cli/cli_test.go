@@ -12,7 +12,7 @@ import (
 )
 
 // Control characters in a server's error message are replaced, so that the server cannot control the terminal.
-func TestErrorsDoNotSteerTerminals(t *testing.T) {
+func TestControlCharactersInErrorsAreReplaced(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusForbidden)
 		_, _ = io.WriteString(w, `{"code":403,"reason":"Forbidden","message":"No.\u001b]0;you\u0007\nAsk\u202e again."}`)

@@ -8,7 +8,7 @@ import (
 
 // reachableHTTPAddr does not return the loopback address of a remote member, because it would refer to this
 // machine.
-func TestClientsSide(t *testing.T) {
+func TestReachableHTTPAddr(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		m    wire.ClusterMember

@@ -13,7 +13,7 @@ import (
 )
 
 // The init wizard's questions depend on earlier answers, and it repeats a question after an invalid answer.
-func TestInitAsks(t *testing.T) {
+func TestInitWizardPrompts(t *testing.T) {
 	for _, tt := range []struct {
 		name, answers string
 		want          map[string]string

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestMoments(t *testing.T) {
+func TestParseTimeArg(t *testing.T) {
 	zone := time.FixedZone("", 3600)
 	now := time.Date(2026, 12, 22, 9, 30, 0, 0, zone)
 	for text, want := range map[string]string{

@@ -106,7 +106,7 @@ func startCluster(ts *testscript.TestScript, args []string) {
 
 // findMember returns an error unless the text identifies exactly one member, so that a command never removes the
 // wrong one.
-func TestPick(t *testing.T) {
+func TestFindMember(t *testing.T) {
 	all := []wire.ClusterMember{
 		{ID: "aa11", Name: "one"}, {ID: "aa22", Name: "two"}, {ID: "bb", Name: "two"}, {ID: "bb33", Name: "aa1"}, {ID: "cc", Name: ""},
 	}

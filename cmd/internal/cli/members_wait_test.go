@@ -15,7 +15,7 @@ import (
 
 // A cluster counts as healthy only after several consecutive checks without a problem. This excludes a restarted
 // member that is still repairing its logins, and the moment before a member's failure is detected.
-func TestUntilWhole(t *testing.T) {
+func TestWaitNeedsConsecutiveHealthyChecks(t *testing.T) {
 	none, some, lag := int64(0), int64(3), uint64(0)
 	well := wire.ClusterMember{ID: "11", Name: "m1", Voter: true, Leader: true, State: wire.MemberAlive, Lag: &lag, Outstanding: &none}
 	dead, repairing, full := well, well, well

@@ -11,8 +11,8 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// TestServeTellsSystemd checks that a member notifies systemd when it starts, when it is ready and when it stops.
-func TestServeTellsSystemd(t *testing.T) {
+// TestServeNotifiesSystemd checks that a member notifies systemd when it starts, when it is ready and when it stops.
+func TestServeNotifiesSystemd(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "notify")
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {

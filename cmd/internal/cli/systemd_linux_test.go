@@ -34,7 +34,7 @@ func TestNotify(t *testing.T) {
 	}
 }
 
-func TestNotifyNobody(t *testing.T) {
+func TestNotifySystemdWithoutSocket(t *testing.T) {
 	if err := notifySystemd(t.Context(), "", systemdReady); err != nil {
 		t.Errorf("without a socket: %v", err)
 	}

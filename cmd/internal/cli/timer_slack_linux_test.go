@@ -9,9 +9,9 @@ import (
 	"sojourn/cmd/internal/cli/command"
 )
 
-// TestServeGathersTimers checks that every thread of a member has a timer slack of one millisecond, which lets the
+// TestServeSetsTimerSlack checks that every thread of a member has a timer slack of one millisecond, which lets the
 // kernel coalesce wakeups.
-func TestServeGathersTimers(t *testing.T) {
+func TestServeSetsTimerSlack(t *testing.T) {
 	cmd := newServeCommand(command.Env{Stdout: closed{}, Stderr: io.Discard})
 	cmd.SetArgs([]string{"--dev", "--http", "127.0.0.1:0", "--data", t.TempDir(), "--set", "limits.minFreeDisk=16MiB"})
 	if err := cmd.ExecuteContext(t.Context()); err == nil {

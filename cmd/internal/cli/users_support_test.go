@@ -24,7 +24,7 @@ func openHelpDesk(t *testing.T) (*office, *client.Client) {
 	return o, c
 }
 
-func TestSupportSeesAndEndsCodeLock(t *testing.T) {
+func TestSupportSeesAndUnlocksLockedAuthenticator(t *testing.T) {
 	o, c := openHelpDesk(t)
 	o.must("", "", "users", "set", "anna", `oathDeviceProfiles={"uuid":"o1","sharedSecret":"3132333435363738393031323334353637383930"}`)
 	enterPassword := func() wire.Step {

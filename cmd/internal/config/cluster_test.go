@@ -121,7 +121,7 @@ func TestAdvertised(t *testing.T) {
 
 // Validation rejects a configuration exactly if two disjoint groups of the planned members would each be large
 // enough to bootstrap a cluster.
-func TestNoTwoFoundations(t *testing.T) {
+func TestValidationPreventsSplitBrainBootstrap(t *testing.T) {
 	hosts := []string{"10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1", "10.0.0.4:1", "10.0.0.5:1", "10.0.0.6:1", "10.0.0.7:1"}
 	rapid.Check(t, func(t *rapid.T) {
 		members := hosts[:rapid.IntRange(2, len(hosts)).Draw(t, "members")]

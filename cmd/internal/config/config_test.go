@@ -39,7 +39,7 @@ func TestSampleIsTheDefaults(t *testing.T) {
 	}
 }
 
-func TestLayers(t *testing.T) {
+func TestSourcePrecedence(t *testing.T) {
 	l, err := Load(Sources{
 		Dev:      true,
 		File:     []byte("http:\n  addr: 127.0.0.1:1\n  path: /file\nlimits: {hashQueue: 3, readTime: 90s}\n"),
@@ -72,7 +72,7 @@ func TestLayers(t *testing.T) {
 }
 
 // cookie.secure defaults to true if clients connect over HTTPS, unless it is set explicitly.
-func TestSecure(t *testing.T) {
+func TestCookieSecureDefault(t *testing.T) {
 	https := map[string]string{"http.publicURL": "https://login.example.com"}
 	for _, tt := range []struct {
 		name string
@@ -140,7 +140,7 @@ func TestLoadRefuses(t *testing.T) {
 	}
 }
 
-func TestLoadPassesOver(t *testing.T) {
+func TestLoadSkipsEmptyAndIgnoredSources(t *testing.T) {
 	l, err := Load(Sources{
 		Env:        []string{"SOJOURN_CONFIG=x", "SOJOURN_LOG_LEVEL=", "HOME=/"},
 		EnvIgnored: []string{"SOJOURN_CONFIG"},
@@ -285,7 +285,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestCheckNamesOrigins(t *testing.T) {
+func TestCheckReportsOriginOfInvalidValues(t *testing.T) {
 	l, err := Load(Sources{
 		File: []byte("data: /d\nsecretFile: s\nldap:\n  - realm: alpha\n    baseDN: dc=x\n"), FileName: "f.yaml",
 		Env: []string{"SOJOURN_LOG_LEVEL=loud"},
@@ -334,7 +334,7 @@ func TestSecretIsNeverShown(t *testing.T) {
 }
 
 // Values lists every key of an LDAP directory, with the origin of its value.
-func TestDirectoriesAreListed(t *testing.T) {
+func TestValuesListsLDAPDirectoryKeys(t *testing.T) {
 	l, err := Load(Sources{
 		File:     []byte("ldap:\n- realm: /alpha\n  servers: [ldap://a:1, ldap://b:1]\n  plaintext: true\n  writable:\n  - userPassword\n  - inetUserStatus\n"),
 		FileName: "f.yaml",

@@ -38,7 +38,7 @@ func TestMigration(t *testing.T) {
 	}
 }
 
-func TestMigrationEnds(t *testing.T) {
+func TestMigrationDeadline(t *testing.T) {
 	for text, want := range map[string]time.Time{
 		"":                          {},
 		"2027-01-31":                time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC),

@@ -75,7 +75,7 @@ func TestYAMLSurprises(t *testing.T) {
 
 // If the file is not valid YAML, Check reports only the syntax error, because it cannot know which keys are
 // missing.
-func TestNoYAML(t *testing.T) {
+func TestInvalidYAMLReportsOnlySyntaxError(t *testing.T) {
 	l, _ := Load(Sources{File: []byte("data: /d\nhttp:\n  addr: x\n path: /am\n"), FileName: "f.yaml"})
 	err := l.Check()
 	if err == nil || !strings.HasPrefix(err.Error(), "f.yaml:3: ") || strings.Contains(err.Error(), "\n") {
@@ -84,7 +84,7 @@ func TestNoYAML(t *testing.T) {
 }
 
 // Check reports all problems at once, and omits those that only result from another problem.
-func TestOneReport(t *testing.T) {
+func TestCheckReportsAllProblemsAtOnce(t *testing.T) {
 	l, _ := Load(Sources{
 		File:     []byte("data: /d\nsecretFile: s\nhttp: {adr: x}\nlimits: {journeys: 1.000, requests: 1}\nldap: [{realm: x, servers: [ldaps://a], baseDN: dc=x}]\n"),
 		FileName: "f.yaml", Env: []string{"SOJOURN_LOG_LEVEL=loud"},

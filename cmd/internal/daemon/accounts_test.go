@@ -15,9 +15,9 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// TestImportedOver checks that a user who is imported again with the same password keeps the account and its
+// TestReimportExistingUser checks that a user who is imported again with the same password keeps the account and its
 // sessions. A different password ends the sessions, and a different ID makes it a different account.
-func TestImportedOver(t *testing.T) {
+func TestReimportExistingUser(t *testing.T) {
 	s := newSite(t)
 	account := func() string {
 		t.Helper()
@@ -79,9 +79,9 @@ func TestImportedHashes(t *testing.T) {
 	}
 }
 
-// TestImportedByTheReleaseBefore covers hashes that the previous release stored unchanged and without
+// TestHashesImportedByPreviousRelease covers hashes that the previous release stored unchanged and without
 // ImportedHash. After a login has replaced such a hash, a repeated import of the same file still recognizes it.
-func TestImportedByTheReleaseBefore(t *testing.T) {
+func TestHashesImportedByPreviousRelease(t *testing.T) {
 	s := newSite(t)
 	key, err := pbkdf2.Key(sha256.New, s.demo.Password, []byte("saltsalt"), 1000, 32)
 	if err != nil {

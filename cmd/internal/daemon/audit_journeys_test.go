@@ -16,7 +16,7 @@ import (
 
 // A login has an audit event from its first page on, even if nobody submits the page, and another event when it is
 // resumed after a suspension.
-func TestAuditOfBeginnings(t *testing.T) {
+func TestAuditOfLoginStartAndResume(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "audit")
 	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
 	s.begin("")

@@ -112,7 +112,7 @@ func TestTimeoutIsAuditedOnce(t *testing.T) {
 
 // Disabling an account ends all of its sessions, both server-side and client-side. A client-side session can also
 // be ended by its handle.
-func TestClosedAccount(t *testing.T) {
+func TestDisablingAccountRevokesSessions(t *testing.T) {
 	s := newSite(t)
 	stored := s.token()
 	s.set("authentication", `{"general":{"statelessSessionsEnabled":true}}`)

@@ -60,7 +60,7 @@ func journeysOf(t *testing.T, d *Daemon) string {
 
 // A new server has a login journey and lockout settings, and logs how to add an administrator. A journey or
 // setting that an operator deletes is not installed again.
-func TestFirstJourney(t *testing.T) {
+func TestDefaultJourneyIsInstalledOnce(t *testing.T) {
 	c := testConfig(t, func(c *config.Config) { c.SecretFile = "it's secret" })
 	want := func(want string) func(*Daemon) {
 		return func(d *Daemon) {
@@ -106,7 +106,7 @@ func TestFirstJourney(t *testing.T) {
 }
 
 // A server that has a realms directory has only the journeys in that directory, and installs no default journey.
-func TestNoFirstJourneyBesideAFolder(t *testing.T) {
+func TestNoDefaultJourneyWithRealmsDirectory(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "Other.json"), []byte(folderJourney("Other", "UsernameCollectorNode")), 0o600); err != nil {
 		t.Fatal(err)
@@ -120,7 +120,7 @@ func TestNoFirstJourneyBesideAFolder(t *testing.T) {
 
 // Members that bootstrap a cluster together install the login journey once, and only one of them logs it. A new
 // member of an existing cluster does not install the journey.
-func TestFirstJourneyOfACluster(t *testing.T) {
+func TestClusterInstallsDefaultJourneyOnce(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	listed := make([]string, 3)
 	for i := range listed {

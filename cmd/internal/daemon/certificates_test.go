@@ -50,7 +50,7 @@ type lines chan string
 func (l lines) Write(p []byte) (int, error) { l <- string(p); return len(p), nil }
 
 // A certificate that expires within 30 days is logged once a day, until its file contains a new certificate.
-func TestCertificatesRunOut(t *testing.T) {
+func TestCertificateExpiryWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, folder := make(lines, 9), t.TempDir()
 		d := &Daemon{config: Config{Log: slog.New(slog.NewTextHandler(log, nil))}}

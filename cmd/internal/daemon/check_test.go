@@ -46,7 +46,7 @@ func pair(t *testing.T, dir string) (cert, key string) {
 }
 
 // Check reports each configuration problem that makes New fail, with the key that causes it.
-func TestCheckTellsWhatNewRefuses(t *testing.T) {
+func TestCheckReportsErrorsThatFailNew(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := pair(t, dir)
 	directory := config.LDAP{
@@ -110,7 +110,7 @@ func TestCheckTellsWhatNewRefuses(t *testing.T) {
 }
 
 // Links in emails use a URL at which users can reach the server. Otherwise, a warning names http.publicURL.
-func TestOwnSite(t *testing.T) {
+func TestEmailLinksUseReachableURL(t *testing.T) {
 	machine, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)

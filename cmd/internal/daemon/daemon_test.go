@@ -138,7 +138,7 @@ func (m *member) operator() []string {
 	return []string{"Authorization", "Bearer " + m.config.Secret.OperatorToken().Reveal()}
 }
 
-func TestRunStopsInOrder(t *testing.T) {
+func TestRunShutsDownGracefully(t *testing.T) {
 	c := testConfig(t, nil)
 	m := start(t, c, nil)
 	if status, text := m.login(t, m.demo.Password); status != http.StatusOK || !strings.Contains(text, "tokenId") {
@@ -175,7 +175,7 @@ func (f failing) Failure() error {
 }
 
 // If the store fails, the member shuts down gracefully and Run returns the error.
-func TestFailedStoreEndsTheMember(t *testing.T) {
+func TestStoreFailureShutsDownMember(t *testing.T) {
 	c := testConfig(t, nil)
 	store := failing{make(chan struct{})}
 	ended := make(chan error, 1)

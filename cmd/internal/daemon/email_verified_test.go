@@ -57,7 +57,7 @@ func (s *site) defineSequence(name string, nodes ...[3]string) {
 	s.tree(name, `{"entryNodeId":"`+id(0)+`","nodes":{`+strings.Join(entries, ",")+`}}`)
 }
 
-func TestJourneysVerifyTheAddressThatTheyWriteTo(t *testing.T) {
+func TestJourneysVerifyTheEmailedAddress(t *testing.T) {
 	t.Parallel()
 	var (
 		name    = [3]string{"ValidatedUsernameNode", `{"usernameAttribute":"userName"}`, "outcome"}

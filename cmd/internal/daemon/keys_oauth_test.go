@@ -32,7 +32,7 @@ func checked(t *testing.T, text string, set *jose.JSONWebKeySet) string {
 
 // The first sign-ins reach two members at once, before any signing key exists. All of them succeed, and each
 // member's public keys verify the tokens of both.
-func TestFirstSignIns(t *testing.T) {
+func TestConcurrentSignInsBeforeFirstSigningKey(t *testing.T) {
 	managers := twoManagers(t)
 	var all sync.WaitGroup
 	texts := make([]string, 12)
@@ -104,7 +104,7 @@ func TestSigningKeysRotate(t *testing.T) {
 
 // After a rotation, tokens that were issued to applications can be decrypted for the longest token lifetime of any
 // realm.
-func TestGrantKeysAreKept(t *testing.T) {
+func TestGrantKeysAreRetainedForTokenLifetime(t *testing.T) {
 	k := newLagging(t, 1).managers[0]
 	k.cfg.Realms.(*oneRealm).settings.Provider = &realm.Provider{RefreshTokenLifetime: 100 * 24 * time.Hour}
 	all, err := k.Rotate(t.Context(), []string{string(clientside.GrantEncryption)}, nil)

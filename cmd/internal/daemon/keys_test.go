@@ -170,7 +170,7 @@ func newLagging(t *testing.T, members int) *lagging {
 
 // However a rotation fails, and whichever member retries it, no member ever uses a key generation that another
 // member does not accept.
-func TestNobodyMeetsAKeyThatItDoesNotHave(t *testing.T) {
+func TestRotationNeverUsesKeyUnknownToAMember(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		const members = 3
 		l := newLagging(t, members)
@@ -203,7 +203,7 @@ func accepts(k *wire.AuthIDKeys, key []byte) bool {
 
 // A rotation that follows a half-finished rotation activates the generation that was already announced, instead of
 // creating another.
-func TestHalfARotationIsFinished(t *testing.T) {
+func TestInterruptedRotationIsCompleted(t *testing.T) {
 	l := newLagging(t, 3)
 	fate := []outcome{done, lost} // the generation is announced, and then the member loses contact with the leader
 	l.outcome = func() outcome {
@@ -281,7 +281,7 @@ func TestTwoRotationsAtOnce(t *testing.T) {
 
 // Tokens from before a rotation are valid until their key generation expires, and no longer. Another member
 // accepts the tokens of the new generation.
-func TestKeysEnd(t *testing.T) {
+func TestOldKeyGenerationExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLagging(t, 2)
 		k := l.managers[0]
@@ -336,7 +336,7 @@ func TestKeysEnd(t *testing.T) {
 }
 
 // The previous generation is accepted for the longest login or session lifetime of any realm.
-func TestKeepIsLongEnough(t *testing.T) {
+func TestKeyRetentionCoversLongestLifetime(t *testing.T) {
 	l := newLagging(t, 1)
 	k := l.managers[0]
 	k.cfg.Realms.(*oneRealm).settings.MaxSession = 90 * 24 * time.Hour
@@ -354,7 +354,7 @@ func TestKeepIsLongEnough(t *testing.T) {
 
 // If a realm's settings require a private key, the key is generated once, stored encrypted, and created only for
 // the purpose that needs it.
-func TestPrivateKeysAreMade(t *testing.T) {
+func TestPrivateKeysAreGeneratedOnDemand(t *testing.T) {
 	var log bytes.Buffer
 	l, s := &lagging{applied: make([]int, 1)}, testSecret(t)
 	k := testManager(t, part{l, 0}, s, slog.New(slog.NewTextHandler(&log, nil)))
@@ -409,7 +409,7 @@ func TestPrivateKeysAreMade(t *testing.T) {
 // A member may receive a token whose key is newer than any that it knows. Without a quorum, it does not decide
 // whether the token is valid. If it is up to date and still lacks the key, the token is invalid. Once the key
 // arrives, it opens the token.
-func TestNewerKeys(t *testing.T) {
+func TestTokenWithUnknownNewerKey(t *testing.T) {
 	l := newLagging(t, 2)
 	ahead, behind := l.managers[0], l.managers[1]
 	how := realm.DefaultSettings().ClientSide
@@ -458,7 +458,7 @@ func TestRotateRefuses(t *testing.T) {
 }
 
 // The first generation has the keys that members derived from the secret before key rotation existed.
-func TestFirstGenerationIsOfBefore(t *testing.T) {
+func TestFirstGenerationMatchesLegacyDerivedKeys(t *testing.T) {
 	l, s := &lagging{applied: make([]int, 1)}, testSecret(t)
 	k := testManager(t, part{l, 0}, s, slog.New(slog.DiscardHandler))
 	if !bytes.Equal(k.AuthIDKeys().Active, s.Derive(secret.AuthID)) {

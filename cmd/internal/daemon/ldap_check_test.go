@@ -87,7 +87,7 @@ func ber(tag byte, parts ...[]byte) []byte {
 // If a realm's users are in an LDAP directory, the API reads them from there. It refuses a change that the
 // directory does not allow, with an error that names the server. It does not create local users, who could never
 // log in.
-func TestUsersOfADirectory(t *testing.T) {
+func TestUsersAPIWithLDAPDirectory(t *testing.T) {
 	c := testConfig(t, func(c *config.Config) {
 		c.LDAP = []config.LDAP{directoryServer(t, 0)}
 		c.LDAP[0].Writable = []string{"mail"}
@@ -136,7 +136,7 @@ func TestUsersOfADirectory(t *testing.T) {
 
 // CheckLDAP succeeds if the directory responds that the probe user does not exist, and fails if the directory
 // refuses the request or is unreachable.
-func TestTryDirectory(t *testing.T) {
+func TestCheckLDAP(t *testing.T) {
 	if _, err := CheckLDAP(t.Context(), directoryServer(t, 0), ""); err != nil {
 		t.Errorf("a working directory: %v", err)
 	}

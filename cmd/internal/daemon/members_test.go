@@ -7,7 +7,7 @@ import (
 )
 
 // Every member reports the release and the median login time of all members.
-func TestMembersTellOfThemselves(t *testing.T) {
+func TestMembersReportReleaseAndLoginTime(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	all := threeSites(t)
 	for _, s := range all[1:] {

@@ -126,7 +126,7 @@ func passwordFile(t *testing.T) string {
 	return file
 }
 
-func TestWhoReadsMetrics(t *testing.T) {
+func TestMetricsAccessControl(t *testing.T) {
 	paths := []string{"/metrics", "/metrics/prometheus", "/metrics/prometheus/0.0.4", "/json/metrics/prometheus"}
 	file := passwordFile(t)
 	closed := start(t, testConfig(t, nil), nil)

@@ -50,7 +50,7 @@ func (p *postbox) code(t *testing.T, from string) string {
 
 // A one-time code is sent through the deployment's SMTP server, or through the journey's own server if the
 // operator has allowed it. A user without an email address is still asked for the code.
-func TestCodeByMail(t *testing.T) {
+func TestOneTimeCodeByEmail(t *testing.T) {
 	theirs := newPostbox(t)
 	s := newSite(t, func(c *config.Config) { c.Scripts.Hosts = []string{fmt.Sprintf("127.0.0.1:%d", theirs.port())} })
 	own := func(port int) string {
@@ -117,7 +117,7 @@ func TestCodeByWebhook(t *testing.T) {
 
 // Nodes can call the servers that the operator has allowed, to check whether a password appears in data breaches
 // or to send a journey's own REST requests.
-func TestOtherServers(t *testing.T) {
+func TestNodesCallAllowedExternalServers(t *testing.T) {
 	asked := make(chan string, 10)
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)

@@ -107,7 +107,7 @@ func (s *site) remembering() {
 
 // Every action that ends a user's sessions also revokes the remember-me cookie. A later login gets a new, valid
 // cookie.
-func TestWhatEndsARememberedLogin(t *testing.T) {
+func TestRememberMeCookieIsRevokedWithSessions(t *testing.T) {
 	s := newSite(t)
 	s.remembering()
 	operator := s.operator()
@@ -180,7 +180,7 @@ func TestWhatEndsARememberedLogin(t *testing.T) {
 }
 
 // A wrong current password in changePassword counts toward the realm's lockout, like a failed login.
-func TestChangingAPasswordIsNoWayToGuess(t *testing.T) {
+func TestChangePasswordCountsTowardLockout(t *testing.T) {
 	s := newSite(t)
 	s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true,"loginFailureCount":3,"lockoutDuration":5}}`)
 	s.add("guessed", firstPassword)

@@ -26,9 +26,9 @@ func (s *site) named(name, password string) answered {
 	return s.do(http.MethodPost, "/authenticate", "", "X-OpenAM-Username", encoded(name), "X-OpenAM-Password", encoded(password))
 }
 
-// TestNamesAsPeoplePasteThem checks that invisible characters in a username are ignored. Names that an earlier
+// TestUsernamesIgnoreInvisibleCharacters checks that invisible characters in a username are ignored. Names that an earlier
 // release stored with such characters are still found as before.
-func TestNamesAsPeoplePasteThem(t *testing.T) {
+func TestUsernamesIgnoreInvisibleCharacters(t *testing.T) {
 	s := newSite(t)
 	operator := s.operator()
 	if a := s.do(http.MethodPost, "/users?_action=create", `{"username":"pas\u200bted\ufeff","userpassword":"Probe-Pass-99","mail":"p@example.com"}`, operator...); a.member(t, "username") != "pasted" {
@@ -84,9 +84,9 @@ func TestUniversalIDsOfSessions(t *testing.T) {
 	}
 }
 
-// TestRealmNamesThatMeanTheSame checks that realm names are equal regardless of Unicode composition and invisible
+// TestRealmNamesAreUnicodeNormalized checks that realm names are equal regardless of Unicode composition and invisible
 // characters. A realm that an earlier release created keeps its name, and is found by equivalent names.
-func TestRealmNamesThatMeanTheSame(t *testing.T) {
+func TestRealmNamesAreUnicodeNormalized(t *testing.T) {
 	s := newSite(t)
 	operator := s.operator()
 	older := realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: "/a\u0308lter", Body: json.RawMessage(`{"active":true,"aliases":[],"name":"a\u0308lter","parentPath":"/"}`)}
@@ -115,9 +115,9 @@ func TestRealmNamesThatMeanTheSame(t *testing.T) {
 	}
 }
 
-// TestPasswordsAreTheSameWithoutKernels checks that a member with all Argon2 kernels disabled and a member with
+// TestArgon2KernelsProduceCompatibleHashes checks that a member with all Argon2 kernels disabled and a member with
 // the default kernels verify each other's hashes.
-func TestPasswordsAreTheSameWithoutKernels(t *testing.T) {
+func TestArgon2KernelsProduceCompatibleHashes(t *testing.T) {
 	with := start(t, testConfig(t, nil), nil)
 	without := start(t, testConfig(t, func(c *config.Config) { c.Argon2.DisabledKernels = argon2.Kernels() }), nil)
 	if kernel := without.argon2.Kernel(); kernel != "" {

@@ -236,8 +236,8 @@ func TestRegistryWaitsForTheStore(t *testing.T) {
 	})
 }
 
-// TestFounding checks that concurrent callers of ChooseReplicas for one login all get the same replica set.
-func TestFounding(t *testing.T) {
+// TestConcurrentChooseReplicasAgree checks that concurrent callers of ChooseReplicas for one login all get the same replica set.
+func TestConcurrentChooseReplicasAgree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()
 		r := newRegistryRig(t)

@@ -55,7 +55,7 @@ func sceptic(t *testing.T, signed []tls.Certificate) (address string, believed <
 
 // Every outbound connection of a member trusts a certificate from the custom CA if, and only if, that CA is
 // configured.
-func TestAuthorities(t *testing.T) {
+func TestCustomCACertificates(t *testing.T) {
 	ca, signed := authority(t)
 	for _, known := range []string{ca, ""} {
 		t.Run(fmt.Sprintf("known %t", known != ""), func(t *testing.T) {

@@ -30,7 +30,7 @@ func folderJourney(name, kind string) string {
 
 // The realms directory is applied before the member is ready, and changes to it take effect soon after. An invalid
 // file leaves the previous configuration in effect, and the API refuses to change journeys.
-func TestFolderOfRealms(t *testing.T) {
+func TestRealmsDirectory(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	dir := t.TempDir()
 	write := func(name, text string) {
@@ -97,7 +97,7 @@ func TestFolderOfRealms(t *testing.T) {
 }
 
 // The realms directory defines the OAuth clients, but their secrets are set through the API.
-func TestClientsOfAFolder(t *testing.T) {
+func TestOAuthClientsFromRealmsDirectory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const file = `{"application":{"grafana":{"coreOAuth2ClientConfig":{"scopes":{"inherited":false,"value":["openid"]}}}}}`
@@ -151,7 +151,7 @@ func TestClientsOfAFolder(t *testing.T) {
 	}
 }
 
-func TestFolderIsNotThere(t *testing.T) {
+func TestMissingRealmsDirectory(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "nowhere")
 	d, err := New(t.Context(), testConfig(t, func(c *config.Config) { c.RealmsDir = missing }))
 	if err == nil {

@@ -9,7 +9,7 @@ import (
 
 // A member that starts with a different cluster secret than its data directory was last used with logs one
 // warning.
-func TestFolderOfAnotherSecret(t *testing.T) {
+func TestDataDirectoryWithDifferentSecretWarns(t *testing.T) {
 	c, other := testConfig(t, nil), testConfig(t, nil)
 	other.Data = c.Data
 	for i, step := range []struct {

@@ -81,7 +81,7 @@ func sessionEffects() map[string]func(*testing.T, *site) {
 }
 
 // Session time limits have PingAM's order of precedence: user, node, journey, realm, global.
-func TestOrderOfLimits(t *testing.T) {
+func TestSessionLimitPrecedence(t *testing.T) {
 	const limiting = "5e771265-0000-4000-8000-000000000004"
 	s := newSite(t)
 	s.node(anyone, "UsernameCollectorNode", "{}")

@@ -284,7 +284,7 @@ func effects() map[string]func(*testing.T, *site) {
 // simulated clock, with the file and the test that show the effect.
 var elsewhere = map[string][2]string{
 	"oauth-oidc sojournConfig.dynamicClientIdleLifetime": {"http/oauth2/dynamic_test.go", "TestRegistrationsExpire"},
-	"session search.sessionListRetrievalTimeout":         {"http/api/session/list_test.go", "TestSessionListTime"},
+	"session search.sessionListRetrievalTimeout":         {"http/api/session/list_test.go", "TestSessionListTimeout"},
 	"sojourn journeys.replicas":                          {"cmd/internal/daemon/settings_cluster_test.go", "TestReplicasOfARealm"},
 }
 

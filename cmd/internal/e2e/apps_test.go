@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-// TestAppInABrowser opens the web page of docs/guides/am-sdks.md in a browser, and follows its redirects to the
+// TestAMSDKAppInABrowser opens the web page of docs/guides/am-sdks.md in a browser, and follows its redirects to the
 // login page and back. BROWSER names a directory with the packages of .ci/pages.
-func TestAppInABrowser(t *testing.T) {
+func TestAMSDKAppInABrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {
 		t.Skip("set BROWSER, as .ci/run does")

@@ -14,11 +14,11 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestDamagedFolder damages each file of a data directory in several ways, to detect silent data loss. Two
+// TestDamagedDataDirectory damages each file of a data directory in several ways, to detect silent data loss. Two
 // outcomes are correct. The member may refuse to start, with exit code 1 and a message that gives a remedy and
 // names the file or its unreadable directory. Or it may start with all data intact: every acknowledged session is
 // valid, and every logout is still in effect.
-func TestDamagedFolder(t *testing.T) {
+func TestDamagedDataDirectory(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts a member for each way to damage each file")
 	for name, end := range map[string]func(*member, *testing.T){
 		"after kill -9": (*member).kill,

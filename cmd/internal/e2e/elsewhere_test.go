@@ -15,10 +15,10 @@ import (
 	"sojourn/internal/users/factor/phonetest"
 )
 
-// TestElsewhereInABrowser signs users in through an identity provider on another site (npm's oidc-provider), and
+// TestSocialLoginAndPushInABrowser signs users in through an identity provider on another site (npm's oidc-provider), and
 // with push approval on a phone. The identity provider "club" uses the form_post response mode, as Apple does.
 // BROWSER names a directory with the packages of .ci/pages.
-func TestElsewhereInABrowser(t *testing.T) {
+func TestSocialLoginAndPushInABrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {
 		t.Skip("set BROWSER, as .ci/run does")

@@ -29,10 +29,10 @@ func another(t *testing.T, seed *member, name string, args ...string) *member {
 	return p.start(t, append([]string{"--name", name, "--cluster", "127.0.0.1:0", "--join", seed.Cluster, "--set", unhurried}, args...)...)
 }
 
-// TestGrowth grows a single server with existing data to three members while it serves requests. A write through
+// TestSingleServerGrowsToCluster grows a single server with existing data to three members while it serves requests. A write through
 // one member must be visible at all members when the call returns. The cluster must then survive the loss of the
 // first member.
-func TestGrowth(t *testing.T) {
+func TestSingleServerGrowsToCluster(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	ctx := t.Context()
 	first := newPlace(t).start(t, "--cluster", "127.0.0.1:0", "--set", unhurried)
@@ -95,9 +95,9 @@ func TestGrowth(t *testing.T) {
 	}
 }
 
-// TestStrangers checks that a member rejects peers that cannot prove their cluster membership. If the peer is a
+// TestUnauthenticatedPeersAreRejected checks that a member rejects peers that cannot prove their cluster membership. If the peer is a
 // member with another secret, both sides must log the failure.
-func TestStrangers(t *testing.T) {
+func TestUnauthenticatedPeersAreRejected(t *testing.T) {
 	inside := newPlace(t).start(t, "--cluster", "127.0.0.1:0")
 	t.Run("another secret", func(t *testing.T) {
 		p := *inside.place

@@ -125,10 +125,10 @@ func (r *rotating) valid(ctx context.Context) error {
 	return nil
 }
 
-// TestRotationIsNotNoticed rotates every key twice, through different members, while logins and sessions of all
+// TestKeyRotationFailsNoRequests rotates every key twice, through different members, while logins and sessions of all
 // kinds are in use on three members. Each request goes to a different member, and none may fail. Logins that
 // started before the rotations must finish after them, and sessions must also survive a restart of all members.
-func TestRotationIsNotNoticed(t *testing.T) {
+func TestKeyRotationFailsNoRequests(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members, twice")
 	members := founded(t, 3)
 	clients := make([]*client.Client, len(members))
@@ -237,9 +237,9 @@ func TestRotationIsNotNoticed(t *testing.T) {
 	after()
 }
 
-// TestKeysThatAreKnownToOthers checks the response to a key compromise. As soon as a rotation that retains no old
+// TestRotationAfterKeyCompromise checks the response to a key compromise. As soon as a rotation that retains no old
 // keys returns, every session and authId that was issued earlier is invalid.
-func TestKeysThatAreKnownToOthers(t *testing.T) {
+func TestRotationAfterKeyCompromise(t *testing.T) {
 	m := newPlace(t).start(t)
 	m.importJourneys(t, "steps.json")
 	c := m.client(t)
@@ -276,9 +276,9 @@ func TestKeysThatAreKnownToOthers(t *testing.T) {
 	}
 }
 
-// TestSessionsOfAMGoOn checks that sessions issued by PingAM are valid until the date in migration.until. A logout
+// TestAMSessionsStayValidDuringMigration checks that sessions issued by PingAM are valid until the date in migration.until. A logout
 // is final: it applies to every token of the session, and survives a restart.
-func TestSessionsOfAMGoOn(t *testing.T) {
+func TestAMSessionsStayValidDuringMigration(t *testing.T) {
 	p := newPlace(t)
 	am, settings := newAMKeys(t, p.dir)
 	m := p.start(t, settings...)

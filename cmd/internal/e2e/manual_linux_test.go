@@ -25,7 +25,7 @@ import (
 // blockLimit is how long the commands of one block may take, on a busy machine.
 const blockLimit = 2 * time.Minute
 
-// TestManual runs the commands in the README and in docs. It sends the code blocks of each page to one shell, in a
+// TestDocumentedCommands runs the commands in the README and in docs. It sends the code blocks of each page to one shell, in a
 // directory that looks like a clone of the repository. An HTML comment before a block controls how it runs:
 //
 //	<!-- not run: WHY -->   skip the block
@@ -44,7 +44,7 @@ const blockLimit = 2 * time.Minute
 // describes. "<!-- with a cluster -->" runs the blocks of its section in a separate shell, against the test
 // cluster of cluster.md, and only with LONG=1. "<!-- with its own addresses -->" is for a page whose configuration
 // file sets the address. For "<!-- with the release before -->", see the constant earlier.
-func TestManual(t *testing.T) {
+func TestDocumentedCommands(t *testing.T) {
 	for _, tool := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skip(err)
@@ -363,8 +363,8 @@ var (
 	headings = regexp.MustCompile(`(?m)^#+ (.*)$`)
 )
 
-// TestManualLinks checks that every relative link in the docs points to an existing file and heading.
-func TestManualLinks(t *testing.T) {
+// TestDocumentationLinks checks that every relative link in the docs points to an existing file and heading.
+func TestDocumentationLinks(t *testing.T) {
 	for _, page := range manualPages(t) {
 		text, err := os.ReadFile(page)
 		must(t, err)

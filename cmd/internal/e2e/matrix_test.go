@@ -271,8 +271,8 @@ func typeOf(t *testing.T, id string) string {
 	return ""
 }
 
-// TestStores runs all cases in all cells, over one member and over three.
-func TestStores(t *testing.T) {
+// TestStoreMatrix runs all cases in all cells, over one member and over three.
+func TestStoreMatrix(t *testing.T) {
 	for _, members := range []int{1, 3} {
 		t.Run(fmt.Sprintf("members=%d", members), func(t *testing.T) {
 			if members > 1 {

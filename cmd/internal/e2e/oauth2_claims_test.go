@@ -76,9 +76,9 @@ func TestScriptedClaims(t *testing.T) {
 	v.login(v.tokens(code, nil)) // the code was not used up
 }
 
-// TestApplicationsThatSign tests client authentication with private_key_jwt, both with keys in the client's
+// TestPrivateKeyJWTClientAuthentication tests client authentication with private_key_jwt, both with keys in the client's
 // configuration and with keys that are published at a jwks_uri.
-func TestApplicationsThatSign(t *testing.T) {
+func TestPrivateKeyJWTClientAuthentication(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: &key.PublicKey, KeyID: "one", Algorithm: "ES256"}}})

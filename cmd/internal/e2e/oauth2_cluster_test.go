@@ -21,7 +21,7 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// latest is the commit of the earlier release that TestApplicationsBesideTheReleaseBefore runs.
+// latest is the commit of the earlier release that TestTokenRequestsWithEarlierReleaseMember runs.
 const latest = "1d437749"
 
 // signers is a cluster of three members with one registered OAuth client.
@@ -100,7 +100,7 @@ func (s *signers) login(c *client.Client) (wire.TokenID, error) {
 // TestSignInsOutliveTheLeader runs a thousand authorization code flows while the leader is killed with SIGKILL. A
 // flow that gets no response must succeed when it starts over, and no code may issue tokens twice.
 func TestSignInsOutliveTheLeader(t *testing.T) {
-	testenv.SkipUnlessLong(t, "kills the leader during 1,000 sign-ins; sim.TestOneCodeIsOneAnswer is the short form")
+	testenv.SkipUnlessLong(t, "kills the leader during 1,000 sign-ins; sim.TestAuthorizationCodeIsRedeemedOnce is the short form")
 	const workers, all = 16, 1000
 	s := newSigners(t, "")
 	session, err := s.login(s.client(0))
@@ -175,10 +175,10 @@ func (s *signers) mayFail(err error) {
 	}
 }
 
-// TestApplicationsBesideTheReleaseBefore checks that token requests get 503 while the cluster has a member of an
+// TestTokenRequestsWithEarlierReleaseMember checks that token requests get 503 while the cluster has a member of an
 // earlier release, because a logout at that member would not revoke the tokens. Tokens that were already issued
 // must survive a member's rollback and second upgrade.
-func TestApplicationsBesideTheReleaseBefore(t *testing.T) {
+func TestTokenRequestsWithEarlierReleaseMember(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds another release")
 	old, err := buildRelease(latest)
 	if errors.Is(err, errNoHistory) {

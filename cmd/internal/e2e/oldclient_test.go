@@ -10,9 +10,9 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// TestReleasesAdminister checks that the command line of each earlier release can administer a current server,
+// TestEarlierCLIsAdministerCurrentServer checks that the command line of each earlier release can administer a current server,
 // with the commands that the first release had.
-func TestReleasesAdminister(t *testing.T) {
+func TestEarlierCLIsAdministerCurrentServer(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds other versions")
 	for commit, build := range map[string]func() (string, error){first: buildFirst, previous: buildPrevious, release030: buildRelease030} {
 		t.Run(commit, func(t *testing.T) {

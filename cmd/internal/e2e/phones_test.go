@@ -115,9 +115,9 @@ func shown(step *wire.Step, of callback.Type, name string) string {
 	return ""
 }
 
-// TestPhones registers a phone for push approval and binds a device key, with each journey store, while members
+// TestPushApprovalAndDeviceBindingUnderKills registers a phone for push approval and binds a device key, with each journey store, while members
 // are killed. Each response from the phone must count only once.
-func TestPhones(t *testing.T) {
+func TestPushApprovalAndDeviceBindingUnderKills(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	b := newBehind(t)
 	last := b.gateway(t)

@@ -72,10 +72,10 @@ func verdict(version string, reply wire.Reply, err error) error {
 	return fmt.Errorf("a journey on version %s ended with %+v, %w", version, reply.Success, err)
 }
 
-// TestPinned publishes and rolls back versions of a journey while logins run. It also restarts all members one at
+// TestLoginsStayPinnedToJourneyVersion publishes and rolls back versions of a journey while logins run. It also restarts all members one at
 // a time, so that no remaining process has seen the version that the oldest logins started with. Every login must
 // finish with the version that it started with.
-func TestPinned(t *testing.T) {
+func TestLoginsStayPinnedToJourneyVersion(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	members := votersOf(t, "", 3)
 	importUsers(t, members[0].client(t), "user", 1)

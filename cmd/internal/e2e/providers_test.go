@@ -78,8 +78,8 @@ func hanging(t *testing.T) (issuer string, waiting *atomic.Int32) {
 	return server.URL, waiting
 }
 
-// TestOwnProvider uses one realm as the identity provider of another realm, while members are killed.
-func TestOwnProvider(t *testing.T) {
+// TestRealmAsIdentityProvider uses one realm as the identity provider of another realm, while members are killed.
+func TestRealmAsIdentityProvider(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	b := newBehind(t)
 	const password = "Correct-Horse-1"

@@ -24,7 +24,7 @@ import (
 	"sojourn/http/wire"
 )
 
-// makeRelease1 makes TestMakeRelease1 regenerate the fixtures that TestFirstReleaseFolder reads.
+// makeRelease1 makes TestMakeRelease1 regenerate the fixtures that TestFirstReleaseDataDirectory reads.
 var makeRelease1 = flag.Bool("make-release1", false, "write the first release's folders anew, with its program")
 
 // release1 is the directory with the fixtures that the first release wrote.
@@ -128,10 +128,10 @@ func pack(t *testing.T, data, name string) {
 	}
 }
 
-// TestFirstReleaseFolder opens data directories that the first release left after a kill and after a graceful
+// TestFirstReleaseDataDirectory opens data directories that the first release left after a kill and after a graceful
 // shutdown. All data must be present and usable, also after another restart. The same must hold after restoring
 // the first release's backup, and after restoring an offline backup of its data directory.
-func TestFirstReleaseFolder(t *testing.T) {
+func TestFirstReleaseDataDirectory(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(release1, "left.json"))
 	must(t, err)
 	var l left

@@ -87,10 +87,10 @@ func (m *member) process(t *testing.T) string {
 	return all[i].Process
 }
 
-// TestEachMemberInTurn performs a rolling restart of three members, by SIGKILL and by SIGTERM, and waits for
+// TestLoginsSurviveRollingRestart performs a rolling restart of three members, by SIGKILL and by SIGTERM, and waits for
 // replica repairs after each restart. Logins that were in progress at any member must continue. A login page that
 // was opened before the restarts must still work, although all processes have been replaced.
-func TestEachMemberInTurn(t *testing.T) {
+func TestLoginsSurviveRollingRestart(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members, twice each")
 	for name, stop := range map[string]func(*testing.T, *member){
 		"killed":  func(t *testing.T, m *member) { m.kill(t) },
@@ -134,9 +134,9 @@ func TestEachMemberInTurn(t *testing.T) {
 	}
 }
 
-// TestAnswersWhileItLeaves checks that after SIGTERM a member reports that it is not ready, but serves requests
+// TestMemberServesRequestsWhileDraining checks that after SIGTERM a member reports that it is not ready, but serves requests
 // until it closes its listener. That includes requests for logins that it has just handed over.
-func TestAnswersWhileItLeaves(t *testing.T) {
+func TestMemberServesRequestsWhileDraining(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	members := founded(t, 3)
 	whole(t, members, nil)

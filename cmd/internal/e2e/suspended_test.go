@@ -63,16 +63,16 @@ func (b *postbox) suspendedID(t *testing.T) string {
 	return ""
 }
 
-// begunInStores holds the logins that TestKillOfAll starts in one journey store.
+// begunInStores holds the logins that TestLoginsResumeAfterAllMembersAreKilled starts in one journey store.
 type begunInStores struct {
 	setting string
 	id      string     // the ID of a suspended login
 	waiting *wire.Step // a login in progress; nil for the in-memory store
 }
 
-// TestKillOfAll kills all members with SIGKILL and restarts them. With every journey store, a suspended login must
+// TestLoginsResumeAfterAllMembersAreKilled kills all members with SIGKILL and restarts them. With every journey store, a suspended login must
 // resume at any member, exactly once. Logins in progress in the CTS or in a JWT must also continue.
-func TestKillOfAll(t *testing.T) {
+func TestLoginsResumeAfterAllMembersAreKilled(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	post := openPostbox(t)
 	p := newPlace(t)

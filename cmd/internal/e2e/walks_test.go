@@ -22,11 +22,11 @@ import (
 	"time"
 )
 
-// TestWalks follows an account's life cycle in a browser, with the built-in journeys. Users register, reset a
+// TestAccountLifecycleInABrowser follows an account's life cycle in a browser, with the built-in journeys. Users register, reset a
 // forgotten password, use a passkey and an authenticator app, lose their phone, and use the account page. They
 // start at an application and return to it. Meanwhile, members are killed and restarted in turn. BROWSER names a
 // directory with the packages of .ci/pages.
-func TestWalks(t *testing.T) {
+func TestAccountLifecycleInABrowser(t *testing.T) {
 	packages := os.Getenv("BROWSER")
 	if packages == "" {
 		t.Skip("set BROWSER, as .ci/run does")

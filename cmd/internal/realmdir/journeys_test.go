@@ -56,7 +56,7 @@ func checkGate(t *testing.T, export tree.Export, err error) {
 	}
 }
 
-func TestFolderInAnyEncoding(t *testing.T) {
+func TestDirectoryInAnyEncoding(t *testing.T) {
 	wide := func(order unicode.Endianness) func(string) string {
 		return func(text string) string {
 			out, err := unicode.UTF16(order, unicode.UseBOM).NewEncoder().String(text)
@@ -85,7 +85,7 @@ func TestFolderInAnyEncoding(t *testing.T) {
 
 // A directory can be read if it was copied from a case-insensitive file system, and if the given path is inside
 // the export.
-func TestFolderInAnyCase(t *testing.T) {
+func TestDirectoryIsCaseInsensitive(t *testing.T) {
 	folder := fstest.MapFS{}
 	for name, text := range sample() {
 		folder[strings.ToUpper(strings.TrimPrefix(name, "realms/alpha/"))] = &fstest.MapFile{Data: []byte(text)}
@@ -95,7 +95,7 @@ func TestFolderInAnyCase(t *testing.T) {
 }
 
 // A journey file refers to its scripts by paths that are relative to the file.
-func TestFileWithScriptBeside(t *testing.T) {
+func TestScriptPathsAreRelativeToJourneyFile(t *testing.T) {
 	journey := `{"tree":` + gate + `,"nodes":{"` + nodeID + `":` + gateNode + `},"scripts":{"` + scriptID + `":{"script":"file://Gate.js"}}}`
 	dir := write(t, map[string]string{"a/Gate.js": gateText, "Out.js": "secret"})
 	export, err := ReadJourneyFile([]byte(journey), filepath.Join(dir, "a", "gate.json"), JourneyFilter{})
@@ -109,7 +109,7 @@ func TestFileWithScriptBeside(t *testing.T) {
 	}
 }
 
-func TestFolderLinks(t *testing.T) {
+func TestDirectorySymlinks(t *testing.T) {
 	outside := write(t, map[string]string{"secret.js": "secret", "x.json": gate})
 	const content = "realms/alpha/scripts/scripts-content/LIBRARY/Größe.js"
 	for _, tt := range []struct{ link, to, want string }{
@@ -135,7 +135,7 @@ func TestFolderLinks(t *testing.T) {
 	}
 }
 
-func TestFolderLimits(t *testing.T) {
+func TestDirectoryLimits(t *testing.T) {
 	many, large, deep := fstest.MapFS{}, fstest.MapFS{}, fstest.MapFS{}
 	for i := range maxFiles + 1 {
 		many[strconv.Itoa(i)] = &fstest.MapFile{}

@@ -148,7 +148,7 @@ func TestReadRealms(t *testing.T) {
 
 // In a Kubernetes volume, files and directories are symbolic links through another link, ..data, which is replaced
 // when they change.
-func TestFolderOfLinks(t *testing.T) {
+func TestKubernetesVolumeSymlinks(t *testing.T) {
 	dir := t.TempDir()
 	for _, version := range []string{"..1", "..2"} {
 		if err := os.MkdirAll(filepath.Join(dir, version, "alpha"), 0o700); err != nil {

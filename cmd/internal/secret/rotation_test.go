@@ -10,7 +10,7 @@ import (
 
 // During two rotations of the secret, members that are one step apart accept each other's active secret. After
 // each rotation, the old secret is no longer accepted, and the original secret stays available for derived keys.
-func TestChange(t *testing.T) {
+func TestSecretRotation(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{7})
 	first, text := fixed(t)
 	before, all := first, []string{first.ID()}
@@ -50,7 +50,7 @@ func TestChange(t *testing.T) {
 	}
 }
 
-func TestLinesThatDoNotBelongTogether(t *testing.T) {
+func TestParseRejectsInconsistentLines(t *testing.T) {
 	_, text := fixed(t)
 	for _, lines := range []string{
 		text + "\nnext " + text + "\nold " + text, text + "\nkept " + text + "\nold " + text, text + strings.Repeat("\nkept "+text, maxSecrets),

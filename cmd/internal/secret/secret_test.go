@@ -87,7 +87,7 @@ func TestGenerateNeedsRandomness(t *testing.T) {
 
 // The keys that are derived from a secret must never change. If the next release derived different keys, members
 // would lose their data, tokens and logins.
-func TestDerivedKeysStay(t *testing.T) {
+func TestDerivedKeysAreStable(t *testing.T) {
 	s, text := fixed(t)
 	if text != fixedText {
 		t.Fatalf("the fixed secret is %s", text)
@@ -121,7 +121,7 @@ func TestDerivedKeysDiffer(t *testing.T) {
 	}
 }
 
-func TestDeriveFromNothingPanics(t *testing.T) {
+func TestDeriveOnZeroSecretPanics(t *testing.T) {
 	defer func() {
 		if recover() == nil {
 			t.Error("Derive on the zero Secret did not panic")

@@ -17,7 +17,7 @@ func box(t testing.TB, secret byte, purpose string) *disk.Cipher {
 	return b
 }
 
-func TestBox(t *testing.T) {
+func TestCipher(t *testing.T) {
 	writer, reader := box(t, 1, "log"), box(t, 1, "log")
 	plain, place := []byte("who goes there"), []byte("entry 7")
 	sealed := writer.Seal([]byte("head"), plain, place)[4:]

@@ -157,7 +157,7 @@ func TestWrongKey(t *testing.T) {
 
 // No corruption of the files silently loses entries, except those of the last batch. A corrupt last batch cannot be
 // distinguished from a torn write, which was never acknowledged.
-func TestDamage(t *testing.T) {
+func TestLogCorruptionIsDetected(t *testing.T) {
 	const batches, perBatch = 12, 4
 	source := t.TempDir()
 	s := open(t, options(t, source, 0))

@@ -27,7 +27,7 @@ func guard(t *testing.T, ballast uint64, free func() (uint64, error)) (*disk.Spa
 	return g, filepath.Join(dir, "ballast")
 }
 
-func TestLevels(t *testing.T) {
+func TestFreeSpaceLevels(t *testing.T) {
 	var free uint64
 	var fault error
 	g, _ := guard(t, 0, func() (uint64, error) { return free, fault })
@@ -52,7 +52,7 @@ func TestLevels(t *testing.T) {
 }
 
 // If free space cannot be determined, the monitor logs the error once, although it checks ten times a second.
-func TestUnknownIsToldOnce(t *testing.T) {
+func TestFreeSpaceErrorIsLoggedOnce(t *testing.T) {
 	var said bytes.Buffer
 	gone := errors.New("no such folder")
 	g, err := disk.NewSpaceMonitor(disk.SpaceMonitorOptions{
@@ -104,7 +104,7 @@ func TestBallast(t *testing.T) {
 	}
 }
 
-func TestAdmit(t *testing.T) {
+func TestWaitForSpace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		g, _ := guard(t, 0, func() (uint64, error) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestQueriesAroundAnExtension(t *testing.T) {
+func TestTermQueriesDuringLeaseExtension(t *testing.T) {
 	g := NewGranter(timing(), "a")
 	g.BecomeLeader(5, 0)
 	named := g.BeginQuery(0, false)

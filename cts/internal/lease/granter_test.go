@@ -25,7 +25,7 @@ func confirmed() *Granter {
 	return g
 }
 
-func TestGrantOnlyWhen(t *testing.T) {
+func TestGrantPreconditions(t *testing.T) {
 	const at = 10*time.Second + 5*ms
 	for name, c := range map[string]struct {
 		g      func() *Granter
@@ -82,7 +82,7 @@ func TestGrantOnlyWhen(t *testing.T) {
 	}
 }
 
-func TestGrantNeedsWhatHoldersWaitFor(t *testing.T) {
+func TestGrantMinIndexCoversPendingWrites(t *testing.T) {
 	g := confirmed()
 	if _, ok := g.Holders(10*time.Second, 5, 50); !ok {
 		t.Fatal("Holders returned false on the leader")
@@ -93,7 +93,7 @@ func TestGrantNeedsWhatHoldersWaitFor(t *testing.T) {
 	}
 }
 
-func TestHoldersAfterAnElection(t *testing.T) {
+func TestNewLeaderWaitsForPossibleLeaseHolders(t *testing.T) {
 	const at = 10*time.Second + 5*ms
 	wait := timing().Wait()
 	quiet := func(d time.Duration) TermResponse { return TermResponse{Term: 5, ConfigIndex: 7, QuietFor: d} }
@@ -151,7 +151,7 @@ func TestHoldersAfterAnElection(t *testing.T) {
 }
 
 // A write waits only for the short own lease of a former leader, if a quorum of voters identifies that leader.
-func TestFormerLeaders(t *testing.T) {
+func TestWriteWaitsForFormerLeadersLease(t *testing.T) {
 	const at = 10*time.Second + 5*ms
 	wait, own := at+timing().Wait(), at-subtractDrift(50*ms)+addDrift(timing().LeaderLease)
 	said := func(before uint64, led string) TermResponse {
@@ -192,7 +192,7 @@ func TestFormerLeaders(t *testing.T) {
 }
 
 // A leader's own lease starts at the time when a quorum confirmed its term.
-func TestOwnLease(t *testing.T) {
+func TestLeaderLeaseStartsAtQuorumConfirmation(t *testing.T) {
 	if since, g, err := confirmed().GrantSelf(40); err != nil || since != 10*time.Second || g != (Grant{Term: 5, MinIndex: 40}) {
 		t.Errorf("GrantSelf = %v, %+v, %v; want a lease from 10s with term 5 and MinIndex 40", since, g, err)
 	}
@@ -231,7 +231,7 @@ func grant(t *testing.T, g *Granter, member string, at time.Duration) {
 	}
 }
 
-func TestHoldersAreThoseGranted(t *testing.T) {
+func TestHoldersListsGrantedLeases(t *testing.T) {
 	g, at := settled(t)
 	grant(t, g, "b", at)
 	grant(t, g, "b", at+100*ms)
@@ -261,7 +261,7 @@ func TestEvict(t *testing.T) {
 }
 
 // No write waits for a member that has released its leases, until that member gets a new lease.
-func TestParted(t *testing.T) {
+func TestReleasedLeasesDelayNoWrite(t *testing.T) {
 	const at = 10 * time.Second
 	parted := func(g *Granter, run string, term uint64) bool { return g.Release("b", run, at, term) }
 	holders := func(g *Granter) (names string) {
@@ -304,7 +304,7 @@ func TestParted(t *testing.T) {
 	}
 }
 
-func TestRemovedWithoutEvict(t *testing.T) {
+func TestRemovedMemberRemainsLeaseHolder(t *testing.T) {
 	three := Configuration{Index: 8, Committed: true, Voters: []string{"a", "b", "c"}}
 	g, at := settled(t)
 	grant(t, g, "d", at)

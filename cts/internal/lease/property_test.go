@@ -7,11 +7,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestNoSessionAfterItsEnd checks that every member that may serve reads knows all acknowledged logouts, and that
+// TestLeaseHoldersKnowAllLogouts checks that every member that may serve reads knows all acknowledged logouts, and that
 // all members can serve reads once the faults stop. The simulation has maximum clock drift, lost and delayed
 // messages, elections at any time, pauses, restarts that lose memory, partitions, and members that are added,
 // promoted, demoted and removed.
-func TestNoSessionAfterItsEnd(t *testing.T) {
+func TestLeaseHoldersKnowAllLogouts(t *testing.T) {
 	var elections, acked, reads, passed, partings, extended int
 	rapid.Check(t, func(rt *rapid.T) {
 		of := func(name string, d ...time.Duration) time.Duration { return rapid.SampledFrom(d).Draw(rt, name) }
@@ -45,8 +45,8 @@ func TestNoSessionAfterItsEnd(t *testing.T) {
 	}
 }
 
-// TestBrokenVariants removes one rule of the protocol at a time, and expects the simulation to find a violation.
-func TestBrokenVariants(t *testing.T) {
+// TestSimulationDetectsProtocolMutations removes one rule of the protocol at a time, and expects the simulation to find a violation.
+func TestSimulationDetectsProtocolMutations(t *testing.T) {
 	rough := profile{
 		members: 4, length: 5 * time.Second, delay: 2 * ms, slow: 0.02, loss: 0.02,
 		campaign: 300 * ms, fault: 300 * ms, change: 200 * ms, logout: 10 * ms,

@@ -10,7 +10,7 @@ import (
 	"sojourn/cts/internal/membership"
 )
 
-func TestDamagedPromiseIsRefused(t *testing.T) {
+func TestDamagedBootstrapVoteIsRejected(t *testing.T) {
 	for name, text := range map[string]string{"no JSON": "{", "later version": `{"Version":2}`} {
 		path := filepath.Join(t.TempDir(), "PROMISE")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // The arena reclaims the memory of removed sessions and of replaced records.
-func TestSpaceIsGivenBack(t *testing.T) {
+func TestArenaReclaimsMemory(t *testing.T) {
 	m, start := NewSessionCache(singleShardLimit, func(session.ID, time.Time) {}), time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	one := func(n int, value string) session.Session {
 		s := session.New(session.Policy{}, session.Principal{Username: "demo"}, start)
@@ -47,7 +47,7 @@ func TestSpaceIsGivenBack(t *testing.T) {
 }
 
 // A record's bytes never change, because readers use them without the lock while other records are added and moved.
-func TestRecordsStandStill(t *testing.T) {
+func TestArenaRecordsAreImmutable(t *testing.T) {
 	r := newArena(0)
 	held := r.get(r.add([]byte("first")))
 	for r.fits(6) {

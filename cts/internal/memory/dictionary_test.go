@@ -13,7 +13,7 @@ import (
 )
 
 // Every compressed record decompresses correctly, even after the dictionary has grown.
-func TestPackedIsRead(t *testing.T) {
+func TestCompressionRoundTrip(t *testing.T) {
 	parts := []string{"", "/alpha", "id=", ",ou=user,o=alpha,ou=services,ou=am-config", "DataStoreDecisionNode|", "\x00\x01\x02", "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"}
 	rapid.Check(t, func(rt *rapid.T) {
 		p := newCompressor()
@@ -58,7 +58,7 @@ func TestDictionaryStaysSmall(t *testing.T) {
 }
 
 // In a full cache, a session uses at most BytesPerSession, including its index entry.
-func TestBytesOfSession(t *testing.T) {
+func TestBytesPerSession(t *testing.T) {
 	const sessions = 20_000
 	now := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	m := NewSessionCache(sessions, func(session.ID, time.Time) {})

@@ -7,7 +7,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-func TestIdentitiesForgetWhatChanged(t *testing.T) {
+func TestReadCacheInvalidate(t *testing.T) {
 	m, key := NewReadCache[identity.Identity](10), []byte("demo")
 	m.Fill(key, identity.Identity{Name: "demo", LoginCount: 1}, m.Generation())
 	if who, ok := m.Get(key); !ok || who.LoginCount != 1 {
@@ -20,7 +20,7 @@ func TestIdentitiesForgetWhatChanged(t *testing.T) {
 }
 
 // A read that overlapped with a change must not put the old value back into the cache.
-func TestIdentitiesRefuseWhatIsOld(t *testing.T) {
+func TestReadCacheRejectsStaleFill(t *testing.T) {
 	for name, change := range map[string]func(*ReadCache[identity.Identity]){
 		"changed": func(m *ReadCache[identity.Identity]) { m.Invalidate([]byte("demo")) },
 		"cleared": func(m *ReadCache[identity.Identity]) { m.Clear() },
@@ -35,7 +35,7 @@ func TestIdentitiesRefuseWhatIsOld(t *testing.T) {
 	}
 }
 
-func TestIdentitiesAreBounded(t *testing.T) {
+func TestReadCacheIsBounded(t *testing.T) {
 	m := NewReadCache[identity.Identity](3)
 	for i := range 10 {
 		m.Fill(fmt.Append(nil, i), identity.Identity{}, m.Generation())

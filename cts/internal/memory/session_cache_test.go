@@ -102,7 +102,7 @@ func TestTouchIsDueOncePerInterval(t *testing.T) {
 	}
 }
 
-func TestUsedSessionsStay(t *testing.T) {
+func TestRecentlyUsedSessionsAreNotEvicted(t *testing.T) {
 	m := memory.NewSessionCache(100, nobody)
 	for n := range 100 {
 		stored(m, aSession(n))

@@ -38,7 +38,7 @@ func clock() time.Duration { return time.Minute }
 
 // A malformed request gets a protocol error and does not reach the handler. After Shutdown, all requests are
 // rejected.
-func TestStrangeRequest(t *testing.T) {
+func TestMalformedRequestIsRejected(t *testing.T) {
 	n := &network{}
 	e := replication.NewEndpoint(t.Context(), n, "A", 1, clock)
 	e.Serve(func(context.Context, string, record.Message) (record.Message, error) {
@@ -71,7 +71,7 @@ func TestStrangeRequest(t *testing.T) {
 
 // A store that is down counts with the protocol version that it last announced. A store that was never seen counts
 // with this release's version.
-func TestAllSpeak(t *testing.T) {
+func TestAllSupport(t *testing.T) {
 	const before = placement.Protocol - 1
 	n := &network{peers: []placement.Member{{Store: "B", Protocol: before}, {Store: "C", Protocol: placement.Protocol}, {Store: "D", Protocol: placement.Protocol + 1}}}
 	e := replication.NewEndpoint(t.Context(), n, "A", 1, clock)
@@ -94,7 +94,7 @@ func (r registry) find(store string) (incarnation.Entry, bool) {
 
 // The process registry has the protocol version of a store that this process has never seen, and shows which of the
 // processes that gossip lists are dead.
-func TestAllSpeakUsesRegistry(t *testing.T) {
+func TestAllSupportUsesRegistry(t *testing.T) {
 	oldProcess := placement.Member{ID: "old", Store: "B", Protocol: placement.ProtocolOAuthGrants}
 	newProcess := placement.Member{ID: "new", Store: "B", Protocol: placement.Protocol}
 	notUpgraded := incarnation.Entry{Current: "old"}

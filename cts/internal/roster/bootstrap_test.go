@@ -66,7 +66,7 @@ func TestBootstrap(t *testing.T) {
 	}
 }
 
-func TestPromise(t *testing.T) {
+func TestBootstrapVote(t *testing.T) {
 	for name, c := range map[string]struct {
 		p    Promise
 		self BootstrapMember
@@ -105,7 +105,7 @@ func TestPromise(t *testing.T) {
 	}
 }
 
-func TestWon(t *testing.T) {
+func TestHasWon(t *testing.T) {
 	for name, c := range map[string]struct {
 		p    Promise
 		self BootstrapMember
@@ -133,9 +133,9 @@ type newborn struct {
 	have    map[string]bool // the votes that it has received, in memory
 }
 
-// TestOneCluster runs the bootstrap vote with members that discover each other in any order, lose messages and
+// TestExactlyOneMemberBootstraps runs the bootstrap vote with members that discover each other in any order, lose messages and
 // restart. Two members never both bootstrap, and one does once all members see each other.
-func TestOneCluster(t *testing.T) {
+func TestExactlyOneMemberBootstraps(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := rapid.IntRange(2, 7).Draw(rt, "members")
 		expect := rapid.IntRange(n/2+1, n).Draw(rt, "expect")

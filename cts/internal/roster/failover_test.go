@@ -13,7 +13,7 @@ func timing() roster.Failover {
 	return roster.Failover{SilenceTimeout: 400 * ms, TurnDuration: 100 * ms, CandidacyTimeout: 500 * ms}
 }
 
-func TestSigns(t *testing.T) {
+func TestLeaderHealth(t *testing.T) {
 	for name, c := range map[string]struct {
 		sign             roster.LeaderHealth
 		suspicious, lost bool

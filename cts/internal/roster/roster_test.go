@@ -176,7 +176,7 @@ func TestReconcile(t *testing.T) {
 	}
 }
 
-func TestCap(t *testing.T) {
+func TestVoterLimit(t *testing.T) {
 	for name, c := range map[string]struct {
 		voters int
 		s      State
@@ -199,7 +199,7 @@ func TestCap(t *testing.T) {
 	}
 }
 
-func TestOperator(t *testing.T) {
+func TestOperatorRemovalAndPromotion(t *testing.T) {
 	p := DefaultPolicy()
 	for name, c := range map[string]struct {
 		wish   func(State, string) (Change, error)

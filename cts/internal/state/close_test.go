@@ -10,7 +10,7 @@ import (
 )
 
 // Close returns even if the data directory was deleted.
-func TestCloseWithoutFolder(t *testing.T) {
+func TestCloseAfterDataDirectoryIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		m := mustOpen(t, dir, false)

@@ -65,7 +65,7 @@ func copyFile(from, to string) error {
 // A power failure preserves the data flushed at the checkpoint, and any subset of the pages written since.
 // Replaying the log from the checkpoint must give the same store for every subset. If recovery first tries the
 // newest state, as it does after a process crash, it may use that state only if it is complete.
-func TestPowerCut(t *testing.T) {
+func TestPowerFailureRecovery(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, page = 600, 4096
 	for seed := range uint64(12) {
@@ -118,7 +118,7 @@ func TestPowerCut(t *testing.T) {
 
 // The kernel may write a later memtable file before an earlier one. The disk then has the checkpoint, a gap, and
 // the newest entries with metadata that claims that everything is applied. Recovery must return to the checkpoint.
-func TestHole(t *testing.T) {
+func TestRecoveryFromMemtableGap(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, at = 150, 20
 	r := rand.New(rand.NewPCG(5, 5)) //nolint:gosec // test randomness
@@ -218,7 +218,7 @@ func TestCompactionKeepsTheCheckpoint(t *testing.T) {
 
 // A long-lived view still sees the data from when it was opened, despite later overwrites, checkpoints and
 // compactions.
-func TestLongView(t *testing.T) {
+func TestLongLivedViewIsStable(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	r := rand.New(rand.NewPCG(8, 8)) //nolint:gosec // test randomness
 	document := func(i int) *raft.Log {

@@ -114,7 +114,7 @@ func TestManyChangesAtOnce(t *testing.T) {
 
 // If the store stops between the Badger transactions of one large entry, none of the entry's changes are visible.
 // Replaying the log from there works with any batch size.
-func TestStopBetweenParts(t *testing.T) {
+func TestStopBetweenTransactionsOfOneEntry(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	come, leave := crowd(t, 6_000, record.MaxDelete, 8)
 	reference := mustOpen(t, t.TempDir(), false)

@@ -44,7 +44,7 @@ func stored(t testing.TB, dir string) (total int64) {
 }
 
 // The disk space of a replaced document is reclaimed, however large the document is.
-func TestReplacedDocumentsGiveTheirRoomBack(t *testing.T) {
+func TestReplacedDocumentSpaceIsReclaimed(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	dir := t.TempDir()
 	m := mustOpen(t, dir, false)
@@ -73,7 +73,7 @@ func TestReplacedDocumentsGiveTheirRoomBack(t *testing.T) {
 
 // Earlier releases never reclaimed the space of old versions of a large document. Opening such a data directory
 // rewrites it, if there is enough free space for a copy.
-func TestRewrite(t *testing.T) {
+func TestOpenRewritesBloatedDataDirectory(t *testing.T) {
 	dir := t.TempDir()
 	m := mustOpen(t, dir, false)
 	m.Apply(entry(t, 1, record.PutIdentity{Identity: identity.Identity{Realm: "/", Name: "demo"}}, putLarge(realm.MaxDocumentBytes, 1)))
@@ -139,7 +139,7 @@ func fillValueLog(t *testing.T, dir string, key []byte, all map[string]string, t
 
 // A document that shrinks, grows or is deleted leaves nothing of its earlier versions, whether the changes are in
 // one log entry or in several.
-func TestDocumentsChangeTheirLength(t *testing.T) {
+func TestResizedDocumentsLeaveNoOldData(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const long, short = realm.MaxDocumentBytes, 100
 	for _, tt := range []struct {

@@ -34,7 +34,7 @@ func writeTables(t *testing.T, dir string, versions ...uint64) {
 }
 
 // CheckTables distinguishes files that may have a gap from files that can at worst lack the latest writes.
-func TestUnbroken(t *testing.T) {
+func TestCheckTablesDetectsPossibleGaps(t *testing.T) {
 	read := func(path string) []byte {
 		data, err := os.ReadFile(path) //nolint:gosec // a path in the test's own directory
 		if err != nil {

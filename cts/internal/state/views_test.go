@@ -40,7 +40,7 @@ func wide(t *testing.T) (m *member, last uint64) {
 
 // A snapshot contains the store as of one instant, however long it takes and whatever changes meanwhile. It does
 // not block writes or checkpoints.
-func TestStreamIsOfOneInstant(t *testing.T) {
+func TestSnapshotIsPointInTime(t *testing.T) {
 	m, last := wide(t)
 	want := m.content(t)
 	var got bytes.Buffer
@@ -67,7 +67,7 @@ func TestStreamIsOfOneInstant(t *testing.T) {
 }
 
 // Writing a snapshot fails if the store is replaced by another snapshot meanwhile, or is closed.
-func TestStreamOfWhatIsGone(t *testing.T) {
+func TestSnapshotFailsIfStoreIsReplacedOrClosed(t *testing.T) {
 	m, _ := wide(t)
 	var other bytes.Buffer
 	if _, err := m.WriteSnapshot(&other); err != nil {

@@ -223,8 +223,8 @@ func TestChartSecret(t *testing.T) {
 	}
 }
 
-// TestChartAuthorities checks that custom CA certificates are mounted at the path in SOJOURN_CA.
-func TestChartAuthorities(t *testing.T) {
+// TestChartMountsCustomCA checks that custom CA certificates are mounted at the path in SOJOURN_CA.
+func TestChartMountsCustomCA(t *testing.T) {
 	if made := environment(render(t, kubernetes{}, nil), "login-0"); made["SOJOURN_CA"] != "" {
 		t.Errorf("without custom CA certificates, SOJOURN_CA is %s, want it unset", made["SOJOURN_CA"])
 	}
@@ -238,8 +238,8 @@ func TestChartAuthorities(t *testing.T) {
 	}
 }
 
-// TestChartLeave checks that the preStop hook succeeds when no other member is down.
-func TestChartLeave(t *testing.T) {
+// TestChartPreStopHook checks that the preStop hook succeeds when no other member is down.
+func TestChartPreStopHook(t *testing.T) {
 	hook := render(t, kubernetes{}, nil).members.Spec.Template.Spec.Containers[0].Lifecycle.PreStop.Exec.Command
 	address, secret := serve(t)
 	program, err := program()

@@ -162,7 +162,7 @@ func TestScripts(t *testing.T) {
 }
 
 // As in PingAM, a script with errors is stored anyway. Validation and journey imports report the errors.
-func TestScriptFaults(t *testing.T) {
+func TestScriptWithErrorsIsStoredAndReported(t *testing.T) {
 	const (
 		path    = "/realms/root/realms/alpha/scripts"
 		journey = "/realms/root/realms/alpha/realm-config/sojourn/journeys/T"
@@ -273,7 +273,7 @@ func TestRealms(t *testing.T) {
 }
 
 // Deleting a realm deletes its documents, users and sessions, so a new realm with the same name starts empty.
-func TestDeletedRealmTakesItsContentAlong(t *testing.T) {
+func TestDeletingRealmDeletesItsContent(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) {
 		root, beta := realm.DefaultSettings(), realm.DefaultSettings()
 		c.API.Realms = apitest.Realms{"/": &root, "/beta": &beta}

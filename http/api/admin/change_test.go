@@ -18,7 +18,7 @@ func stored(r *apitest.Rig, id string) string {
 }
 
 // PATCH changes only the settings that it names, and null resets a setting.
-func TestSettingsAreChanged(t *testing.T) {
+func TestPatchSettings(t *testing.T) {
 	r := apitest.New(t)
 	patch := func(body string, status int, headers ...string) {
 		t.Helper()
@@ -42,7 +42,7 @@ func TestSettingsAreChanged(t *testing.T) {
 }
 
 // Concurrent patches do not overwrite each other.
-func TestChangesAtOnce(t *testing.T) {
+func TestConcurrentSettingsPatches(t *testing.T) {
 	r := apitest.New(t)
 	names := []string{"maxSessionTime", "maxIdleTime", "maxCachingTime", "quotaLimit"}
 	var all sync.WaitGroup
@@ -64,7 +64,7 @@ func TestChangesAtOnce(t *testing.T) {
 }
 
 // A number or boolean that was sent as a string is returned with its parsed type.
-func TestNumbersAsTexts(t *testing.T) {
+func TestNumbersAndBooleansSentAsStrings(t *testing.T) {
 	r := apitest.New(t)
 	w := r.Do(apitest.Request{Method: http.MethodPut, Path: sessionSettings, Body: `{"dynamic":{"maxIdleTime":"15"},"general":{"crossUpgradeReferenceFlag":"true"}}`, Header: apitest.Bearer(apitest.OperatorToken)})
 	if w.Code != 200 || !strings.Contains(w.Body.String(), `"maxIdleTime":15,`) || !strings.Contains(w.Body.String(), `"crossUpgradeReferenceFlag":true`) {

@@ -8,7 +8,7 @@ import (
 )
 
 // A claims script cannot be deleted while the OpenID provider or an OAuth client uses it.
-func TestScriptOfClaimsStays(t *testing.T) {
+func TestClaimsScriptInUseCannotBeDeleted(t *testing.T) {
 	const (
 		scripts  = "/realms/root/realms/alpha/scripts/"
 		path     = scripts + apitest.NodeID

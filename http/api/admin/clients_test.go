@@ -19,7 +19,7 @@ const (
 )
 
 // A realm has no OpenID provider until one is created.
-func TestProviderComesAndGoes(t *testing.T) {
+func TestOpenIDProviderLifeCycle(t *testing.T) {
 	r := apitest.New(t)
 	const services = "/realms/root/realms/alpha/realm-config/services?_action=nextdescendents"
 	listed := func(want bool) {
@@ -70,7 +70,7 @@ func TestProviderComesAndGoes(t *testing.T) {
 
 // A client is accepted in both of PingAM's JSON formats (plain and wrapped values) and read back in the wrapped
 // one. Unknown attributes are preserved.
-func TestClientShapes(t *testing.T) {
+func TestClientJSONFormats(t *testing.T) {
 	const (
 		plain = `{"coreOAuth2ClientConfig":{"redirectionUris":["https://a.example/cb"],"scopes":["openid"],"accessTokenLifetime":"60","newer":{"a":1}},` +
 			`"advancedOAuth2ClientConfig":{"isConsentImplied":true},"overrideOAuth2ClientConfig":{"providerOverridesEnabled":true}}`
@@ -109,7 +109,7 @@ func TestClientShapes(t *testing.T) {
 	}
 }
 
-func TestClientsAreJudged(t *testing.T) {
+func TestClientsAreValidated(t *testing.T) {
 	redirect := func(to string) string { return `{"coreOAuth2ClientConfig":{"redirectionUris":["` + to + `"]}}` }
 	apitest.New(t).RunSteps(t, []apitest.Step{
 		{Name: "none", Method: "GET", Path: alphaClients + "/a", Status: 404, Want: apitest.NotFound},
@@ -182,7 +182,7 @@ func TestClientSecrets(t *testing.T) {
 }
 
 // Deleting a realm deletes its OAuth clients.
-func TestClientsGoWithTheirRealm(t *testing.T) {
+func TestDeletingRealmDeletesItsClients(t *testing.T) {
 	r := apitest.New(t)
 	if w := r.Do(apitest.Request{Path: "/global-config/realms?_action=create", Body: `{"name":"beta","parentPath":"/"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 201 {
 		t.Fatal(w.Code, w.Body)

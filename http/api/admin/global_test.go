@@ -98,7 +98,7 @@ func TestGlobalSettings(t *testing.T) {
 
 // A global write that would make a realm's settings invalid is rejected, and the error names the realm. A realm
 // whose settings were already invalid does not block the write.
-func TestGlobalSettingsAreJudgedForEveryRealm(t *testing.T) {
+func TestGlobalSettingsAreValidatedForEveryRealm(t *testing.T) {
 	r := apitest.New(t)
 	store := func(kind realm.DocumentKind, where realm.Name, id, body string) {
 		r.Docs.All[apitest.DocumentKey{Kind: kind, Realm: where, ID: id}] = realm.Document{Kind: kind, Realm: where, ID: id, Rev: "1", Body: []byte(body)}
@@ -124,7 +124,7 @@ func TestInMemorySessionsAreRefused(t *testing.T) {
 			`(general.statelessSessionsEnabled); only journeys can be stored in memory (trees.authenticationSessionsStateManagement)"}`)
 }
 
-func TestSettingsInForce(t *testing.T) {
+func TestEffectiveSettings(t *testing.T) {
 	r := apitest.New(t)
 	r.RunSteps(t, []apitest.Step{
 		{Name: "for all", Method: "PUT", Path: "/global-config/services/session", Body: `{"dynamic":{"maxIdleTime":7,"maxSessionTime":70}}`, Status: 200},

@@ -11,7 +11,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-func TestKeepAccess(t *testing.T) {
+func TestSettingsCannotLockOutAdministrators(t *testing.T) {
 	const own, alpha = "/realm-config/services/sojourn", "/realms/root/realms/alpha/realm-config/services/sojourn"
 	const security = "/global-config/servers/server-default/properties/security"
 	for name, tt := range map[string]struct{ path, stored, patch, risk string }{

@@ -34,7 +34,7 @@ func (*slow) Count(context.Context, logbook.Query, logbook.By) ([]logbook.Count,
 func (*slow) Figures(context.Context, string) (logbook.Figures, error) { return logbook.Figures{}, nil }
 
 // Each caller runs one login query at a time. A caller's other queries wait, without delaying other callers.
-func TestOneQuestionAtATime(t *testing.T) {
+func TestOneLoginQueryPerCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		logins := &slow{found: make(chan struct{})}
 		r := apitest.New(t, func(c *apitest.Config) { c.Ops.Logins = logins })
@@ -94,7 +94,7 @@ func (h *heard) Figures(_ context.Context, within string) (logbook.Figures, erro
 
 // Login queries use the realm name exactly as stored, because an early release may have created a realm whose name
 // a new realm could not have.
-func TestLoginsOfAnOldRealm(t *testing.T) {
+func TestLoginQueryAcceptsLegacyRealmName(t *testing.T) {
 	const old = "/A\u0308lt"
 	logins := &heard{}
 	r := apitest.New(t, func(c *apitest.Config) { c.Ops.Logins = logins })

@@ -56,7 +56,7 @@ func TestMembers(t *testing.T) {
 }
 
 // The members endpoint exists only if Members is configured, and it does not depend on any other resource.
-func TestMembersStandAlone(t *testing.T) {
+func TestMembersEndpointHasNoDependencies(t *testing.T) {
 	const path = "/global-config/sojourn/members"
 	var rooms apitest.Config
 	r := apitest.New(t, func(c *apitest.Config) { c.Ops.Members = nil })
@@ -75,7 +75,7 @@ func TestMembersStandAlone(t *testing.T) {
 }
 
 // A member that is not ready returns the reason, unless the reason is the text of an internal error.
-func TestReadySaysWhy(t *testing.T) {
+func TestNotReadyResponseGivesReason(t *testing.T) {
 	failed := errors.New("apply entry 7: /var/lib/x: checksum")
 	for name, tc := range map[string]struct {
 		live, ready error

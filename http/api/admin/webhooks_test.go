@@ -42,7 +42,7 @@ func TestWebhooks(t *testing.T) {
 }
 
 // Deleting a realm deletes its webhooks.
-func TestWebhooksGoWithTheirRealm(t *testing.T) {
+func TestDeletingRealmDeletesItsWebhooks(t *testing.T) {
 	r := apitest.New(t)
 	made := r.Do(apitest.Request{Path: "/global-config/realms?_action=create", Body: `{"name":"beta","parentPath":"/"}`, Header: apitest.Bearer(apitest.OperatorToken)})
 	if made.Code != 201 {

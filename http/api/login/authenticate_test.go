@@ -22,7 +22,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-func TestStepAnswer(t *testing.T) {
+func TestStepResponse(t *testing.T) {
 	s := newStand(t)
 	s.replies(step(), nil)
 	w := s.do(s.request(start, "{}"))
@@ -71,7 +71,7 @@ func TestStepAnswer(t *testing.T) {
 	}
 }
 
-func TestSuccessAnswer(t *testing.T) {
+func TestSuccessResponse(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		set     func(*stand)
@@ -199,7 +199,7 @@ func TestExistingSessionShortCut(t *testing.T) {
 	}
 }
 
-func TestSessionOfTheRequest(t *testing.T) {
+func TestExistingSessionReachesJourney(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		edit func(alpha, root, dead string) func(*http.Request)
@@ -366,7 +366,7 @@ func TestZeroPageOnlyAtTheStart(t *testing.T) {
 
 // An advice that moves a login to another realm must be in the URL of each step. Without it, or with an advice for
 // a different realm, the authId is rejected as forged.
-func TestAdviceOfAnotherRealmGoesOn(t *testing.T) {
+func TestCrossRealmAdviceIsRequiredOnEachStep(t *testing.T) {
 	s := newStand(t)
 	s.replies(step(), nil)
 	var resumed []journey.ResumeRequest
@@ -405,7 +405,7 @@ func TestAdviceOfAnotherRealmGoesOn(t *testing.T) {
 
 // When admission control rejects new logins, none starts, even with zero-page credentials. Logins in progress
 // continue.
-func TestBusy(t *testing.T) {
+func TestOverloadRejectsOnlyNewLogins(t *testing.T) {
 	s := newStand(t)
 	s.room.AdmitLogin = func(context.Context) bool { return false }
 	s.replies(step(), nil)
@@ -430,7 +430,7 @@ func TestBusy(t *testing.T) {
 }
 
 // The trace travels inside authId and comes back as it was.
-func TestTraceRidesInAuthID(t *testing.T) {
+func TestTraceRoundTripsInAuthID(t *testing.T) {
 	s := newStand(t)
 	want := ref()
 	want.Trace = bytes.Repeat([]byte{0xfe, 0}, wire.MaxTrace/2)
@@ -453,7 +453,7 @@ func TestTraceRidesInAuthID(t *testing.T) {
 	}
 }
 
-func TestRequestsAtOnce(t *testing.T) {
+func TestConcurrentRequests(t *testing.T) {
 	s := newStand(t)
 	s.journeys.start = func(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
 		reply := done(journey.Done{Success: true, URL: "/" + r.Tree})

@@ -52,9 +52,9 @@ func authIDIn(tb testing.TB, body []byte) string {
 	return answer.AuthID
 }
 
-// TestCarriedJourneys checks that the state of a client-side login comes back unchanged, is unreadable to the
+// TestClientSideLoginStateRoundTrip checks that the state of a client-side login comes back unchanged, is unreadable to the
 // client, and is in the same claim as in PingAM.
-func TestCarriedJourneys(t *testing.T) {
+func TestClientSideLoginStateRoundTrip(t *testing.T) {
 	const secret = "the password is 53cr3t"
 	for name, how := range map[string]func(*realm.ClientSide){
 		"as AM does by default": func(*realm.ClientSide) {},
@@ -113,8 +113,8 @@ func TestCarriedJourneys(t *testing.T) {
 	}
 }
 
-// TestReferencesComeBack checks that every field of a reference survives the round trip through the authId.
-func TestReferencesComeBack(t *testing.T) {
+// TestReferenceRoundTripsInAuthID checks that every field of a reference survives the round trip through the authId.
+func TestReferenceRoundTripsInAuthID(t *testing.T) {
 	plain := ref()
 	traced, stored, opened, carried := plain, plain, plain, carriedRef("state")
 	traced.Trace = []byte{2, 0}
@@ -147,9 +147,9 @@ func TestReferencesComeBack(t *testing.T) {
 	}
 }
 
-// TestSealedJourneysRefused checks that a login does not resume from the state of another login or realm, from a
+// TestInvalidClientSideLoginStateIsRejected checks that a login does not resume from the state of another login or realm, from a
 // token with another purpose, or from a token whose key is unknown.
-func TestSealedJourneysRefused(t *testing.T) {
+func TestInvalidClientSideLoginStateIsRejected(t *testing.T) {
 	s := newStand(t)
 	codec := newSealer(t, 1)
 	s.room.Sealer = codec
@@ -206,9 +206,9 @@ func TestSealedJourneysRefused(t *testing.T) {
 	})
 }
 
-// TestTooLargeForTheClient checks that a client-side state that is too large gives an error response that says so,
+// TestClientSideLoginStateTooLarge checks that a client-side state that is too large gives an error response that says so,
 // and a warning in the log.
-func TestTooLargeForTheClient(t *testing.T) {
+func TestClientSideLoginStateTooLarge(t *testing.T) {
 	s := newStand(t)
 	s.room.Sealer = newSealer(t, 1)
 	state := make([]byte, 16<<10)

@@ -363,7 +363,7 @@ type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.err }
 
-func TestUnlistedErrorsAreForTheOperator(t *testing.T) {
+func TestUnexpectedErrorsAreLogged(t *testing.T) {
 	s := newStand(t)
 	s.replies(journey.Reply{}, errors.New("disk of /srv on fire"))
 	s.do(s.request(start, ""))

@@ -11,7 +11,7 @@ import (
 
 // If no public URL is configured, goto may point to the host of the request. Otherwise that host must be a realm
 // alias.
-func TestGotoOwnSite(t *testing.T) {
+func TestGotoToRequestHost(t *testing.T) {
 	s := newStand(t)
 	var got map[string][]string
 	s.journeys.start = func(_ context.Context, r journey.StartRequest) (journey.Reply, error) {

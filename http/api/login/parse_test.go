@@ -108,7 +108,7 @@ func FuzzAdvice(f *testing.F) {
 	})
 }
 
-func TestCredential(t *testing.T) {
+func TestCredentialHeaderDecoding(t *testing.T) {
 	for _, c := range []struct {
 		name, in, want string
 		refused        bool

@@ -11,7 +11,7 @@ import (
 
 // When a client sends several session cookies, a login clears the old ones before it sets the new one. The order
 // matters to clients that identify cookies only by name.
-func TestNewSessionTakesOldCookiesAway(t *testing.T) {
+func TestLoginClearsOldSessionCookies(t *testing.T) {
 	s := newStand(t)
 	s.api.ProcessSettings.Cookies.Domains = []string{"old.example", "example.com"}
 	s.replies(done(journey.Done{Success: true}), nil)

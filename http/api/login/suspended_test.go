@@ -56,7 +56,7 @@ func TestSuspendedID(t *testing.T) {
 
 // When new logins are rejected, suspended logins are not looked up either, because a made-up ID costs as much as a
 // new login. The link stays valid.
-func TestSuspendedIDBusy(t *testing.T) {
+func TestSuspendedIDDuringOverload(t *testing.T) {
 	s := newStand(t)
 	s.room.AdmitLogin = func(context.Context) bool { return false }
 	calls := 0

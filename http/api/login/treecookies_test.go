@@ -14,7 +14,7 @@ import (
 
 // Cookies that a journey sets are sent with a step and with a success. They use the server's cookie domains unless
 // they specify a domain.
-func TestCookiesOfTrees(t *testing.T) {
+func TestCookiesSetByJourneys(t *testing.T) {
 	const lb = "amlbcookie=01; Path=/; HttpOnly"
 	plain := realm.DefaultSettings().Deployment.Cookies
 	wide := plain

@@ -155,7 +155,7 @@ func TestSessionCalls(t *testing.T) {
 }
 
 // Logout ends a session even if it looks idle on this member, because another member may have seen a later access.
-func TestLogoutOfWhatLooksIdle(t *testing.T) {
+func TestLogoutEndsSessionThatLooksIdle(t *testing.T) {
 	r := apitest.New(t)
 	token, s := r.Login("/alpha", "bjensen")
 	r.Now = s.IdleExpires()
@@ -165,7 +165,7 @@ func TestLogoutOfWhatLooksIdle(t *testing.T) {
 	}
 }
 
-func TestWhatTouchesASession(t *testing.T) {
+func TestWhichCallsResetIdleTime(t *testing.T) {
 	for _, tt := range []struct {
 		query   string
 		version string
@@ -266,7 +266,7 @@ func TestLogoutHeaders(t *testing.T) {
 }
 
 // Logout clears the session cookie and all persistent login cookies, whatever their names. Other cookies remain.
-func TestLogoutForgetsTheBrowser(t *testing.T) {
+func TestLogoutClearsPersistentCookies(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "demo")
 	remembers := base64.RawURLEncoding.EncodeToString([]byte(`{"typ":"JWT","kid":"cookie.1.HS256","alg":"HS256"}`)) + ".e30.x"
@@ -292,7 +292,7 @@ func TestLogoutForgetsTheBrowser(t *testing.T) {
 }
 
 // logoutByHandle reports a result for each handle, and returns 503 only if the outcome of every handle is unknown.
-func TestLogoutByHandleTellsOfEach(t *testing.T) {
+func TestLogoutByHandleReportsEachResult(t *testing.T) {
 	r := apitest.New(t)
 	_, first := r.Login("/", "demo")
 	_, second := r.Login("/", "demo")

@@ -13,7 +13,7 @@ import (
 
 // When no stream is available, a browser gets a 200 with a retry delay, because EventSource never reconnects after
 // a 503. Other clients get the usual error.
-func TestBrowsersComeAgain(t *testing.T) {
+func TestEventSourceGetsRetryInsteadOf503(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full := errors.New("too many")
 		r, _ := changesRig(t, 3, func(c *apitest.Config) {

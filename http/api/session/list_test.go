@@ -24,7 +24,7 @@ func (slowList) ListByUser(ctx context.Context, _ realm.Name, _ string, _ sessio
 }
 
 // A session query times out after the realm's SessionListTimeout.
-func TestSessionListTime(t *testing.T) {
+func TestSessionListTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := apitest.New(t, func(c *apitest.Config) {
 			settings := realm.DefaultSettings()

@@ -181,7 +181,7 @@ func TestNotificationsByRole(t *testing.T) {
 }
 
 // A user without a role is notified only about the session that opened the stream.
-func TestNotificationsOfOneself(t *testing.T) {
+func TestNotificationsWithoutRoleCoverOwnSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, f := changesRig(t, 100)
 		token, own := r.Login("/alpha", "bjensen")
@@ -210,7 +210,7 @@ func TestNotificationsOfOneself(t *testing.T) {
 
 // A stream ends at its next periodic check if its session has ended without an event, or if the member cannot
 // verify the session.
-func TestNotificationsEndWithTheirReason(t *testing.T) {
+func TestNotificationStreamEndsWithItsSession(t *testing.T) {
 	for name, tt := range map[string]struct {
 		spoil func(*apitest.Rig, session.Session)
 		why   string

@@ -72,7 +72,7 @@ func TestQuerySessions(t *testing.T) {
 
 // Whatever logins and logouts happen between pages, a session that exists throughout is listed once, and no
 // session is listed twice.
-func TestPagesOfSessions(t *testing.T) {
+func TestSessionQueryPagination(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := apitest.New(t)
 		limit := rapid.IntRange(1, 4).Draw(rt, "limit")
@@ -221,7 +221,7 @@ func TestClientSideSession(t *testing.T) {
 }
 
 // Disabling or deleting an account ends its sessions. Other changes do not.
-func TestClosedAccountsLoseSessions(t *testing.T) {
+func TestDisablingOrDeletingAccountEndsSessions(t *testing.T) {
 	r := apitest.New(t)
 	operator := apitest.Bearer(apitest.OperatorToken)
 	path := "/realms/root/realms/alpha/users"

@@ -154,7 +154,7 @@ func (b *beaten) Update(ctx context.Context, in realm.Name, name string, c ident
 }
 
 // Concurrent changes to a user's devices do not overwrite each other.
-func TestDevicesAtOnce(t *testing.T) {
+func TestConcurrentDeviceChanges(t *testing.T) {
 	var store beaten
 	r := withDevices(t, func(c *apitest.Config) {
 		store.Users, _ = c.Users.Store.(*apitest.Users)
@@ -182,7 +182,7 @@ const weakLogin = `{"code":403,"reason":"Forbidden","message":"This operation re
 	`log in again with ForceAuth=true&requireMfa=enrolled","detail":{"freshLogin":true,"secondFactor":true}}`
 
 // Users need a recent login with their second factor to change their own authenticators.
-func TestFreshLogin(t *testing.T) {
+func TestDeviceChangesRequireRecentLogin(t *testing.T) {
 	r := withDevices(t)
 	token, own := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	byCookie := func(s *session.Session) {
@@ -241,7 +241,7 @@ func TestFreshLogin(t *testing.T) {
 
 // The shared secret of an authenticator app is never returned, and is preserved when an administrator writes a
 // profile back without it.
-func TestSecretsOfAppsAreKept(t *testing.T) {
+func TestTOTPSecretIsHiddenAndPreserved(t *testing.T) {
 	r := withDevices(t)
 	ask := func(method, path, body string) string {
 		t.Helper()
@@ -268,7 +268,7 @@ func TestSecretsOfAppsAreKept(t *testing.T) {
 
 // Members of release 0.3.0 record no methods, so no session could prove a second factor. The rules of
 // that release apply until the last member is upgraded.
-func TestChangesInAMixedCluster(t *testing.T) {
+func TestDeviceChangesInMixedVersionCluster(t *testing.T) {
 	mixed := true
 	r := withDevices(t, func(c *apitest.Config) { c.API.MixedCluster = func() bool { return mixed } })
 	token, own := r.Login("/alpha", "bjensen")

@@ -13,7 +13,7 @@ import (
 )
 
 // Importing the export of one realm into another realm creates the same users.
-func TestExportIsImported(t *testing.T) {
+func TestExportImportRoundTrip(t *testing.T) {
 	const cheap = "$2b$04$j8Qp2NF7euw7lXorOZafQezPhKHwqyRWcGw.67sOsl4NnIt5FqMhO"
 	r := apitest.New(t)
 	was := map[string]identity.Identity{}
@@ -63,7 +63,7 @@ func TestExportIsImported(t *testing.T) {
 
 // Only administrators of the realm may export, because an export contains password hashes. The export lists the
 // attributes that it omits because an import would not accept them.
-func TestExportRefusesAndNames(t *testing.T) {
+func TestExportRequiresAdminAndListsOmissions(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/alpha", "bjensen")
 	who := r.Users.All["/alpha"]

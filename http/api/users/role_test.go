@@ -30,7 +30,7 @@ func desk(t *testing.T, ann identity.Identity) (*apitest.Rig, session.TokenID) {
 
 // The support role can set a temporary password and unlock an account. It can change nothing else, however the
 // request spells the attributes.
-func TestWhatSupportChanges(t *testing.T) {
+func TestSupportRolePermissions(t *testing.T) {
 	for body, want := range map[string]int{
 		`{"username":"ann","userpassword":"Spring-Horse-8","pwdReset":["TRUE"]}`:       200,
 		`{"Password":"Spring-Horse-8","pwdReset":"true"}`:                              200,
@@ -71,7 +71,7 @@ func TestWhatSupportChanges(t *testing.T) {
 }
 
 // The support role cannot reset an agent's password, because applications depend on it.
-func TestSupportLeavesAgentsAlone(t *testing.T) {
+func TestSupportCannotResetAgentPassword(t *testing.T) {
 	r, token := desk(t, identity.Identity{Hash: "hash of old", Attributes: map[string][]string{"agentType": {"WebAgent"}}})
 	a := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`, Cookie: token})
 	if now := r.Users.All["/alpha"]["ann"]; a.Code != 403 || now.Hash != "hash of old" || now.MustChangePassword() {
@@ -80,7 +80,7 @@ func TestSupportLeavesAgentsAlone(t *testing.T) {
 }
 
 // The realm's settings, not the support user's request, decide whether sessions survive a password reset.
-func TestSessionsAfterSupport(t *testing.T) {
+func TestSessionsAfterSupportPasswordReset(t *testing.T) {
 	const body = `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`
 	r, token := desk(t, identity.Identity{})
 	theirs, _ := r.Login("/alpha", "ann")
@@ -96,7 +96,7 @@ func TestSessionsAfterSupport(t *testing.T) {
 
 // The support role can lift temporary and permanent lockouts, but cannot enable an account that an administrator
 // disabled.
-func TestSupportEndsLocks(t *testing.T) {
+func TestSupportUnlocksButCannotEnableAccounts(t *testing.T) {
 	for name, tt := range map[string]struct {
 		ann  identity.Identity
 		want int
@@ -123,7 +123,7 @@ func TestSupportEndsLocks(t *testing.T) {
 
 // The reader and support roles see profiles without credentials, attributes that may be secret, or device
 // locations. A query filter does not match on these values either.
-func TestWhatReadersSee(t *testing.T) {
+func TestReadersSeeNoSensitiveAttributes(t *testing.T) {
 	ann := identity.Identity{Attributes: map[string][]string{
 		"mail": {"ann@example.com"}, "kbaInfo": {"blue"}, "resetToken": {"tok-1"}, "apiKey": {"tok-1"}, "webauthnDeviceProfiles": {`{"uuid":"1","key":"k"}`},
 		"oathDeviceProfiles": {`{"uuid":"2","sharedSecret":"s","recoveryCodes":["r"]}`},
@@ -149,7 +149,7 @@ func TestWhatReadersSee(t *testing.T) {
 
 // If the caller's role cannot be looked up, the response is 503. The caller is not treated as a user without a
 // role.
-func TestRoleThatNobodyKnows(t *testing.T) {
+func TestFailedRoleLookupReturns503(t *testing.T) {
 	r, token := desk(t, identity.Identity{})
 	r.Users.Fail = identity.ErrUnavailable
 	for _, a := range []apitest.Request{

@@ -30,7 +30,7 @@ func TestIDFromSession(t *testing.T) {
 }
 
 // Users are not told why their goto URL was ignored, so the server logs the reason, once for each origin.
-func TestGotoPassedOver(t *testing.T) {
+func TestIgnoredGotoIsLoggedOncePerOrigin(t *testing.T) {
 	var log bytes.Buffer
 	r := apitest.New(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 	token, _ := r.Login("/", "bjensen")
@@ -45,7 +45,7 @@ func TestGotoPassedOver(t *testing.T) {
 }
 
 // Repeating a DELETE whose response was lost ends the user's sessions, even though the account no longer exists.
-func TestRemoveAgain(t *testing.T) {
+func TestRepeatedDeleteEndsSessions(t *testing.T) {
 	r := apitest.New(t)
 	r.Login("/alpha", "bjensen")
 	again := apitest.Request{Method: "DELETE", Path: "/realms/root/realms/alpha/users/bjensen", Header: apitest.Bearer(apitest.OperatorToken)}
@@ -94,7 +94,7 @@ func TestUsers(t *testing.T) {
 }
 
 // Responses with personal data must not be cached.
-func TestNobodyKeepsProfiles(t *testing.T) {
+func TestPersonalDataIsNotCacheable(t *testing.T) {
 	r := apitest.New(t)
 	token, _ := r.Login("/", "bjensen")
 	for _, a := range []apitest.Request{
@@ -112,7 +112,7 @@ func TestNobodyKeepsProfiles(t *testing.T) {
 }
 
 // No response contains a password or a password hash.
-func TestHashesStayInside(t *testing.T) {
+func TestResponsesContainNoPasswordHashes(t *testing.T) {
 	r := apitest.New(t)
 	const hash = "$2b$04$abcdefghijklmnopqrstuuV6b1k1iRTRjnJvOeEfr8dtTPKfy2nOO"
 	var told strings.Builder
@@ -142,7 +142,7 @@ func TestHashesStayInside(t *testing.T) {
 	}
 }
 
-func TestUserPages(t *testing.T) {
+func TestUserQueryPagination(t *testing.T) {
 	r := apitest.New(t)
 	for i := range 7 {
 		name := fmt.Sprintf("u%d", i)

@@ -63,7 +63,7 @@ func TestPaging(t *testing.T) {
 	}
 }
 
-func TestDifference(t *testing.T) {
+func TestChangePageShowsDiff(t *testing.T) {
 	s, chief := newServer(t)
 	c := newChange(0, "/", "<i>ann", "<i>wiki", `{"uris":["a","<i>b"],"secret":"hush"}`, `{"uris":["a","c"],"secret":"quiet"}`)
 	c.RemovedBefore = 12

@@ -66,7 +66,7 @@ func TestSearchWithoutIndex(t *testing.T) {
 	reader.Get("/users?search=chi").Expect(http.StatusServiceUnavailable, "not available")
 }
 
-func TestFirstLineAndItsFix(t *testing.T) {
+func TestSignInStatusAndSuggestedAction(t *testing.T) {
 	primary := regexp.MustCompile(`class="primary"[^>]*>([A-Za-z -]*[a-z])`)
 	for _, tc := range []struct {
 		edit               func(*identity.Identity)

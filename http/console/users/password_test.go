@@ -8,7 +8,7 @@ import (
 	"testing/iotest"
 )
 
-func TestReadable(t *testing.T) {
+func TestGeneratePronounceablePassword(t *testing.T) {
 	chance := rand.NewChaCha8([32]byte{1})
 	fits := regexp.MustCompile(`^([A-Z][a-z]{7}-){2,}[2-9]{2}$`)
 	seen := map[string]bool{}

@@ -17,7 +17,7 @@ import (
 )
 
 // parseKinds reads back what encodeKinds writes, for any callback types and input names.
-func TestKinds(t *testing.T) {
+func TestCallbackKindsRoundTrip(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		word := rapid.StringMatching(`[A-Za-z,:+= é]{0,6}`)
 		value := rapid.OneOf(rapid.Map(word, func(s string) any { return s }), rapid.Map(rapid.Bool(), func(b bool) any { return b }),
@@ -78,7 +78,7 @@ func FuzzRead(f *testing.F) {
 }
 
 // The autocomplete attribute tells password managers whether a field takes a new or the current password.
-func TestPurposes(t *testing.T) {
+func TestPasswordAutocompleteAttribute(t *testing.T) {
 	const old, fresh = "current-password", "new-password"
 	for name, tc := range map[string]struct {
 		prompts []string
@@ -116,7 +116,7 @@ func TestPurposes(t *testing.T) {
 }
 
 // The Enter key submits a new password, even if the default option of PingAM's confirmation callback is Cancel.
-func TestEnter(t *testing.T) {
+func TestEnterKeySubmitsNewPassword(t *testing.T) {
 	for name, tc := range map[string]struct {
 		prompt string
 		want   string
@@ -135,7 +135,7 @@ func TestEnter(t *testing.T) {
 }
 
 // A duplicate or missing security question gets an error at its field, and the user's input is preserved.
-func TestQuestionsAgain(t *testing.T) {
+func TestSecurityQuestionErrorsPreserveInput(t *testing.T) {
 	question := callback.NewQuestion("Select a security question", nil, true)
 	for i, out := range question.Output {
 		if out.Name == "predefinedQuestions" {
@@ -172,7 +172,7 @@ func english(t *testing.T) *language.Language {
 	return all.Negotiate("en")
 }
 
-func TestClean(t *testing.T) {
+func TestSanitizeHTML(t *testing.T) {
 	for text, want := range map[string]string{
 		"plain": "plain", "AT&T": "AT&amp;T", "1 < 2 > 0": "1 &lt; 2 &gt; 0", "a &lt;b&gt;": "a &lt;b&gt;", "Enter <username>": "Enter &lt;username&gt;",
 		"<b>bold": "<b>bold</b>", "</b>x": "x", "a<br/>b": "a<br>b", "<script>alert(1)</script>": "&lt;script&gt;alert(1)&lt;/script&gt;",
@@ -212,7 +212,7 @@ func FuzzClean(f *testing.F) {
 	})
 }
 
-func TestNumber(t *testing.T) {
+func TestParseLocalizedNumber(t *testing.T) {
 	for text, want := range map[string]any{
 		"12": 12.0, " 1 234,5": 1234.5, "٤٢": 42.0, "۴۲": 42.0, "": 0, "null": nil, "1e3": "1e3", "12a": "12a", "0x1F": "0x1F", "-3": -3.0, "1.2.3": "1.2.3", "01": "01",
 	} {

@@ -58,7 +58,7 @@ func TestTLSIsNotOptional(t *testing.T) {
 
 // After the server permanently rejects the password, it is not sent again for a while, however many emails are
 // waiting. After a temporary failure, it is retried soon. No email is lost in either case.
-func TestPasswordIsShownOnce(t *testing.T) {
+func TestRejectedPasswordIsNotRetriedAtOnce(t *testing.T) {
 	security, authorities := certificate(t)
 	for refusal, again := range map[string]bool{"535 5.7.8 wrong": false, "554 5.7.0 no": false, "454 4.7.0 later": true} {
 		inBubble(t, refusal, func(t *testing.T) {
@@ -107,7 +107,7 @@ func robot(authorities *x509.CertPool) func(*smtp.Config) {
 
 // A server may advertise authentication mechanisms that do not work. The sender then tries the next mechanism, and
 // remembers the one that works.
-func TestWaysToLogIn(t *testing.T) {
+func TestAuthMechanismFallback(t *testing.T) {
 	security, authorities := certificate(t)
 	for _, tt := range []struct {
 		offers, works, refusal string
@@ -165,7 +165,7 @@ func TestWaysToLogIn(t *testing.T) {
 
 // Servers require a fully qualified name in EHLO, but may reject the name only at RCPT. That must be retried, and
 // not be treated as a rejection of the recipient.
-func TestGreeting(t *testing.T) {
+func TestRejectedEHLONameIsRetried(t *testing.T) {
 	for site, want := range map[string]string{
 		"login.example.com": "login.example.com", "Login.München.example": "login.xn--mnchen-3ya.example",
 		"": "", "localhost": "", "192.0.2.7": "", "2001:db8::7": "", "lo_gin.example.com": "",

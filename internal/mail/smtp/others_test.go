@@ -30,7 +30,7 @@ func (l listed) DialContext(ctx context.Context, network, address string) (net.C
 
 // A journey's own SMTP server is used only if the operator has allowed it. Otherwise the email goes through the
 // deployment's server, with the deployment's sender address.
-func TestServersOfJourneys(t *testing.T) {
+func TestJourneySMTPServerMustBeAllowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := newServer(t, func(*server) {}), newServer(t, func(*server) {})
 		others := listed{theirs, "smtp.example.org:25"}

@@ -136,7 +136,7 @@ func TestSend(t *testing.T) {
 
 // A temporary rejection is retried for long enough to pass greylisting. A permanent rejection is not retried, and
 // is logged without the recipient's address.
-func TestRefusals(t *testing.T) {
+func TestOnlyTemporaryRejectionsAreRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun := time.Now()
 		server := newServer(t, func(s *server) {
@@ -175,7 +175,7 @@ func TestRefusals(t *testing.T) {
 
 // An email that the server has accepted is not sent again, however slow the reply is and however the connection
 // ends. An email that it has not accepted is sent again with the same Message-ID.
-func TestTakenOnce(t *testing.T) {
+func TestAcceptedEmailIsNotResent(t *testing.T) {
 	for name, reply := range map[string]func(verb string, nth int) string{
 		"no answer to QUIT": func(verb string, _ int) string {
 			if verb == "QUIT" {
@@ -231,7 +231,7 @@ func TestTakenOnce(t *testing.T) {
 }
 
 // Probe checks that the server accepts a connection with the required TLS, without sending a password or an email.
-func TestTry(t *testing.T) {
+func TestProbe(t *testing.T) {
 	security, authorities := certificate(t)
 	_, others := certificate(t)
 	for name, tt := range map[string]struct {
@@ -266,7 +266,7 @@ func TestTry(t *testing.T) {
 }
 
 // The log attributes a rejection to its real cause: authentication, relaying, the recipient or the EHLO name.
-func TestWordsOfRefusals(t *testing.T) {
+func TestRejectionCauseIsLogged(t *testing.T) {
 	for reply, want := range map[string]string{
 		"530 5.7.0 Authentication required":                       "mail.user",
 		"550 5.7.1 Client was not authenticated":                  "mail.user",
@@ -291,7 +291,7 @@ func TestWordsOfRefusals(t *testing.T) {
 }
 
 // The hourly limit on emails to one recipient applies to all spellings of the address.
-func TestNobodyIsFlooded(t *testing.T) {
+func TestPerRecipientRateLimit(t *testing.T) {
 	for members, most := range map[int]int64{0: 18, 3: 6, 9: 5} {
 		inBubble(t, fmt.Sprint(members, " members"), func(t *testing.T) {
 			server := newServer(t, func(*server) {})
@@ -324,7 +324,7 @@ func TestNobodyIsFlooded(t *testing.T) {
 }
 
 // An address is converted to a form that the server supports. If that is impossible, the email fails.
-func TestAddressesAreTheServers(t *testing.T) {
+func TestAddressesAreConvertedForServer(t *testing.T) {
 	for _, tt := range []struct {
 		to, rcpt string
 		utf8     bool
@@ -358,7 +358,7 @@ func TestAddressesAreTheServers(t *testing.T) {
 }
 
 // Emails that the server has deferred do not block other emails, but still count as waiting.
-func TestSetAside(t *testing.T) {
+func TestDeferredEmailsDoNotBlockQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const put = 4 // the number of emails that are sent concurrently
 		server := newServer(t, func(s *server) {
@@ -390,7 +390,7 @@ func TestSetAside(t *testing.T) {
 }
 
 // Close does not wait for deferred emails.
-func TestCloseWithMailsAside(t *testing.T) {
+func TestCloseDoesNotWaitForDeferredEmails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := newServer(t, func(s *server) { s.replies = []string{"451 4.3.0 later", "451 4.3.0 later"} })
 		sender, out := newSender(t, server, func(*smtp.Config) {})
@@ -434,7 +434,7 @@ func TestFullQueueRejectsEveryMessage(t *testing.T) {
 }
 
 // An email with the ID of a queued email is not queued again, and the queue is bounded.
-func TestOnceAndBounded(t *testing.T) {
+func TestQueueDeduplicatesAndIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := newServer(t, func(*server) {})
 		sender, _ := newSender(t, server, func(c *smtp.Config) {

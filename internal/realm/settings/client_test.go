@@ -74,7 +74,7 @@ func quoted(text string) string {
 	return string(raw)
 }
 
-func TestClientFaults(t *testing.T) {
+func TestInvalidClientSettings(t *testing.T) {
 	for body, want := range map[string]string{
 		`[]`:                            "expected an object",
 		`{"ours":1}`:                    "ours: expected an object",

@@ -250,7 +250,7 @@ func FuzzLayers(f *testing.F) {
 	})
 }
 
-func TestFaultsTogether(t *testing.T) {
+func TestInvalidSettingCombinations(t *testing.T) {
 	own := func(id, body string) settings.Layers { return layers(map[string]json.RawMessage{id: []byte(body)}) }
 	global := func(id, body string) settings.Layers {
 		return settings.Layers{Process: realm.DefaultDeployment(), Global: map[string]json.RawMessage{id: []byte(body)}}
@@ -298,7 +298,7 @@ func TestFaultsTogether(t *testing.T) {
 	}
 }
 
-func TestWhatAttributesMeanTogether(t *testing.T) {
+func TestInterdependentSettings(t *testing.T) {
 	l := settings.Layers{
 		Process: realm.DefaultDeployment(),
 		Global: map[string]json.RawMessage{

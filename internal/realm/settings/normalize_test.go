@@ -9,7 +9,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-func TestArrange(t *testing.T) {
+func TestNormalizeDocumentStructure(t *testing.T) {
 	for name, tc := range map[string]struct {
 		id             string
 		global         bool
@@ -60,7 +60,7 @@ func TestArrange(t *testing.T) {
 }
 
 // Values are stored in PingAM's canonical form, so that releases that accept only that form can read them.
-func TestStored(t *testing.T) {
+func TestValuesAreStoredInCanonicalForm(t *testing.T) {
 	for _, tc := range []struct {
 		id         string
 		global     bool

@@ -66,7 +66,7 @@ func TestDecodeSettingsValues(t *testing.T) {
 	}
 }
 
-func TestDecodeSettingsFaults(t *testing.T) {
+func TestDecodeSettingsErrors(t *testing.T) {
 	tests := []struct{ name, auth, session, validation, own, want string }{
 		{"zero minutes", `{"trees":{"authenticationSessionsMaxDuration":0}}`, "", "", "", "settings authentication: trees.authenticationSessionsMaxDuration: expected an integer from 1 to 2147483647"},
 		{"too many minutes", `{"trees":{"authenticationSessionsMaxDuration":9223372036854775808}}`, "", "", "", "from 1 to 2147483647"},

@@ -35,8 +35,8 @@ func hashers(tb testing.TB) map[string]*Hasher {
 	return all
 }
 
-// TestExamples checks the test vectors of RFC 9106, section 5.
-func TestExamples(t *testing.T) {
+// TestRFC9106Vectors checks the test vectors of RFC 9106, section 5.
+func TestRFC9106Vectors(t *testing.T) {
 	in := input{
 		password: bytes.Repeat([]byte{1}, 32), salt: bytes.Repeat([]byte{2}, 16),
 		secret: bytes.Repeat([]byte{3}, 8), data: bytes.Repeat([]byte{4}, 12),
@@ -77,8 +77,8 @@ func (q request) compare(t *testing.T, all map[string]*Hasher) {
 	}
 }
 
-// TestAgainstCrypto compares keys with those of golang.org/x/crypto, for random parameters.
-func TestAgainstCrypto(t *testing.T) {
+// TestKeysMatchXCrypto compares keys with those of golang.org/x/crypto, for random parameters.
+func TestKeysMatchXCrypto(t *testing.T) {
 	all := hashers(t)
 	r := rand.New(rand.NewPCG(3, 4))
 	text := func(most int) []byte {
@@ -137,9 +137,9 @@ func TestParametersAreChecked(t *testing.T) {
 	}
 }
 
-// TestWrongKernel breaks the fastest kernel in several ways. Each time, the self-test at startup must detect it
+// TestSelfTestSkipsBrokenKernel breaks the fastest kernel in several ways. Each time, the self-test at startup must detect it
 // and fall back to the next kernel, so that keys are correct.
-func TestWrongKernel(t *testing.T) {
+func TestSelfTestSkipsBrokenKernel(t *testing.T) {
 	have := kernels()
 	if len(have) == 0 {
 		t.Skip("no kernel supports this CPU")
@@ -198,9 +198,9 @@ func TestKernelsAreTurnedOff(t *testing.T) {
 	}
 }
 
-// TestAtOnce computes hashes of several sizes concurrently, while the garbage collector runs and idle buffers are
+// TestConcurrentHashes computes hashes of several sizes concurrently, while the garbage collector runs and idle buffers are
 // freed.
-func TestAtOnce(t *testing.T) {
+func TestConcurrentHashes(t *testing.T) {
 	for name, h := range hashers(t) {
 		var group sync.WaitGroup
 		for n := range 2*runtime.GOMAXPROCS(0) + 1 {
@@ -225,8 +225,8 @@ func TestAtOnce(t *testing.T) {
 	}
 }
 
-// TestOthersHaveTheirTurn checks that with GOMAXPROCS=1, another goroutine runs between the slices of a hash.
-func TestOthersHaveTheirTurn(t *testing.T) {
+// TestHashYieldsToOtherGoroutines checks that with GOMAXPROCS=1, another goroutine runs between the slices of a hash.
+func TestHashYieldsToOtherGoroutines(t *testing.T) {
 	all := hashers(t)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	var turns atomic.Int64

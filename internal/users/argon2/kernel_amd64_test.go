@@ -24,8 +24,8 @@ func inPlace(b *block) (out block) {
 	return out
 }
 
-// TestBlocks compares each kernel with golang.org/x/crypto on random blocks.
-func TestBlocks(t *testing.T) {
+// TestKernelsMatchXCrypto compares each kernel with golang.org/x/crypto on random blocks.
+func TestKernelsMatchXCrypto(t *testing.T) {
 	for _, k := range kernels() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()

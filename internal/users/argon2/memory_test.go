@@ -25,9 +25,9 @@ func take(t *testing.T, m *bufferPool, blocks int) *buffer {
 	return p
 }
 
-// TestMemoryIsKept checks that buffers are reused, the most recently used one first, and are freed after they have
+// TestBuffersAreReusedAndFreedWhenIdle checks that buffers are reused, the most recently used one first, and are freed after they have
 // been idle for a while.
-func TestMemoryIsKept(t *testing.T) {
+func TestBuffersAreReusedAndFreedWhenIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newBufferPool(2)
 		first, second := take(t, m, 64), take(t, m, 64)
@@ -53,7 +53,7 @@ func TestMemoryIsKept(t *testing.T) {
 	})
 }
 
-func TestLargeMemoryIsNotKept(t *testing.T) {
+func TestLargeBuffersAreNotPooled(t *testing.T) {
 	m := newBufferPool(1)
 	defer m.close()
 	m.put(take(t, m, 64))
@@ -67,7 +67,7 @@ func TestLargeMemoryIsNotKept(t *testing.T) {
 	}
 }
 
-func TestClosedMemoryIsGivenBack(t *testing.T) {
+func TestClosedPoolFreesBuffers(t *testing.T) {
 	m := newBufferPool(2)
 	used, unused := take(t, m, 64), take(t, m, 64)
 	m.put(unused)

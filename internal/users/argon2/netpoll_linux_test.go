@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestNetworkHasItsTurn checks that with GOMAXPROCS=1, two goroutines that exchange bytes over pipes make progress
+// TestHashYieldsToNetworkPoller checks that with GOMAXPROCS=1, two goroutines that exchange bytes over pipes make progress
 // between the slices of a hash.
-func TestNetworkHasItsTurn(t *testing.T) {
+func TestHashYieldsToNetworkPoller(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	var rounds atomic.Int64
 	var both sync.WaitGroup

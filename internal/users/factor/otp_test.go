@@ -16,8 +16,8 @@ func secretOf(size int) factor.Secret {
 	return factor.Secret(hex.EncodeToString([]byte(strings.Repeat("1234567890", 7)[:size])))
 }
 
-// TestCountedCodes checks the HOTP test vectors of RFC 4226, appendix D.
-func TestCountedCodes(t *testing.T) {
+// TestHOTPVectors checks the HOTP test vectors of RFC 4226, appendix D.
+func TestHOTPVectors(t *testing.T) {
 	d := factor.Device{UUID: "1", Generator: factor.Generator{Secret: secretOf(20)}}
 	for i, code := range strings.Fields("755224 287082 359152 969429 338314 254676 287922 162583 399871 520489") {
 		used, changed := d.UseCode(code, fmt.Sprint(i), factor.OTPPolicy{HOTP: true}, time.Unix(1, 0))
@@ -27,8 +27,8 @@ func TestCountedCodes(t *testing.T) {
 	}
 }
 
-// TestTimedCodes checks the TOTP test vectors of RFC 6238, appendix B.
-func TestTimedCodes(t *testing.T) {
+// TestTOTPVectors checks the TOTP test vectors of RFC 6238, appendix B.
+func TestTOTPVectors(t *testing.T) {
 	for at, codes := range map[int64]string{
 		59:          "94287082 46119246 90693936",
 		1111111109:  "07081804 68084774 25091201",
@@ -49,7 +49,7 @@ func TestTimedCodes(t *testing.T) {
 
 // Each case submits a code to a device in a given state, and checks the device's new state. The codes are those
 // for the time 1111111111 and for the counter 3.
-func TestCodesThatAreTaken(t *testing.T) {
+func TestCodeAcceptanceAndDeviceState(t *testing.T) {
 	const timed, counted, now = "050471", "969429", 1111111111
 	timing := factor.OTPPolicy{Period: 30, WindowSteps: 2, MaxDrift: 5}
 	for name, c := range map[string]struct {
@@ -125,7 +125,7 @@ func TestACodeIsUsedOnce(t *testing.T) {
 }
 
 // An unencrypted device profile that PingAM wrote accepts its codes, and keeps its fields when it is stored again.
-func TestDevicesOfAM(t *testing.T) {
+func TestPingAMDeviceProfiles(t *testing.T) {
 	const written = `{"uuid":"7f3c","recoveryCodes":["q7Rt-2bXk9w","4d1f0c77aa"],"sharedSecret":"31323334353637383930 31323334353637383930",` +
 		`"deviceName":"OATH Device","lastLogin":0,"counter":3,"checksumDigit":false,"truncationOffset":0,"clockDriftSeconds":0}`
 	var d factor.Device

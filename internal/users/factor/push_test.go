@@ -25,7 +25,7 @@ func asked(tb testing.TB, challenge string) (factor.PushMessage, phonetest.Phone
 	return m, phone
 }
 
-func TestPushAnswers(t *testing.T) {
+func TestPushResponses(t *testing.T) {
 	m, phone := asked(t, "one")
 	other, _ := asked(t, "two")
 	says := func(to factor.PushMessage, name string, value any) string {
@@ -65,7 +65,7 @@ func TestPushAnswers(t *testing.T) {
 	}
 }
 
-func TestMoved(t *testing.T) {
+func TestVerifyPushRefresh(t *testing.T) {
 	m, phone := asked(t, "one")
 	says := map[string]any{"deviceId": "new"}
 	if _, moved, err := factor.VerifyPushRefresh([]factor.Device{m.Device}, "m", phone.Sign(says)); err != nil || moved.ExtraField(factor.FieldPushAddress) != "new" {

@@ -8,9 +8,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// TestMeant checks that an account reference matches only the account that it was created for. A reference from
+// TestAccountReferenceMatchesOnlyItsAccount checks that an account reference matches only the account that it was created for. A reference from
 // the first release has no ID, and matches the account that existed at the reference's time.
-func TestMeant(t *testing.T) {
+func TestAccountReferenceMatchesOnlyItsAccount(t *testing.T) {
 	noon := time.Date(2026, 12, 19, 12, 0, 0, 0, time.UTC)
 	made := func(seed byte, at time.Time) identity.Identity {
 		t.Helper()

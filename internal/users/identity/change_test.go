@@ -156,9 +156,9 @@ func TestReplaceHashKeepsANewerPassword(t *testing.T) {
 	}
 }
 
-// TestChangesShareNothing applies random changes, and checks that the original Identity is not modified and that
+// TestChangesDoNotMutateOriginal applies random changes, and checks that the original Identity is not modified and that
 // the result matches a simple model.
-func TestChangesShareNothing(t *testing.T) {
+func TestChangesDoNotMutateOriginal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before := Identity{
 			Name:       "demo",

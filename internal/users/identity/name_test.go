@@ -72,7 +72,7 @@ func TestKey(t *testing.T) {
 	}
 }
 
-func TestKeyOfKeyIsKey(t *testing.T) {
+func TestKeyIsIdempotent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.String().Draw(t, "name")
 		key := Key(name)

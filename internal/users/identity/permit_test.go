@@ -107,7 +107,7 @@ func TestChecksNeverExceedTheLimit(t *testing.T) {
 }
 
 // Correct passwords all get a permit eventually, in any order, and leave no state behind.
-func TestRightPasswordsAllPass(t *testing.T) {
+func TestCorrectPasswordsAllGetPermits(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		policy := realm.Lockout{Enabled: true, Failures: rapid.IntRange(1, 4).Draw(rt, "limit")}
 		s := newStore()
@@ -291,7 +291,7 @@ func TestPermits(t *testing.T) {
 
 // If the limit is lowered below the current failure count, the next guess still gets a permit instead of waiting.
 // If that guess is wrong, it locks the account.
-func TestALowerLimit(t *testing.T) {
+func TestLoweredLockoutLimit(t *testing.T) {
 	i := Identity{Failures: Failures{Count: 3, Since: noon()}}
 	c := ReservePermit{Journey: Digest{1}, CheckID: 1, At: noon(), Policy: realm.Lockout{Enabled: true, Failures: 2}}
 	if p := c.Result(Apply(i, c)); p != PermitGranted {
@@ -301,7 +301,7 @@ func TestALowerLimit(t *testing.T) {
 
 // Wrong guesses from other IP addresses do not lock a user out at a known address. Wrong passwords from the known
 // address still do, with the same limit.
-func TestOthersLockNobodyOut(t *testing.T) {
+func TestOtherIPsCannotLockOutKnownIP(t *testing.T) {
 	for name, policy := range map[string]realm.Lockout{
 		"for some time":          {Enabled: true, Failures: 3, Window: time.Hour, Duration: time.Minute, Multiplier: 2},
 		"for good, as AM has it": {Enabled: true, Failures: 3, Window: time.Hour},
@@ -354,8 +354,8 @@ func TestOthersLockNobodyOut(t *testing.T) {
 	}
 }
 
-// TestPlaceOf checks which client IP addresses share a rate limit key.
-func TestPlaceOf(t *testing.T) {
+// TestClientIPRateLimitKey checks which client IP addresses share a rate limit key.
+func TestClientIPRateLimitKey(t *testing.T) {
 	for client, want := range map[string]string{
 		"203.0.113.7": "203.0.113.7", "::ffff:203.0.113.7": "203.0.113.7", "2001:db8:1:2:3:4:5:6": "2001:db8:1:2::/64",
 		"fe80::1%eth0": "fe80::/64", "": "", "pipe": "",
@@ -368,7 +368,7 @@ func TestPlaceOf(t *testing.T) {
 
 // A repeated Once change returns its original result and changes nothing, whatever other changes were made in
 // between.
-func TestOnceIsTheSameAgain(t *testing.T) {
+func TestRepeatedOnceChangeIsIdempotent(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		policy := realm.Lockout{Enabled: true, Failures: 3, Duration: time.Hour, Multiplier: 1}
 		s, told := newStore(), map[Digest]Identity{}

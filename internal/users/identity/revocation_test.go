@@ -32,7 +32,7 @@ func TestRevocationFormat(t *testing.T) {
 }
 
 // Even on a member whose clock is behind, a new marker revokes the logins and tokens that saw the previous marker.
-func TestRevocationMovesWithAnyClock(t *testing.T) {
+func TestRevocationWorksDespiteClockSkew(t *testing.T) {
 	first := Revocation{}.Next(noon(), Digest{}, false)
 	for _, offset := range []time.Duration{-time.Hour, 0, time.Nanosecond, time.Hour} {
 		next := withMarker(first.Next(noon().Add(offset), Digest{}, false).Values()...).Revocation()

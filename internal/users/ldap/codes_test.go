@@ -164,7 +164,7 @@ func TestWindowsBindErrors(t *testing.T) {
 	}
 }
 
-func TestLockedTime(t *testing.T) {
+func TestLockedUntil(t *testing.T) {
 	t0 := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	endless := time.Date(9999, time.December, 31, 0, 0, 0, 0, time.UTC)
 	for name, tc := range map[string]struct {
@@ -215,7 +215,7 @@ func TestAccountControl(t *testing.T) {
 	}
 }
 
-func TestAddress(t *testing.T) {
+func TestParseServerURL(t *testing.T) {
 	for server, want := range map[string]string{
 		"ldap://ldap.example.com":       "ldap.example.com:389 ldap.example.com false",
 		"ldaps://ldap.example.com":      "ldap.example.com:636 ldap.example.com true",

@@ -87,9 +87,9 @@ func TestDirectories(t *testing.T) {
 	}
 }
 
-// TestDirectoriesEnd checks that the connections to an LDAP directory are closed when it is idle, and never while
+// TestIdleDirectoryConnectionsAreClosed checks that the connections to an LDAP directory are closed when it is idle, and never while
 // it is in use.
-func TestDirectoriesEnd(t *testing.T) {
+func TestIdleDirectoryConnectionsAreClosed(t *testing.T) {
 	s := startSlapd(t)
 	all := NewDirectories(DirectoriesConfig{Allowlist: listed{s.plain}})
 	ask := func(to identity.Directory) error {

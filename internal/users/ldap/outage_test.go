@@ -13,8 +13,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// TestServerGoesAndComes kills the LDAP server between and during requests.
-func TestServerGoesAndComes(t *testing.T) {
+// TestServerOutageAndRecovery kills the LDAP server between and during requests.
+func TestServerOutageAndRecovery(t *testing.T) {
 	s := startSlapd(t)
 	c := s.config()
 	c.ConnectTimeout, c.Timeout = time.Second, 2*time.Second
@@ -66,8 +66,8 @@ func TestServerGoesAndComes(t *testing.T) {
 	}
 }
 
-// TestSecondServer checks the failover to the next server when the first is down.
-func TestSecondServer(t *testing.T) {
+// TestFailoverToNextServer checks the failover to the next server when the first is down.
+func TestFailoverToNextServer(t *testing.T) {
 	s := startSlapd(t)
 	c := s.config()
 	c.Servers = []string{"ldap://" + freePort(t), "ldap://" + s.plain}
@@ -111,9 +111,9 @@ func silentConfig(t *testing.T, addr string) Config {
 	}
 }
 
-// TestSilentServer checks that a request to an unresponsive server fails at the timeout, or earlier if the caller
+// TestUnresponsiveServerTimesOut checks that a request to an unresponsive server fails at the timeout, or earlier if the caller
 // cancels.
-func TestSilentServer(t *testing.T) {
+func TestUnresponsiveServerTimesOut(t *testing.T) {
 	addr := silent(t)
 	t.Run("timeout", func(t *testing.T) {
 		c := silentConfig(t, addr)

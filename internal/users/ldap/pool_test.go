@@ -16,9 +16,9 @@ func kept(p *pool) int {
 	return len(p.idle)
 }
 
-// TestPoolKeepsOnlyWhatIsSound checks that a connection is not reused after its operation was interrupted, because
+// TestPoolDiscardsInterruptedConnections checks that a connection is not reused after its operation was interrupted, because
 // a late response or a deadline could still affect it.
-func TestPoolKeepsOnlyWhatIsSound(t *testing.T) {
+func TestPoolDiscardsInterruptedConnections(t *testing.T) {
 	p := open(t, silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))).bindPool
 	if err := p.do(t.Context(), func(*conn) error { return nil }); err != nil || kept(p) != 1 {
 		t.Fatalf("got %d idle connections after a request, %v; want 1", kept(p), err)
@@ -32,8 +32,8 @@ func TestPoolKeepsOnlyWhatIsSound(t *testing.T) {
 	}
 }
 
-// TestPoolDropsTheOld checks that the pool replaces a connection that has been idle for too long.
-func TestPoolDropsTheOld(t *testing.T) {
+// TestPoolReplacesIdleConnections checks that the pool replaces a connection that has been idle for too long.
+func TestPoolReplacesIdleConnections(t *testing.T) {
 	c := silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))
 	c.IdleTimeout = time.Nanosecond
 	p := open(t, c).bindPool

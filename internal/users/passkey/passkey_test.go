@@ -90,7 +90,7 @@ func TestCeremonies(t *testing.T) {
 }
 
 // Each case is a valid ceremony with one defect.
-func TestRefused(t *testing.T) {
+func TestInvalidCeremoniesAreRejected(t *testing.T) {
 	other := strings.Replace(challenge, "3", "4", 1)
 	for name, c := range map[string]struct {
 		change    func(*passkeytest.Authenticator, *passkey.RelyingParty)
@@ -164,7 +164,7 @@ func TestForged(t *testing.T) {
 	}
 }
 
-func TestReadPosted(t *testing.T) {
+func TestParseWebAuthnResponse(t *testing.T) {
 	data := `{"type":"webauthn.get","origin":"https://[::1]:8443"}::1,-2::3::AQID::aGk`
 	for text, want := range map[string]string{
 		"unsupported":                     "unsupported",
@@ -226,7 +226,7 @@ func FuzzPosted(f *testing.F) {
 	})
 }
 
-func TestHandles(t *testing.T) {
+func TestUserHandleRoundTrip(t *testing.T) {
 	for name, want := range map[string]string{"demo": "demo", "Zoë >?": "Zoë >?", strings.Repeat("x", 48): strings.Repeat("x", 48), strings.Repeat("x", 49): ""} {
 		if handle := passkey.UserHandle(name); len(handle) > 64 || passkey.UsernameFromHandle(handle) != want {
 			t.Errorf("%s has the handle %s, which is %q", name, handle, passkey.UsernameFromHandle(handle))

@@ -55,7 +55,7 @@ func foreign() map[string]vector {
 	}
 }
 
-func TestForeignHashes(t *testing.T) {
+func TestHashesOfOtherSystems(t *testing.T) {
 	for name, v := range foreign() {
 		t.Run(name, func(t *testing.T) {
 			stored, err := Canonical(v.hash)
@@ -111,9 +111,9 @@ func TestWrap(t *testing.T) {
 	}
 }
 
-// TestOwnHashesStay checks that hashes in a native format are stored unchanged, so that the systems that wrote
+// TestNativeHashesAreStoredUnchanged checks that hashes in a native format are stored unchanged, so that the systems that wrote
 // them can still read them.
-func TestOwnHashesStay(t *testing.T) {
+func TestNativeHashesAreStoredUnchanged(t *testing.T) {
 	for name, v := range vectors() {
 		if stored, err := Canonical(v.hash); err != nil || stored != v.hash {
 			t.Errorf("%s: Canonical changed or rejected the hash: %v", name, err)
@@ -121,9 +121,9 @@ func TestOwnHashesStay(t *testing.T) {
 	}
 }
 
-// TestRefusedByName checks that the error for an unsupported hash names its scheme. The error must not reveal the
+// TestUnsupportedHashErrorNamesScheme checks that the error for an unsupported hash names its scheme. The error must not reveal the
 // hash, or a plaintext password that was given in its place.
-func TestRefusedByName(t *testing.T) {
+func TestUnsupportedHashErrorNamesScheme(t *testing.T) {
 	for hash, says := range map[identity.Hash]string{
 		"{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9":         "{SSHA}",
 		"{CRYPT}$6$salt$abcdefgh":                  "sha512crypt",

@@ -196,9 +196,9 @@ func TestVerifyRefusesPasswords(t *testing.T) {
 	}
 }
 
-// TestPasswordsOfOtherSystems checks Unicode normalization: an accented letter is one code point on some systems
+// TestUnicodeNormalization checks Unicode normalization: an accented letter is one code point on some systems
 // and two on others.
-func TestPasswordsOfOtherSystems(t *testing.T) {
+func TestUnicodeNormalization(t *testing.T) {
 	p := Params{Memory: 64, Time: 1, Threads: 1}
 	const composed, decomposed, other identity.Secret = "p\u00e4ssw\u00f6rd", "pa\u0308sswo\u0308rd", "passw\u00f6rd"
 	for _, set := range []identity.Secret{composed, decomposed} {
@@ -239,7 +239,7 @@ func TestBcryptReads72Bytes(t *testing.T) {
 	}
 }
 
-func TestMake(t *testing.T) {
+func TestHash(t *testing.T) {
 	p := Params{Memory: 64, Time: 1, Threads: 1}
 	salt := strings.NewReader("0123456789abcdef")
 	h, err := Hash(letters, p, salt)
@@ -262,7 +262,7 @@ func TestMake(t *testing.T) {
 	}
 }
 
-func TestMakeRefuses(t *testing.T) {
+func TestHashRejectsInvalidInput(t *testing.T) {
 	broken := errors.New("no entropy")
 	good := Params{Memory: 64, Time: 1, Threads: 1}
 	for name, tc := range map[string]struct {
@@ -284,7 +284,7 @@ func TestMakeRefuses(t *testing.T) {
 	}
 }
 
-func TestOutdated(t *testing.T) {
+func TestNeedsRehash(t *testing.T) {
 	policy := Params{Memory: 64, Time: 2, Threads: 1}
 	for name, tc := range map[string]struct {
 		hash identity.Hash

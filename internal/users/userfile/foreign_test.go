@@ -70,9 +70,9 @@ func TestDisabled(t *testing.T) {
 	}
 }
 
-// TestForeign checks how the fields of other systems map to attributes, and which fields are reported as not
+// TestFieldMappingFromOtherSystems checks how the fields of other systems map to attributes, and which fields are reported as not
 // imported.
-func TestForeign(t *testing.T) {
+func TestFieldMappingFromOtherSystems(t *testing.T) {
 	type attributes = map[string][]string
 	for name, tc := range map[string]struct {
 		text   string
@@ -131,9 +131,9 @@ func TestForeign(t *testing.T) {
 	}
 }
 
-// TestNobody checks that LDIF entries other than users are reported as ErrNotUser, and that comments and search
+// TestNonUserLDIFEntries checks that LDIF entries other than users are reported as ErrNotUser, and that comments and search
 // results are not reported.
-func TestNobody(t *testing.T) {
+func TestNonUserLDIFEntries(t *testing.T) {
 	nobody := 0
 	for _, err := range mustOpen(t, strings.NewReader("# extended LDIF\n\nversion: 1\n\n# o\ndn: o=x\nobjectClass: organization\n\nsearch: 2\nresult: 0 Success\n\n# numEntries: 1\n")).Users() {
 		if !errors.Is(err, ErrNotUser) {

@@ -31,7 +31,7 @@ func checkSummaries(t *testing.T, options Options, summaries map[string]string) 
 	}
 }
 
-func TestAddressIsName(t *testing.T) {
+func TestEmailAddressAsUsername(t *testing.T) {
 	checkSummaries(t, testOptions(), map[string]string{
 		"Name,Email\nAnn Lee,a@example.com":                                                     "a@example.com mail",
 		"User ID,Primary email\n00u1,a@example.com":                                             "a@example.com mail",
@@ -103,7 +103,7 @@ func TestSecretsAreNeverAttributes(t *testing.T) {
 	}
 }
 
-func TestUnusablePasswordKeepsNobodyOut(t *testing.T) {
+func TestUserWithUnusablePasswordIsImported(t *testing.T) {
 	for text, says := range map[string]string{
 		`{"userName":"ann","password":"hunter2"}`:                                        "not hashed",
 		`{"userName":"ann","userPassword":"{SASL}ann@EXAMPLE"}`:                          "unknown scheme",
@@ -130,7 +130,7 @@ func TestPlaintextPasswords(t *testing.T) {
 	}
 }
 
-func TestDemandsAreKept(t *testing.T) {
+func TestSecondFactorRequirementsArePreserved(t *testing.T) {
 	otp := func(secret, data string) string {
 		return fmt.Sprintf(`{"username":"a","credentials":[{"type":"otp","secretData":%q,"credentialData":%q}]}`, `{"value":"`+secret+`"}`, data)
 	}

@@ -135,7 +135,7 @@ func TestReadImport(t *testing.T) {
 	}
 }
 
-func TestReadImportFaults(t *testing.T) {
+func TestReadImportErrors(t *testing.T) {
 	for name, tc := range map[string]struct {
 		text        string
 		entry, line int
@@ -208,7 +208,7 @@ func TestReadImportFaults(t *testing.T) {
 	}
 }
 
-func TestReadImportStopsWhenTold(t *testing.T) {
+func TestReadImportStopsOnBreak(t *testing.T) {
 	for name, text := range map[string]string{
 		"lines":  `{"name":"ann"}{"name":"bob"}`,
 		"array":  `[{"name":"ann"},{"name":"bob"}]`,

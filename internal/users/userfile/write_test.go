@@ -10,7 +10,7 @@ import (
 )
 
 // The output of Write reads back unchanged, even if attribute names have a special meaning in other formats.
-func TestWriteIsRead(t *testing.T) {
+func TestWriteReadRoundTrip(t *testing.T) {
 	want := identity.Identity{
 		Name: "José", Hash: "$2b$04$j8Qp2NF7euw7lXorOZafQezPhKHwqyRWcGw.67sOsl4NnIt5FqMhO", Status: identity.Inactive, Admin: true,
 		Attributes: map[string][]string{"enabled": {"false"}, "userName": {"other"}, "email": {"a", "", "\u2028"}, "devices": {`{"a":"\"b\""}`}},

@@ -12,7 +12,7 @@ import (
 )
 
 // An LDAP user's code is verified against the user's entry in the LDAP directory.
-func TestDirectoryProve(t *testing.T) {
+func TestLDAPUserCodeVerification(t *testing.T) {
 	surname := map[string][]string{"sn": {"User"}}
 	entries := userstoretest.New(identity.Identity{Name: "demo", Attributes: surname}, identity.Identity{Name: "inactive", Attributes: surname, Status: identity.Inactive})
 	d := Directory{LDAP: userstoretest.Directory{Repository: newEmbedded(t, EmbeddedConfig{Users: entries})}, Local: newEmbedded(t, EmbeddedConfig{Users: userstoretest.New()})}

@@ -48,7 +48,7 @@ func (g *gate) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func TestHashingMakesAndVerifies(t *testing.T) {
+func TestHashPoolHashesAndVerifies(t *testing.T) {
 	h := newHashing(t, HashPoolConfig{Params: password.Params{Memory: 16, Time: 1, Threads: 1}})
 	hash, err := h.Hash(t.Context(), "secret")
 	if err != nil {
@@ -74,7 +74,7 @@ func TestHashingMakesAndVerifies(t *testing.T) {
 	}
 }
 
-func TestNewHashingRefuses(t *testing.T) {
+func TestNewHashPoolRejectsInvalidConfig(t *testing.T) {
 	for name, c := range map[string]HashPoolConfig{
 		"no random source": {},
 		"workers":          {Rand: rand.Reader, Workers: -1},
@@ -90,9 +90,9 @@ func TestNewHashingRefuses(t *testing.T) {
 	}
 }
 
-// TestHashingQueueIsBounded fills a pool with one worker and a queue of two. The fourth caller is rejected before
+// TestHashPoolQueueIsBounded fills a pool with one worker and a queue of two. The fourth caller is rejected before
 // its salt is read, and the others are served in arrival order.
-func TestHashingQueueIsBounded(t *testing.T) {
+func TestHashPoolQueueIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
 		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 2, Rand: g})
@@ -134,9 +134,9 @@ func TestHashingQueueIsBounded(t *testing.T) {
 	})
 }
 
-// TestHashingRanks checks that logins in progress are served before new logins. If the queue is full, a login in
+// TestHashPoolPrioritizesLoginsInProgress checks that logins in progress are served before new logins. If the queue is full, a login in
 // progress evicts the newest new login.
-func TestHashingRanks(t *testing.T) {
+func TestHashPoolPrioritizesLoginsInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
 		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 3, Rand: g})
@@ -189,9 +189,9 @@ func TestHashingRanks(t *testing.T) {
 	})
 }
 
-// TestHashingCancel checks that canceling a queued caller frees its place at once, without computing its hash. A
+// TestHashPoolCancel checks that canceling a queued caller frees its place at once, without computing its hash. A
 // hash that has started runs to completion.
-func TestHashingCancel(t *testing.T) {
+func TestHashPoolCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
 		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 1, Rand: g})
@@ -237,8 +237,8 @@ func must(ctx context.Context, cancel context.CancelFunc) context.Context {
 	return ctx
 }
 
-// TestHashingClose checks that Close rejects waiting callers and waits for running hashes.
-func TestHashingClose(t *testing.T) {
+// TestHashPoolClose checks that Close rejects waiting callers and waits for running hashes.
+func TestHashPoolClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGate()
 		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 1, Rand: g})
@@ -268,9 +268,9 @@ func TestHashingClose(t *testing.T) {
 	})
 }
 
-// TestHashingRefusesTheLate checks that a caller is rejected at once if its turn would come after its deadline, as
+// TestHashPoolRejectsUnreachableDeadlines checks that a caller is rejected at once if its turn would come after its deadline, as
 // estimated from recent hash times. New logins queue behind logins in progress, so they wait longer.
-func TestHashingRefusesTheLate(t *testing.T) {
+func TestHashPoolRejectsUnreachableDeadlines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHashing(t, HashPoolConfig{Workers: 1, Queue: 100})
 		hash := func(ctx context.Context) error { return h.do(ctx, func() { time.Sleep(3 * time.Second) }) }
@@ -302,9 +302,9 @@ func TestHashingRefusesTheLate(t *testing.T) {
 	})
 }
 
-// TestHashingPartsInCompany checks that while callers are queued, finished callers are released in batches, a few
+// TestHashPoolReleasesCallersInBatches checks that while callers are queued, finished callers are released in batches, a few
 // milliseconds late. They are released at once if the queue is empty, or if hashes are very slow or very fast.
-func TestHashingPartsInCompany(t *testing.T) {
+func TestHashPoolReleasesCallersInBatches(t *testing.T) {
 	const ms = time.Millisecond
 	for _, tt := range []struct {
 		name string
@@ -339,9 +339,9 @@ func TestHashingPartsInCompany(t *testing.T) {
 	}
 }
 
-// TestHashingKeepsItsBound runs many callers against few workers. Concurrency must never exceed the number of
+// TestHashPoolLimitsConcurrency runs many callers against few workers. Concurrency must never exceed the number of
 // workers, and every caller must be served or rejected.
-func TestHashingKeepsItsBound(t *testing.T) {
+func TestHashPoolLimitsConcurrency(t *testing.T) {
 	const workers, queue, callers = 3, 5, 64
 	h := newHashing(t, HashPoolConfig{Workers: workers, Queue: queue})
 	var mu sync.Mutex

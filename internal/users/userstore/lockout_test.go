@@ -56,7 +56,7 @@ func limited(failures int) realm.Lockout {
 
 // An IP address that tries passwords for many usernames is rate limited. Correct passwords do not count toward the
 // limit, and users who are known at that address are exempt.
-func TestManyNamesFromOnePlace(t *testing.T) {
+func TestPasswordSprayingIsRateLimited(t *testing.T) {
 	g := newGuessers(t, 1)
 	g.store.Set(identity.Identity{Name: "known", Hash: hashOf(t, horse), KnownAddresses: []string{"203.0.113.7"}})
 	try := func(user string, password identity.Secret, place string, n int) (identity.Verdict, error) {
@@ -147,7 +147,7 @@ func TestRefusalsTakeTheSameTime(t *testing.T) {
 
 // While other logins hold all permits, a guess waits until its request's deadline, and then gets an error instead
 // of a verdict.
-func TestAGuessWaitsForItsRequest(t *testing.T) {
+func TestGuessWaitsForPermitUntilDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGuessers(t, 1)
 		policy := limited(1)
@@ -186,7 +186,7 @@ func TestAGuessWaitsForItsRequest(t *testing.T) {
 
 // If all permits are held by idle logins that have entered a wrong password, waiting guesses are all rejected
 // after a short timeout. They do not wait until their request's deadline.
-func TestAGuessDoesNotWaitForPeople(t *testing.T) {
+func TestGuessDoesNotWaitForIdleLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGuessers(t, 1)
 		policy := limited(1)
@@ -213,7 +213,7 @@ func TestAGuessDoesNotWaitForPeople(t *testing.T) {
 }
 
 // If the hash pool rejects a check, no password was tested, so the permit is released.
-func TestARefusedCheckGivesItsPermitBack(t *testing.T) {
+func TestRejectedCheckReleasesPermit(t *testing.T) {
 	g := newGuessers(t, 1)
 	g.members[0].hashPool.Close()
 	if _, err := g.login(t.Context(), 1, horse, limited(3)); !errors.Is(err, identity.ErrUnavailable) {
@@ -239,7 +239,7 @@ func (l lostReplies) UpdateIdentity(ctx context.Context, r realm.Name, name stri
 }
 
 // If the response to a reservation is lost, the permit is released in the background, without delaying the caller.
-func TestAnUnheardPermitIsGivenBack(t *testing.T) {
+func TestPermitIsReleasedAfterLostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
 		e := newEmbedded(t, EmbeddedConfig{Users: lostReplies{store}})
@@ -270,7 +270,7 @@ func (silent) UpdateIdentity(context.Context, realm.Name, string, identity.Chang
 
 // If the reservation fails because the store does not respond, the caller does not also wait for the release to
 // fail.
-func TestNobodyWaitsToGiveAPermitBack(t *testing.T) {
+func TestCallerDoesNotWaitForPermitRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEmbedded(t, EmbeddedConfig{Users: silent{userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})}})
 		defer e.Close()

@@ -103,8 +103,8 @@ func TestEmbeddedAuthenticate(t *testing.T) {
 	}
 }
 
-// TestEmbeddedSaysUnavailable checks that an outage returns ErrUnavailable, never a verdict.
-func TestEmbeddedSaysUnavailable(t *testing.T) {
+// TestEmbeddedOutageReturnsUnavailable checks that an outage returns ErrUnavailable, never a verdict.
+func TestEmbeddedOutageReturnsUnavailable(t *testing.T) {
 	users := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
 	users.Err = identity.ErrUnavailable
 	e := newEmbedded(t, EmbeddedConfig{Users: users})
@@ -191,7 +191,7 @@ func TestRehashKeepsMustChange(t *testing.T) {
 	}
 }
 
-func TestEmbeddedPassesOn(t *testing.T) {
+func TestEmbeddedDelegatesToStore(t *testing.T) {
 	users := userstoretest.New(identity.Identity{Name: "Demo", Attributes: map[string][]string{"mail": {"demo@example.com"}}})
 	e := newEmbedded(t, EmbeddedConfig{Users: users})
 	if who, err := e.Search(t.Context(), realm.Root, "mail", "demo@example.com"); err != nil || who.Name != "Demo" {
@@ -237,7 +237,7 @@ func (s silentPut) PutIdentity(ctx context.Context, i identity.Identity, createO
 	return errors.Join(s.Users.PutIdentity(ctx, i, createOnly), identity.ErrUnavailable)
 }
 
-func TestCreateAfterALostAnswer(t *testing.T) {
+func TestCreateSucceedsAfterLostResponse(t *testing.T) {
 	e := newEmbedded(t, EmbeddedConfig{Users: silentPut{userstoretest.New()}})
 	who := identity.Identity{Name: "sam", Attributes: map[string][]string{"entryUUID": {"1"}}}
 	if _, err := e.Create(t.Context(), who, horse); err != nil {

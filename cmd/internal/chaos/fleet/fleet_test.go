@@ -166,8 +166,8 @@ func TestStartRefused(t *testing.T) {
 	}
 }
 
-// TestTerminateDemandsOrder checks that Terminate fails if the member exits with an error.
-func TestTerminateDemandsOrder(t *testing.T) {
+// TestTerminateFailsOnUncleanExit checks that Terminate fails if the member exits with an error.
+func TestTerminateFailsOnUncleanExit(t *testing.T) {
 	c := testConfig(t)
 	c.Members, c.Args = 1, []string{"--more", "unwilling"}
 	f := start(t, c)

@@ -149,9 +149,9 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestSessionsApart checks that sessions are verified independently, and that the verdict names only the faulty
+// TestSessionsAreCheckedIndependently checks that sessions are verified independently, and that the verdict names only the faulty
 // one.
-func TestSessionsApart(t *testing.T) {
+func TestSessionsAreCheckedIndependently(t *testing.T) {
 	var ops []Op
 	for n := range 5 {
 		for _, op := range []Op{at(Login, OK, 2, 10), final(0, OK), final(1, OK)} {
@@ -226,8 +226,8 @@ func TestSummarize(t *testing.T) {
 	}
 }
 
-// TestGapIsSlowGap compares the gap from Summarize with a naive implementation that steps through time.
-func TestGapIsSlowGap(t *testing.T) {
+// TestGapMatchesNaiveImplementation compares the gap from Summarize with a naive implementation that steps through time.
+func TestGapMatchesNaiveImplementation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var ops []Op
 		for range rapid.IntRange(0, 8).Draw(t, "n") {

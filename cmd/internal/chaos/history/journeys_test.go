@@ -132,7 +132,7 @@ func TestJourneyCounts(t *testing.T) {
 	}
 }
 
-func TestTell(t *testing.T) {
+func TestFormatJourney(t *testing.T) {
 	other := answer(0, 0, OK, 0, 1)
 	other.Journey = 2
 	again := answer(1, 0xab, OK, 12, 13)

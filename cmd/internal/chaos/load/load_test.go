@@ -126,9 +126,9 @@ func TestLoadMeasuresOutage(t *testing.T) {
 	})
 }
 
-// TestLoadGoesAround checks that a member that accepts connections but never responds blocks only its share of the
+// TestLoadContinuesPastUnresponsiveMember checks that a member that accepts connections but never responds blocks only its share of the
 // workers.
-func TestLoadGoesAround(t *testing.T) {
+func TestLoadContinuesPastUnresponsiveMember(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 3, fakeFaults{})
 		l, err := New(Config{BaseURLs: append(c.bases(), c.frozen(t)), Dial: c.dial(), Pause: 2 * time.Millisecond, Timeout: 600 * time.Millisecond})
@@ -156,7 +156,7 @@ func TestLoadGoesAround(t *testing.T) {
 	})
 }
 
-func TestLoadEndsWhenFull(t *testing.T) {
+func TestLoadStopsWhenHistoryIsFull(t *testing.T) {
 	c := newFake(t, 1, fakeFaults{})
 	l, err := New(Config{BaseURLs: c.bases(), Pause: time.Millisecond, MaxOps: 50})
 	must(t, err)
@@ -171,8 +171,8 @@ func TestLoadEndsWhenFull(t *testing.T) {
 	}
 }
 
-// TestUnanswered checks that the verdict reports a member that is down during the final reads.
-func TestUnanswered(t *testing.T) {
+// TestVerdictReportsMemberDownDuringFinalReads checks that the verdict reports a member that is down during the final reads.
+func TestVerdictReportsMemberDownDuringFinalReads(t *testing.T) {
 	c := newFake(t, 2, fakeFaults{})
 	l, err := New(Config{BaseURLs: c.bases(), Pause: time.Millisecond, Timeout: time.Second, Users: 1})
 	must(t, err)

@@ -48,9 +48,9 @@ func runUntil(t *testing.T, l *Load, enough func() bool) {
 	looking.Wait()
 }
 
-// TestTripsAndVerdict checks that multi-step logins show no anomaly in a correct cluster, and that each injected
+// TestMultiStepLoginsAndVerdict checks that multi-step logins show no anomaly in a correct cluster, and that each injected
 // violation is reported with the right message.
-func TestTripsAndVerdict(t *testing.T) {
+func TestMultiStepLoginsAndVerdict(t *testing.T) {
 	for name, tc := range map[string]struct {
 		faults fakeFaults
 		want   []string // parts of the error; empty if none is expected
@@ -100,9 +100,9 @@ func TestTripsAndVerdict(t *testing.T) {
 	}
 }
 
-// TestTripsMeasureOutage checks that an outage of the whole cluster is measured as a stall of about the same
+// TestMultiStepLoginsMeasureOutage checks that an outage of the whole cluster is measured as a stall of about the same
 // length, and loses no login.
-func TestTripsMeasureOutage(t *testing.T) {
+func TestMultiStepLoginsMeasureOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		const from, outage = 200 * time.Millisecond, 400 * time.Millisecond
 		l := travelFor(t, newFakeOn(t, network, 3, fakeFaults{outage: outageBetween(from, from+outage)}), 800*time.Millisecond)
@@ -113,9 +113,9 @@ func TestTripsMeasureOutage(t *testing.T) {
 	})
 }
 
-// TestTripsGoAround checks that a member that accepts connections but never responds delays a step by the client's
+// TestMultiStepLoginsSurviveUnresponsiveMember checks that a member that accepts connections but never responds delays a step by the client's
 // timeout, and loses no login.
-func TestTripsGoAround(t *testing.T) {
+func TestMultiStepLoginsSurviveUnresponsiveMember(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 2, fakeFaults{})
 		l, err := New(Config{
@@ -137,8 +137,8 @@ func TestTripsGoAround(t *testing.T) {
 	})
 }
 
-// TestUnfinished checks that the verdict reports logins as stuck if no member responds at the end of the run.
-func TestUnfinished(t *testing.T) {
+// TestVerdictReportsStuckLogins checks that the verdict reports logins as stuck if no member responds at the end of the run.
+func TestVerdictReportsStuckLogins(t *testing.T) {
 	c := newFake(t, 1, fakeFaults{})
 	l, err := New(Config{BaseURLs: c.bases(), Writers: 1, Readers: 1, Watchers: 1, IdleJourneys: 4, IdlePause: time.Minute, Pause: 5 * time.Millisecond})
 	must(t, err)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestBoard(t *testing.T) {
+func TestSessionPool(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var b sessionPool
 	if _, ok := b.pickForReader(random); ok {

@@ -57,7 +57,7 @@ func TestFullDisk(t *testing.T) {
 }
 
 // A request may outlive the server's shutdown. An event that it logs after Close is discarded.
-func TestToldTooLate(t *testing.T) {
+func TestEventAfterCloseIsDiscarded(t *testing.T) {
 	var out bytes.Buffer
 	trail, err := Open(Options{Output: &out}, "run", time.Now, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -74,7 +74,7 @@ func TestToldTooLate(t *testing.T) {
 }
 
 // If another process removes the audit file, the next line creates a new one.
-func TestFileTakenAway(t *testing.T) {
+func TestRemovedAuditFileIsRecreated(t *testing.T) {
 	r := &rotatingFile{name: filepath.Join(t.TempDir(), "access.audit.json"), maxBytes: 10, maxBackups: 2, now: time.Now}
 	for i := range 3 {
 		if i == 1 {
@@ -130,7 +130,7 @@ func TestRotation(t *testing.T) {
 
 // An unreachable syslog server does not keep lines out of the files, and does not block a member's startup or
 // shutdown. Its lines are queued, and those that it never receives are counted as lost.
-func TestLogServerAway(t *testing.T) {
+func TestSyslogServerUnreachable(t *testing.T) {
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -182,7 +182,7 @@ func TestLogServerAway(t *testing.T) {
 }
 
 // A syslog server that accepts connections but reads nothing does not block the other sinks.
-func TestLogServerHangs(t *testing.T) {
+func TestSyslogServerHangs(t *testing.T) {
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 )
 
 // The steps of a login are returned exactly as they were recorded.
-func TestPacked(t *testing.T) {
+func TestStepsRoundTrip(t *testing.T) {
 	at := time.Unix(1_770_000_000, 123_456_789)
 	steps := []logbook.Step{
 		{At: at, Member: "one", Request: "tx-1", Client: "2001:db8::1", Outcome: logbook.Waits, Nodes: []logbook.Node{}},

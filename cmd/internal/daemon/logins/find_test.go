@@ -32,7 +32,7 @@ func (b *History) dies() {
 
 // Every query returns the same result as a reference model that records each step and scans all of them. This
 // holds whether the steps are in memory or in files, and across restarts and crashes.
-func TestFindAsOneWhoLooksAtAll(t *testing.T) {
+func TestFindMatchesReferenceModel(t *testing.T) {
 	root, runs := t.TempDir(), 0
 	rapid.Check(t, func(t *rapid.T) {
 		runs++

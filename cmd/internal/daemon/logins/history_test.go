@@ -66,7 +66,7 @@ func report(n int, c *clock, done *journey.Done) actors.Report {
 }
 
 // Successful logins, and refused or abandoned logins that anyone can create, do not evict failed logins.
-func TestFailuresAreKept(t *testing.T) {
+func TestFailedLoginsAreNotEvictedByOthers(t *testing.T) {
 	c := noon()
 	b := closed(t, book(t, "one", t.TempDir(), c))
 	for n := range 5 {
@@ -165,7 +165,7 @@ func (o *others) Call(ctx context.Context, m placement.Member, question []byte) 
 }
 
 // Any member returns the logins of all members that respond to its query.
-func TestClusterKnowsAll(t *testing.T) {
+func TestQueryReturnsLoginsOfAllMembers(t *testing.T) {
 	c := noon()
 	net := &others{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){}}
 	var members []Cluster
@@ -195,7 +195,7 @@ func TestClusterKnowsAll(t *testing.T) {
 
 // If all query slots are busy until a query times out, the query returns an unavailable error instead of an empty
 // result.
-func TestTooManyQuestions(t *testing.T) {
+func TestQueryOverloadReturnsUnavailable(t *testing.T) {
 	c := noon()
 	one := alone(closed(t, book(t, "one", t.TempDir(), c)))
 	one.History.RecordStep(report(1, c, &journey.Done{}))
@@ -243,7 +243,7 @@ func early(logins ...logbook.Login) func(context.Context, string, []byte) ([]byt
 
 // During a rolling upgrade, members of the earlier release ignore new filters and return too many logins. The
 // extra logins are not shown to the caller, and do not push matching logins past the limit.
-func TestBesideAnEarlierRelease(t *testing.T) {
+func TestFiltersApplyToResultsOfEarlierRelease(t *testing.T) {
 	c := noon()
 	var theirs []logbook.Login
 	for n := range 30 {
@@ -265,7 +265,7 @@ func TestBesideAnEarlierRelease(t *testing.T) {
 }
 
 // A login that another member has finished is not listed as timed out by the member that recorded only its start.
-func TestTakenOver(t *testing.T) {
+func TestLoginFinishedElsewhereIsNotTimedOut(t *testing.T) {
 	c := noon()
 	net := &others{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){}}
 	var members []Cluster

@@ -12,11 +12,11 @@ import (
 	"sojourn/http/logbook"
 )
 
-// toldBy is the environment variable that passes the history directory to the process that TestKilled kills.
+// toldBy is the environment variable that passes the history directory to the process that TestKillLosesOnlyLatestLogins kills.
 const toldBy = "SOJOURN_TEST_LOGINS"
 
 // A killed process loses only the logins that it recorded in its last moments.
-func TestKilled(t *testing.T) {
+func TestKillLosesOnlyLatestLogins(t *testing.T) {
 	c := &clock{time.Now()}
 	if folder := os.Getenv(toldBy); folder != "" {
 		b := book(t, "one", folder, c, func(c *Config) { c.MaxLogins = 1_000_000 })
@@ -28,7 +28,7 @@ func TestKilled(t *testing.T) {
 		}
 	}
 	folder := t.TempDir()
-	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestKilled$")
+	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestKillLosesOnlyLatestLogins$")
 	child.Env = append(os.Environ(), toldBy+"="+folder)
 	out, err := child.StdoutPipe()
 	if err != nil {

@@ -30,7 +30,7 @@ func files(t testing.TB, folder, kind string) []string {
 
 // A machine crash can truncate a file at any byte. After the next start, the history has everything before the
 // torn frame, and also stores new logins.
-func TestTornAtEachByte(t *testing.T) {
+func TestRecoveryFromTruncationAtEachByte(t *testing.T) {
 	for _, key := range [][]byte{nil, make([]byte, 32)} {
 		c, folder := noon(), t.TempDir()
 		keyed := func(c *Config) { c.Key, c.MaxLogins = key, 1000 }
@@ -79,7 +79,7 @@ func TestTornAtEachByte(t *testing.T) {
 
 // Logins that are in progress when a member crashes are listed after its restart. A login that had already
 // succeeded is not reported as failed.
-func TestGoesOnAfterADeath(t *testing.T) {
+func TestLoginsInProgressAreListedAfterCrash(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := book(t, "one", folder, c)
 	for n := range 3 {
@@ -110,7 +110,7 @@ func TestGoesOnAfterADeath(t *testing.T) {
 }
 
 // A login that was abandoned while the member was down is reported as timed out.
-func TestTimesOutBeforeAStart(t *testing.T) {
+func TestLoginTimesOutWhileMemberIsDown(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := book(t, "one", folder, c)
 	b.RecordStep(report(1, c, nil))
@@ -125,7 +125,7 @@ func TestTimesOutBeforeAStart(t *testing.T) {
 }
 
 // The journal does not grow without bound.
-func TestJournalBeginsAnew(t *testing.T) {
+func TestJournalSizeIsBounded(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	b := closed(t, book(t, "one", folder, c))
 	r := report(1, c, nil)
@@ -187,7 +187,7 @@ func TestFullDisk(t *testing.T) {
 }
 
 // The history still opens if its directory was written with a different key, or cannot be created.
-func TestOtherFolders(t *testing.T) {
+func TestOpenWithWrongKeyOrUnusableDirectory(t *testing.T) {
 	c, folder := noon(), t.TempDir()
 	for _, key := range []string{"", "0123456789abcdef", "fedcba9876543210", ""} {
 		var said strings.Builder

@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-func TestPage(t *testing.T) {
+func TestTextExpositionFormat(t *testing.T) {
 	var h telemetry.Histogram
 	h.Observe(2 * time.Millisecond)
 	before := h.Snapshot()
@@ -110,7 +110,7 @@ n_count{l="x"} 2`},
 
 // Prometheus's parser accepts a member's metrics, which requires each family to appear once, with series of one
 // type.
-func TestScrapeIsRead(t *testing.T) {
+func TestPrometheusParsesMetrics(t *testing.T) {
 	m, err := New(func() Sample { return fullSample("sessions") })
 	if err != nil {
 		t.Fatal(err)
@@ -142,7 +142,7 @@ func TestScrapeIsRead(t *testing.T) {
 }
 
 // Quantiles cover only the last few minutes, however long the member has run.
-func TestQuantilesForget(t *testing.T) {
+func TestQuantilesUseSlidingWindow(t *testing.T) {
 	var p slidingWindow[int]
 	begun := time.Unix(1000, 0)
 	for second := 0; second < 1200; second += 15 {

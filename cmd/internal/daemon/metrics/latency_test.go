@@ -10,7 +10,7 @@ import (
 )
 
 // The median login time covers only the last few minutes, so that a month of fast logins cannot hide a slow disk.
-func TestPace(t *testing.T) {
+func TestMedianLoginTimeUsesSlidingWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passwords, sessions telemetry.Histogram
 		p := LatencyTracker{Read: func() Latencies { return Latencies{passwords.Snapshot(), sessions.Snapshot(), telemetry.Snapshot{}} }}

@@ -33,7 +33,7 @@ func TestLogins(t *testing.T) {
 
 // The combined count of the journeys that are not counted separately has empty labels, because "other" could be
 // the name of a journey.
-func TestJourneysWithoutNames(t *testing.T) {
+func TestOverflowJourneysHaveEmptyLabels(t *testing.T) {
 	sample := Sample{ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 2}, {Name: logbook.Other, Failed: 3}}}
 	all := allFamilies()
 	f := all[slices.IndexFunc(all, func(f family) bool { return f.name == "sojourn_journey_outcomes_total" })]

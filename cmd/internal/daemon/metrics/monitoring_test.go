@@ -44,7 +44,7 @@ func TestPromtoolFindsNothing(t *testing.T) {
 }
 
 // Every metric that the dashboard and the alerting rules use is one that a member exports.
-func TestMonitoringAsksForWhatIsThere(t *testing.T) {
+func TestDashboardAndAlertsUseExportedMetrics(t *testing.T) {
 	m, err := New(func() Sample { return fullSample("sessions") })
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestGuard(t *testing.T) {
+func TestMetricsBasicAuth(t *testing.T) {
 	m, err := New(func() Sample { return fullSample() })
 	if err != nil {
 		t.Fatal(err)

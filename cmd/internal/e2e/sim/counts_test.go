@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// The IDs of the success and failure nodes, and the retry limit in TestCounts.
+// The IDs of the success and failure nodes, and the retry limit in TestCountersAreExactUnderFaults.
 const (
 	treeSuccess = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
 	treeFailure = "e301438c-0bd0-429c-ab0c-66126501069a"
@@ -47,10 +47,10 @@ func publish(ctx context.Context, t *testing.T, c *client.Client, name string, f
 	must(t, err)
 }
 
-// TestCounts runs concurrent logins at all members while one member is cut off or crashes. Each login increments
+// TestCountersAreExactUnderFaults runs concurrent logins at all members while one member is cut off or crashes. Each login increments
 // the same user's login count and passes through a retry limit, and clients retry when a response is lost. Each
 // login must count once, and exactly as many must pass as the limit allows.
-func TestCounts(t *testing.T) {
+func TestCountersAreExactUnderFaults(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		journeys := 1000
 		if seed > *first || !testenv.Long() {

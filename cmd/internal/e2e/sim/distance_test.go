@@ -138,9 +138,9 @@ func (c distantCluster) visit(at, witness, rounds int) latencies {
 	return took
 }
 
-// TestDistance checks that members serve every request without an election, and validate sessions
+// TestHighLatencyAndPacketLoss checks that members serve every request without an election, and validate sessions
 // locally, whatever the round trip and despite packet loss.
-func TestDistance(t *testing.T) {
+func TestHighLatencyAndPacketLoss(t *testing.T) {
 	for _, roundTrip := range []time.Duration{nearRoundTrip, 30 * time.Millisecond, 80 * time.Millisecond, farRoundTrip} {
 		t.Run(roundTrip.String(), func(t *testing.T) {
 			testenv.SkipUnlessLong(t, "runs whole clusters for minutes of virtual time")

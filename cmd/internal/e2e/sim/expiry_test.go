@@ -20,9 +20,9 @@ type waiting struct {
 	session wire.TokenID
 }
 
-// TestTimesOfStores checks that logins and sessions expire on time at every member, whichever store holds them. An
+// TestLoginsAndSessionsExpireInEveryStore checks that logins and sessions expire on time at every member, whichever store holds them. An
 // expired login returns error code 110, on which clients start a new login.
-func TestTimesOfStores(t *testing.T) {
+func TestLoginsAndSessionsExpireInEveryStore(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, _ *cluster, g *guesser) {
 		must(t, g.clients[0].PutSettings(t.Context(), "/", "session", []byte(`{"dynamic":{"maxSessionTime":2,"maxIdleTime":2}}`)))

@@ -29,10 +29,10 @@ const (
 	another    = "another step"
 )
 
-// TestGuesses submits up to a thousand wrong passwords concurrently at all members, while one member is cut off or
+// TestLockoutLimitsConcurrentGuessesUnderFaults submits up to a thousand wrong passwords concurrently at all members, while one member is cut off or
 // crashes. The whole cluster must not verify more wrong passwords than the lockout limit allows. Before that, as
 // many concurrent logins with the correct password must all succeed.
-func TestGuesses(t *testing.T) {
+func TestLockoutLimitsConcurrentGuessesUnderFaults(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		guesses := 1000
 		if seed > *first || !testenv.Long() {
@@ -42,7 +42,7 @@ func TestGuesses(t *testing.T) {
 	})
 }
 
-// guess runs TestGuesses for one seed.
+// guess runs TestLockoutLimitsConcurrentGuessesUnderFaults for one seed.
 func guess(t *testing.T, seed uint64, dir string, count int) {
 	draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})

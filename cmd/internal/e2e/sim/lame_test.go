@@ -13,9 +13,9 @@ import (
 // lameness is the delay that a slow network adds in each direction between one member and the others.
 const lameness = 30 * time.Millisecond
 
-// TestLameNetworkShows checks that a member's slow network raises the median login time that is reported for that
+// TestSlowNetworkRaisesReportedLoginTime checks that a member's slow network raises the median login time that is reported for that
 // member, and not for the others.
-func TestLameNetworkShows(t *testing.T) {
+func TestSlowNetworkRaisesReportedLoginTime(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) { limp(t, seed, dir) })
 	})

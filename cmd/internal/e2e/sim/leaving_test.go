@@ -10,9 +10,9 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-// TestNoticeTime checks that an idle member that shuts down keeps serving for the notice time, so that a load
+// TestMemberServesDuringShutdownNotice checks that an idle member that shuts down keeps serving for the notice time, so that a load
 // balancer can see that it is not ready. Its responses close their connections during that time.
-func TestNoticeTime(t *testing.T) {
+func TestMemberServesDuringShutdownNotice(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		const notice = 3 * time.Second

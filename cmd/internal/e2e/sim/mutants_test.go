@@ -30,7 +30,7 @@ var (
 	splitLogin        = symptom{"TestSimulatedEvenSplit", loginAnomaly, 1}
 	notFenced         = symptom{"TestSimulatedSiteLoss", "was not fenced|want it fenced", 1}
 	// This race also depends on goroutine scheduling, which the seed does not control.
-	startedTwice = symptom{"TestPagesOfTheRestarted", "a page was answered with .*, and then with", 10}
+	startedTwice = symptom{"TestOpenFirstPagesSurviveMemberRestart", "a page was answered with .*, and then with", 10}
 )
 
 // mutants lists clusters that each lack one mechanism, with the symptom that the mechanism prevents.

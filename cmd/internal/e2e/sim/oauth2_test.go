@@ -91,7 +91,7 @@ func (s *signer) awaitRecovery(t *testing.T) {
 
 // Hundreds of requests redeem one code concurrently at all members, while one member is cut off and another
 // crashes. At most one request gets tokens, and all other responses are 400 or 503.
-func TestOneCodeIsOneAnswer(t *testing.T) {
+func TestAuthorizationCodeIsRedeemedOnce(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		for round, trouble := range []func(){
 			func() {},
@@ -150,7 +150,7 @@ func TestOneCodeIsOneAnswer(t *testing.T) {
 }
 
 // A refresh token can be used once, at any member. Reuse revokes all tokens of the grant.
-func TestRefreshTokensAreGoodOnce(t *testing.T) {
+func TestRefreshTokensAreSingleUse(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		first, err := s.RedeemCode(t.Context(), s.bases[0], s.code(t, s.login(t)))
 		must(t, err)
@@ -189,7 +189,7 @@ func TestRefreshTokensAreGoodOnce(t *testing.T) {
 }
 
 // A member that is cut off returns 503 for an authorization code, and does not use up the code.
-func TestACodeOutlivesAMinority(t *testing.T) {
+func TestPartitionedMemberDoesNotConsumeCode(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		code := s.code(t, s.login(t))
 		s.part([]int{0}, []int{1, 2})
@@ -213,7 +213,7 @@ func TestACodeOutlivesAMinority(t *testing.T) {
 
 // Once a logout or a revocation returns, no member reports the revoked tokens as active, even while one member is
 // cut off. A session timeout revokes no tokens.
-func TestGoneIsGoneForApplications(t *testing.T) {
+func TestRevokedTokensAreInactiveOnAllMembers(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		for round := range 12 {
 			session := s.login(t)
@@ -261,7 +261,7 @@ func TestGoneIsGoneForApplications(t *testing.T) {
 }
 
 // A logout also revokes tokens that are issued while the logout is in progress.
-func TestASignInMeetsALogout(t *testing.T) {
+func TestLogoutRevokesConcurrentlyIssuedTokens(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		given := 0
 		for round := range 100 {
@@ -292,7 +292,7 @@ func TestASignInMeetsALogout(t *testing.T) {
 
 // A silent sign-in costs two writes, or one if tokens were already issued in its session. Introspection costs
 // none. All members must learn of the session's first write, so the Raft log also gets a no-op entry after it.
-func TestWhatASignInWrites(t *testing.T) {
+func TestSilentSignInWriteCount(t *testing.T) {
 	withApp(t, func(t *testing.T, s *signer) {
 		session := s.login(t)
 		var access string

@@ -27,11 +27,11 @@ const (
 	pageTime = time.Second
 )
 
-// TestPagesOfTheRestarted restarts a member at the same address while users have first pages open. Half of the
+// TestOpenFirstPagesSurviveMemberRestart restarts a member at the same address while users have first pages open. Half of the
 // users submit their page while the other two members cannot reach each other. They then submit a different answer
 // at the member that missed the first one, which must not accept it. The other users submit just after another
 // member has crashed, and must get a response within pageTime.
-func TestPagesOfTheRestarted(t *testing.T) {
+func TestOpenFirstPagesSurviveMemberRestart(t *testing.T) {
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) { answerPages(t, seed, dir) })
 	})

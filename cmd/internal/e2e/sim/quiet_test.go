@@ -13,9 +13,9 @@ import (
 // notify a follower that an entry is committed.
 const quietWait = 100 * time.Millisecond
 
-// TestQuietCluster checks that a request to an idle cluster is not slower than one to a busy cluster. An idle
+// TestIdleClusterAddsNoLatency checks that a request to an idle cluster is not slower than one to a busy cluster. An idle
 // cluster renews leases rarely, so no request may wait for the next renewal.
-func TestQuietCluster(t *testing.T) {
+func TestIdleClusterAddsNoLatency(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, c *cluster, g *guesser) {
 		for _, settings := range []string{`{"general":{"statelessSessionsEnabled":false}}`, `{"general":{"statelessSessionsEnabled":true}}`} {

@@ -72,9 +72,9 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 	}
 }
 
-// TestComingBack checks that a restarted member refuses connections until it is ready, so that clients immediately
+// TestRestartedMemberRefusesConnectionsUntilReady checks that a restarted member refuses connections until it is ready, so that clients immediately
 // try another member. If the rest of the cluster is down, it returns 503.
-func TestComingBack(t *testing.T) {
+func TestRestartedMemberRefusesConnectionsUntilReady(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, simnet.New(1, simnet.Options{Latency: time.Millisecond}), least, dir)
