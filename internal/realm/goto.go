@@ -174,13 +174,11 @@ func isValidPort(port string) bool {
 	return port != "" && len(port) <= 5 && strings.Trim(port, "0123456789") == "" && port[0] != '0'
 }
 
-var dotDecoder = strings.NewReplacer("%2e", ".", "%2E", ".")
-
 // hasNoDotSegments reports whether path is free of "." and ".." segments, including percent-encoded
 // ones. Normalizing such segments would change where the path leads.
 func hasNoDotSegments(path string) bool {
 	for segment := range strings.SplitSeq(path, "/") {
-		switch dotDecoder.Replace(segment) {
+		switch strings.ReplaceAll(strings.ToLower(segment), "%2e", ".") {
 		case ".", "..":
 			return false
 		}
