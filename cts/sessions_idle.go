@@ -165,10 +165,10 @@ func (s *Sessions) localLastAccess(id session.ID) (time.Time, error) {
 	return at, nil
 }
 
-// filterStillInUse returns the expiry candidates to propose for deletion, after protecting sessions
-// that only look idle. It asks all members for access times that are not replicated yet, and
-// commits the newer ones, so that the deletion skips those sessions. If a live member does not
-// respond, the sessions that still look idle are left out of the result.
+// filterStillInUse removes the sessions that may still be in use from the candidates for deletion, and returns
+// the rest. It asks all members for access times that are not replicated yet, and commits the newer ones, so
+// that the deletion skips those sessions. If a live member does not respond, no session is returned for being
+// idle.
 func (s *Sessions) filterStillInUse(candidates []record.ExpiryEntry, now time.Time, term uint64) (expired []record.ExpiryEntry, err error) {
 	var ids []session.ID
 	var idle []session.Session

@@ -79,7 +79,8 @@ type Edit struct {
 	// Invitation, if not nil, replaces the account's invitation. The zero value removes it. Apply returns
 	// a *NotInvitableError if the account cannot be invited.
 	Invitation *Invitation
-	// NameFollowsEmail also renames the account to the result of identity.NameAfterEmailChange, if any.
+	// NameFollowsEmail renames an account whose username is its email address when that address is replaced by a
+	// verified one. See identity.NameAfterEmailChange.
 	NameFollowsEmail bool
 }
 

@@ -7,10 +7,10 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// TrackUnverifiedEmail returns the attributes to write to an account, extended by its list of
-// unverified email addresses if that list changes. A new address is unverified if a self-service
-// actor adds it without having verified it. An address that the account already has keeps its
-// status, unless the actor has verified it.
+// TrackUnverifiedEmail returns the given attribute changes, plus the account's new list of unverified email
+// addresses if the changes affect that list. An address is unverified if users add it to their own account
+// without having verified it. An address that the account already has keeps its status, unless the actor has
+// verified it.
 func (actor Actor) TrackUnverifiedEmail(before identity.Identity, attributes map[string][]string) map[string][]string {
 	changed := identity.Identity{Attributes: attributes}
 	if _, explicit := attributes[identity.AttributeUnverifiedEmail]; explicit && !actor.SelfService || changed.Values(identity.AttributeEmail) == nil {

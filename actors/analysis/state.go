@@ -98,7 +98,8 @@ func (s state) credit(c Credentials) state {
 // user's. Nodes fall back on the username if no value was entered for their attribute.
 func (s state) mayFindOtherUser(key lookupKeys) bool { return s.entered&(key|byName) != 0 }
 
-// enterName models a node that collects a username.
+// enterName is the effect of a node that collects a username. It records that a name was entered, which changes
+// the login's user unless that user is already identified. The node can always be passed.
 func enterName(s state) (state, bool) {
 	if s.user != identified {
 		s = s.changeUser(named)

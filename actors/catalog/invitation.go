@@ -10,9 +10,9 @@ import (
 	"sojourn/internal/realm"
 )
 
-// invitationPlan compiles the journey in which a user accepts an invitation. The server provides it, so
-// that every realm has it. It is not stored: all members derive the same version from the realm's login
-// journeys.
+// invitationPlan compiles the journey in which a user accepts an invitation. The server provides that journey,
+// so that every realm has it. It is not stored: each member builds it from the node settings of the realm's
+// login journeys, and gets the same result.
 func (c *Catalog) invitationPlan(ctx context.Context, r realm.Name) (*Plan, error) {
 	cache, realmSettings, err := c.loadActiveRealm(ctx, r)
 	if err != nil {

@@ -22,9 +22,9 @@ type proposal struct {
 	// instead of storing the result of a client's request. If such a record is lost on its way to a
 	// replica, it is sent again, because no later request would deliver it.
 	isRepair bool
-	// stableSet is true if the login's set of replicas is not changing. The record then has to be
-	// sent at once only to a quorum, and the writes to the other replicas may be delayed to batch
-	// them. Such a proposal must not be replicated in one call together with others.
+	// stableSet is true if the login's set of replicas is not changing. Only a quorum then receives the record
+	// immediately, and the writes to the other replicas may be delayed. Such a proposal must be the only one in its
+	// call of replicate.
 	stableSet bool
 }
 

@@ -26,7 +26,7 @@ const (
 // Subject is a journey to try, with its surroundings.
 type Subject struct {
 	Realm realm.Name
-	// Journeys holds the inner journeys, and last the journey to try.
+	// Journeys holds the inner journeys, followed by the journey under test.
 	Journeys []tree.Journey
 	// Settings are the realm's settings.
 	Settings []wire.SettingInForce

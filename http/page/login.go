@@ -160,8 +160,8 @@ func (p *Pages) submitAnswers(v *view, answers form.Answers) {
 	p.renderReply(v, reply, resp, errorAlert(v.Locale.TimedOut), answers)
 }
 
-// renderReply responds to a reply of the authenticate endpoint with the next step's form, the
-// redirect after a success, or a failure page.
+// renderReply shows the browser the result of a call to the authenticate endpoint: the next step's form, the
+// redirect after a success, or a failure page. reply is the decoded body of that call's response resp.
 func (p *Pages) renderReply(v *view, reply wire.Reply, resp *api.InternalResponse, msg *alert, previous form.Answers) {
 	reply, resp = p.skipToAppCode(v, reply, resp)
 	v.failureReason = node.Reason(resp.Header().Get(wire.ReasonHeader))

@@ -31,8 +31,8 @@ type Item struct {
 	// Blocked is the reason why an outdated journey cannot be updated safely, or empty if it can.
 	Blocked string `json:"blocked,omitempty"`
 
-	// Journey holds this release's built-in version if the item is a journey, without its email
-	// templates. Template holds that version if the item is an email template.
+	// Journey or Template holds the item as this release ships it, depending on the item's kind. Journey does not
+	// include email templates.
 	Journey  tree.Journey    `json:"-"`
 	Template json.RawMessage `json:"-"`
 }

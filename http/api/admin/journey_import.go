@@ -159,8 +159,9 @@ func (c Config) preparePublication(r *api.Request, h *journeyhistory.History, j 
 	return p, err
 }
 
-// addWrites adds the documents of j to p, and the identity providers that the realm lacks. Nodes keep the
-// stored secrets that they omit, so that importing an export without secrets does not erase them.
+// addWrites adds writes to p for the documents of j, and for the identity providers that j needs and the realm
+// lacks. If an imported node omits a secret, the stored secret is retained, so that importing an export without
+// secrets does not erase them.
 func (c Config) addWrites(r *api.Request, p *publication, j tree.Journey) error {
 	documents, err := j.Documents(r.Realm, c.NodeTypes)
 	if err != nil {

@@ -59,9 +59,8 @@ func roleRequiredForUpdate(r *api.Request, u wire.User) realm.Role {
 	return realm.Administrator
 }
 
-// updateAsSupport unlocks an account or sets a temporary password for a caller with the support
-// role. Each write is conditional, so the authorization check is repeated if the user changes
-// concurrently.
+// updateAsSupport lets a caller with the support role unlock the named account or give it a temporary password.
+// Each write is conditional, so the authorization check is repeated if that account changes concurrently.
 func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precondition realm.Precondition) error {
 	if u.Password != "" {
 		if err := identity.CheckNewPassword(identity.Secret(u.Password), name, r.Settings.Passwords); err != nil {

@@ -18,7 +18,7 @@ const (
 	pageSize = 50
 	// maxProblems limits the problems that are described above the list.
 	maxProblems = 3
-	// maxGroupChips limits the groups that are named in a row.
+	// maxGroupChips limits the group names that one row of the table shows.
 	maxGroupChips = 3
 )
 

@@ -87,8 +87,8 @@ func hostOf(uri string) string {
 	return strings.ToLower(u.Hostname())
 }
 
-// registerURI registers a refused redirect URI by saving options, if the administrator has confirmed
-// the URI's host.
+// registerURI adds a redirect URI that the authorization endpoint has refused to the application, if the
+// administrator has confirmed the URI's host. The parameter options already contains the URI.
 func registerURI(r *ui.Request, app clients.Client, view reviewView, options clients.Options) ([]clients.Note, error) {
 	switch {
 	case view.Form.Submit == "":

@@ -106,7 +106,7 @@ type History struct {
 	Traffic map[string]logbook.Traffic
 	// TrafficQuery is the latest query of the counts.
 	TrafficQuery logbook.TrafficQuery
-	// Err makes searches of the history fail.
+	// Err makes searches of the login history fail.
 	Err error
 }
 

@@ -82,7 +82,8 @@ func (s screen) listControls(label diagram.Label, config tree.Config) (controls 
 	return controls
 }
 
-// addSuggestions offers the realm's objects in a control whose attribute refers to one of them.
+// addSuggestions lists the realm's scripts, journeys or email templates as choices in the form field c, if its
+// attribute names one of those.
 func (v *view) addSuggestions(c *attributeControl) error {
 	r := v.request
 	var listed []json.RawMessage
@@ -124,7 +125,7 @@ func listTargets(d *diagram.Diagram) []ui.Option {
 	return append([]ui.Option{{Label: "Not connected"}, {Value: string(tree.Success), Label: "Success"}, {Value: string(tree.Failure), Label: "Failure"}}, nodes...)
 }
 
-// newTargetField returns the field that selects where a port leads.
+// newTargetField returns the drop-down list that selects the next node after an outcome, which port represents.
 func newTargetField(name string, port *diagram.Port, targets []ui.Option) ui.Field {
 	field := ui.Field{Type: ui.Select, Name: name, Label: port.Name, Value: string(port.Target), Options: targets}
 	if !slices.ContainsFunc(targets, func(o ui.Option) bool { return o.Value == field.Value }) {

@@ -16,8 +16,8 @@ import (
 // kindSkippedFactor is the kind of the warning that a journey ignores a second factor that users have enrolled.
 const kindSkippedFactor tree.Kind = "skipped-factor"
 
-// validateSecondFactor warns if the named journey in set signs users in without their second factor, which the
-// server would ask for in a built-in journey.
+// validateSecondFactor warns if users who have a second factor can complete the named journey without it. It
+// warns only if the realm's mfa.mode is builtIn, and the journey is not built in.
 func validateSecondFactor(ctx context.Context, c *client.Client, realmPath string, set *tree.Set, name string) (tree.Report, error) {
 	if t := set.Trees[name]; t.BuiltIn() || t.NoSession || !analysis.CanSkipSecondFactor(set, name, nodes.Builtin()) {
 		return nil, nil

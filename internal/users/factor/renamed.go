@@ -33,7 +33,8 @@ func RegisteredName(user identity.Identity, deviceID string) string {
 	return user.Name
 }
 
-// DeviceIDs returns the IDs with which the user's devices of one kind identify themselves.
+// DeviceIDs returns an ID for each of the user's devices of one kind: the credential ID of a passkey, the key ID
+// of a bound device, or the mechanism ID of a push device.
 func DeviceIDs(user identity.Identity, kind Kind) (ids []string) {
 	for _, d := range Devices(user, kind) {
 		id := d.CredentialID

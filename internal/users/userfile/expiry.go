@@ -10,7 +10,7 @@ import (
 
 // decodeExpiry decodes an account's expiry date, and disables an account that has already expired.
 // Sojourn cannot expire accounts later, so a future date is noted as not imported. The entry is
-// invalid if the date does not show whether the account has expired.
+// invalid if the date cannot be parsed, or is past or future depending on the order of day and month.
 func (u *entry) decodeExpiry(f field, name fieldName) error {
 	s, err := f.single()
 	if err != nil {
