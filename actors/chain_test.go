@@ -59,11 +59,7 @@ func link(value, nonce string) string {
 
 // testTypes returns the built-in node types and those of these tests.
 func testTypes() *node.Registry {
-	types := []node.Type{chainType(), mailType(), brokenType(), panicType()}
-	for _, t := range nodes.Builtin().Types() {
-		types = append(types, *t)
-	}
-	return node.NewRegistry(types...)
+	return nodes.Builtin().Extend(chainType(), mailType(), brokenType(), panicType())
 }
 
 // chain is a client that runs a login through chainNode, and its view of the current step.

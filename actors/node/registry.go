@@ -21,18 +21,25 @@ type Registry struct {
 // NewRegistry returns a registry of the given node types. It panics if a name is empty or
 // duplicated, or if a type has no constructor.
 func NewRegistry(types ...Type) *Registry {
-	r := &Registry{types: make(map[string]*Type, len(types))}
+	return new(Registry).Extend(types...)
+}
+
+// Extend returns a new registry with the node types of r and the given ones, but without step-ups
+// or a journey for invitations. It panics as NewRegistry does.
+func (r *Registry) Extend(types ...Type) *Registry {
+	all := make(map[string]*Type, len(r.types)+len(types))
+	maps.Copy(all, r.types)
 	for i := range types {
 		t := &types[i]
-		if _, duplicate := r.types[t.Name]; duplicate || t.Name == "" {
+		if _, duplicate := all[t.Name]; duplicate || t.Name == "" {
 			panic(fmt.Sprintf("node type %q registered twice or unnamed", t.Name))
 		}
 		if t.New == nil {
 			panic(fmt.Sprintf("node type %q has no constructor", t.Name))
 		}
-		r.types[t.Name] = t
+		all[t.Name] = t
 	}
-	return r
+	return &Registry{types: all}
 }
 
 // Type returns the node type with the given name, ignoring the prefix "product-". All custom types

@@ -31,11 +31,7 @@ var errInvalidInvitation = node.Refusal{ //nolint:gochecknoglobals // sentinel e
 // newInvitationBuilder returns the function that builds the journey in which an invited user chooses a
 // password or a passkey.
 func newInvitationBuilder(publicTypes *node.Registry) node.InvitationBuilder {
-	all := []node.Type{invitationCheckType(), credentialChoiceType(), firstPasswordType()}
-	for _, t := range publicTypes.Types() {
-		all = append(all, *t)
-	}
-	types := node.NewRegistry(all...).WithStepUps(newStepUpBuilder(publicTypes))
+	types := publicTypes.Extend(invitationCheckType(), credentialChoiceType(), firstPasswordType()).WithStepUps(newStepUpBuilder(publicTypes))
 	return func(siteName string, loginNodes map[tree.NodeID]tree.Config) (*tree.Set, *node.Registry) {
 		names, nodes := map[tree.NodeID]string{}, invitationNodes(siteName, loginNodes)
 		for i, n := range nodes { // a main journey needs UUIDs as node IDs

@@ -36,11 +36,7 @@ type stepUpNode struct {
 // newStepUpBuilder returns a function that builds the step-up authentication journeys (second
 // factor, enrollment and password confirmation) for a journey with the given nodes.
 func newStepUpBuilder(publicTypes *node.Registry) func(map[tree.NodeID]tree.Config) node.StepUps {
-	all := []node.Type{secondFactorChoiceType(), storedOATHVerifierType(), appEnrollmentType(), passwordConfirmationType()}
-	for _, t := range publicTypes.Types() {
-		all = append(all, *t)
-	}
-	types := node.NewRegistry(all...)
+	types := publicTypes.Extend(secondFactorChoiceType(), storedOATHVerifierType(), appEnrollmentType(), passwordConfirmationType())
 	return func(journey map[tree.NodeID]tree.Config) node.StepUps {
 		set := &tree.Set{Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
 		addStepUpTree(set, stepUpSecondFactor, secondFactorNodes(journey))
