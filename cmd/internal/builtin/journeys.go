@@ -10,16 +10,13 @@ package builtin
 
 import (
 	"embed"
-	"fmt"
 	"io/fs"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
-	"sojourn/internal/textfile"
 )
 
 //go:embed journeys
@@ -78,57 +75,20 @@ func Decode(data []byte) (tree.Export, error) {
 // FilesWithDependencies returns the named built-in journey files and the files of all inner
 // journeys that they call, directly or indirectly. An unknown name is an error.
 func FilesWithDependencies(names ...string) ([]File, error) {
-	known, fileByJourney := map[string]File{}, map[string]string{}
-	for _, f := range Files() {
-		known[f.Name] = f
-		if !f.Inner {
-			continue
-		}
-		export, err := Decode(f.Text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", f.Name, err)
-		}
-		for _, j := range export.Journeys {
-			fileByJourney[j.Tree.Name] = f.Name
-		}
-	}
-	var found []File
-	for queue := slices.Clone(names); len(queue) > 0; queue = queue[1:] {
-		f, ok := known[queue[0]]
-		if !ok {
-			return nil, fmt.Errorf("there is no built-in journey %q%s", queue[0], textfile.DidYouMean(queue[0], known))
-		}
-		if slices.ContainsFunc(found, func(other File) bool { return other.Name == f.Name }) {
-			continue
-		}
-		found = append(found, f)
-		export, err := Decode(f.Text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", f.Name, err)
-		}
-		for _, j := range export.Journeys {
-			for _, id := range slices.Sorted(maps.Keys(j.Nodes)) { // sorted to make the order of the result deterministic
-				if inner := fileByJourney[tree.InnerTreeName(j.Nodes[id])]; inner != "" {
-					queue = append(queue, inner)
-				}
-			}
-		}
-	}
-	return found, nil
+	return newLoader().withDependencies(names)
 }
 
 // LoadJourneys returns the journeys in the named built-in files and the inner journeys that they
 // call, in the order in which to store them.
 func LoadJourneys(names ...string) (tree.Export, error) {
-	files, err := FilesWithDependencies(names...)
+	l := newLoader()
+	files, err := l.withDependencies(names)
 	if err != nil {
 		return tree.Export{}, err
 	}
 	all := make([]tree.Export, len(files))
 	for i, f := range files {
-		if all[i], err = Decode(f.Text); err != nil {
-			return tree.Export{}, fmt.Errorf("%s: %w", f.Name, err)
-		}
+		all[i] = l.decoded[f.Name]
 	}
 	return tree.MergeExports(all), nil
 }
