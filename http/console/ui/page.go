@@ -70,16 +70,20 @@ var errRender = errors.New("render a console page")
 
 // Render responds with page.
 func (r *Request) Render(page Page) error {
+	templates, err := r.screen.templates()
+	if err != nil {
+		return fmt.Errorf("%w: %w", errRender, err)
+	}
 	view := View{r, page}
 	var content, body bytes.Buffer
-	if err := r.screen.templates.ExecuteTemplate(&content, page.Template, view); err != nil {
+	if err := templates.ExecuteTemplate(&content, page.Template, view); err != nil {
 		return fmt.Errorf("%w: %w", errRender, err)
 	}
 	frame := layout{View: view, Content: template.HTML(content.String()), Style: r.screen.style, Script: r.screen.script} //nolint:gosec // html/template has escaped the content
 	if frame.IsSignedIn() {
 		frame.Notice, frame.Tabs, frame.Realms = r.takeNotice(), r.tabs(), r.realmLinks()
 	}
-	if err := r.screen.templates.ExecuteTemplate(&body, "layout", frame); err != nil {
+	if err := templates.ExecuteTemplate(&body, "layout", frame); err != nil {
 		return fmt.Errorf("%w: %w", errRender, err)
 	}
 	h := r.Raw.Writer.Header()

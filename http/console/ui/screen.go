@@ -11,6 +11,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"sojourn/internal/realm"
 )
@@ -60,22 +61,20 @@ type Route struct {
 type loadedScreen struct {
 	Screen
 
-	templates *template.Template
+	templates func() (*template.Template, error) // parses them on first use, since most members never show the console
 	style     template.CSS
 	script    template.JS
 	csp       string
 }
 
-// loadScreen parses the templates of a screen, and assembles its stylesheet, script and
-// Content-Security-Policy. Assets are inlined, so a page never depends on a second request, which
-// could reach a member of another release.
+// loadScreen assembles the stylesheet, script and Content-Security-Policy of a screen. Assets are
+// inlined, so a page never depends on a second request, which could reach a member of another
+// release.
 func loadScreen(screen Screen) (*loadedScreen, error) {
-	templates := template.New("").Funcs(sharedFuncs()).Funcs(screen.Funcs)
+	sources := append([]fs.FS{sharedFiles}, screen.Files...)
+	templates := sync.OnceValues(func() (*template.Template, error) { return parseTemplates(sources, screen.Funcs) })
 	var style, script bytes.Buffer
-	for _, files := range append([]fs.FS{sharedFiles}, screen.Files...) {
-		if err := parseTemplates(templates, files); err != nil {
-			return nil, err
-		}
+	for _, files := range sources {
 		if err := appendFiles(&style, files, "*.css"); err != nil {
 			return nil, err
 		}
@@ -94,13 +93,19 @@ func loadScreen(screen Screen) (*loadedScreen, error) {
 	}, nil
 }
 
-// parseTemplates adds the templates in files, if there are any, to dst.
-func parseTemplates(dst *template.Template, files fs.FS) error {
-	names, err := fs.Glob(files, "*.html")
-	if err == nil && len(names) > 0 {
-		_, err = dst.ParseFS(files, names...)
+// parseTemplates parses the templates in all sources, some of which may have none.
+func parseTemplates(sources []fs.FS, funcs template.FuncMap) (*template.Template, error) {
+	templates := template.New("").Funcs(sharedFuncs()).Funcs(funcs)
+	for _, files := range sources {
+		names, err := fs.Glob(files, "*.html")
+		if err == nil && len(names) > 0 {
+			_, err = templates.ParseFS(files, names...)
+		}
+		if err != nil {
+			return nil, err
+		}
 	}
-	return err
+	return templates, nil
 }
 
 // appendFiles appends the content of all files that match pattern to dst, in the order of their
