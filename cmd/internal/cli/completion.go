@@ -112,7 +112,9 @@ func completionFuncFor(placeholder string) cobra.CompletionFunc {
 	case "PURPOSE":
 		return cobra.FixedCompletions(listKeyPurposes(), cobra.ShellCompDirectiveNoFileComp)
 	case "KEY=VALUE":
-		return cobra.FixedCompletions(listConfigKeys(), cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
+		return func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
+			return listConfigKeys(), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+		}
 	}
 	return cobra.NoFileCompletions
 }
