@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -63,9 +64,16 @@ func testConfig(t testing.TB, change func(*config.Config)) Config {
 	return Config{Config: c, Secret: master, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}
 }
 
+// sharedDemoDocuments decodes the demo journeys once, because that costs more than starting a member.
+var sharedDemoDocuments = sync.OnceValues(demoDocuments)
+
 // start starts a member and runs it with the given function, or with Run if run is nil.
 func start(t testing.TB, c Config, run func(*Daemon, context.Context) error) *member {
 	t.Helper()
+	documents, err := sharedDemoDocuments()
+	if err != nil {
+		t.Fatal(err)
+	}
 	d, err := New(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +81,7 @@ func start(t testing.TB, c Config, run func(*Daemon, context.Context) error) *me
 	if err := d.WaitReady(t.Context()); err != nil {
 		t.Fatal(errors.Join(err, d.Close()))
 	}
-	demo, err := d.Seed(t.Context())
+	demo, err := d.seed(t.Context(), documents)
 	if err != nil {
 		t.Fatal(errors.Join(err, d.Close()))
 	}

@@ -32,6 +32,15 @@ const (
 // amadmin with one random password, and a realm /alpha with the same journeys and demo user. If
 // realmsDir is set, it creates only the users. It overwrites the data of an earlier call.
 func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
+	documents, err := demoDocuments()
+	if err != nil {
+		return Demo{}, fmt.Errorf("load the demo journeys: %w", err)
+	}
+	return d.seed(ctx, documents)
+}
+
+// seed stores the demo users and, unless realmsDir is set, the result of demoDocuments.
+func (d *Daemon) seed(ctx context.Context, documents []realm.DocumentWrite) (Demo, error) {
 	demo := Demo{Realm: string(realm.Root), Journey: realm.DefaultSettings().DefaultTree, User: demoUser, Password: rand.Text()}
 	hash, err := d.hashing.Hash(ctx, identity.Secret(demo.Password))
 	if err != nil {
@@ -39,9 +48,11 @@ func (d *Daemon) Seed(ctx context.Context) (Demo, error) {
 	}
 	users := []identity.Identity{{Realm: realm.Root, Name: demoUser}, {Realm: realm.Root, Name: DemoAdmin, Admin: true}}
 	if d.realmsDir == nil {
-		const alpha = realm.Name("/alpha")
-		users = append(users, identity.Identity{Realm: alpha, Name: demoUser})
-		if err := retryUnavailable(ctx, func() error { return d.seedJourneys(ctx, alpha) }); err != nil {
+		users = append(users, identity.Identity{Realm: demoRealm, Name: demoUser})
+		if err := retryUnavailable(ctx, func() error {
+			_, err := d.store.WriteDocuments(ctx, documents)
+			return err
+		}); err != nil {
 			return Demo{}, fmt.Errorf("store the demo journeys: %w", err)
 		}
 	}
@@ -102,29 +113,32 @@ func loadDemoJourneys() ([]tree.Journey, error) {
 	return journeys, nil
 }
 
-// seedJourneys creates the given subrealm, and stores the demo journeys and settings both in that
-// realm and in the top-level realm.
-func (d *Daemon) seedJourneys(ctx context.Context, subrealm realm.Name) error {
+// demoRealm is the sub-realm of development mode.
+const demoRealm realm.Name = "/alpha"
+
+// demoDocuments returns the writes that create demoRealm, and that store the demo journeys and
+// settings both there and in the top-level realm.
+func demoDocuments() ([]realm.DocumentWrite, error) {
 	journeys, err := loadDemoJourneys()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	body := json.RawMessage(`{"parentPath":"/","active":true,"name":"` + path.Base(string(subrealm)) + `","aliases":[]}`) // the same JSON that the REST API stores for a realm
+	body := json.RawMessage(`{"parentPath":"/","active":true,"name":"` + path.Base(string(demoRealm)) + `","aliases":[]}`) // the same JSON that the REST API stores for a realm
 	writes := []realm.DocumentWrite{
-		{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(subrealm), Body: body}}, {Document: defaultLockoutSettings()}, {Document: defaultAccountSettings()},
+		{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(demoRealm), Body: body}}, {Document: defaultLockoutSettings()}, {Document: defaultAccountSettings()},
 	}
-	for _, r := range []realm.Name{realm.Root, subrealm} {
+	types := nodes.Builtin()
+	for _, r := range []realm.Name{realm.Root, demoRealm} {
 		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentValidation, Body: json.RawMessage(devGotoSettings)}})
 		for _, j := range journeys {
-			documents, err := j.Documents(r, nodes.Builtin())
+			documents, err := j.Documents(r, types)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			for _, doc := range documents {
 				writes = append(writes, realm.DocumentWrite{Document: doc})
 			}
 		}
 	}
-	_, err = d.store.WriteDocuments(ctx, writes)
-	return err
+	return writes, nil
 }
