@@ -17,6 +17,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // script describes a login: its tree and the client's requests.
@@ -44,6 +45,10 @@ func text(t callback.Type, value string) said {
 }
 
 func scripts() map[string]script {
+	tooLate := 6 * time.Minute // a login may take five
+	if testenv.Slow() {
+		tooLate = time.Hour
+	}
 	name, password := text(callback.Name, "demo"), text(callback.Password, "secret")
 	wrong := text(callback.Password, "guess")
 	press := said{answers: []callback.Answer{say(callback.TextOutput), say(callback.Confirmation, 0.0)}}
@@ -87,7 +92,7 @@ func scripts() map[string]script {
 			Locales: []string{"de"}, Parameters: map[string][]string{"x": {strings.Repeat("long", record.MaxTraceBytes)}},
 		}}, turns: []said{page}},
 		"no session": {tree: "Login", request: journey.StartRequest{NoSession: true}, turns: []said{page}},
-		"too late":   {tree: "Steps", turns: []said{name, {answers: password.answers, wait: time.Hour}}},
+		"too late":   {tree: "Steps", turns: []said{name, {answers: password.answers, wait: tooLate}}},
 	}
 }
 

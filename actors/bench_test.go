@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
+	"sojourn/internal/testenv"
 )
 
 // BenchmarkLogin measures a complete login of two requests, with in-memory stores.
@@ -90,6 +91,7 @@ func (p directPeers) Call(ctx context.Context, m placement.Member, body []byte) 
 // TestMemoryOfWaitingJourneys limits the heap size of a login in progress. The e2e tests measure the memory of a
 // whole process.
 func TestMemoryOfWaitingJourneys(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "holds thousands of logins")
 	const journeys, limit = 20_000, 4096
 	m := newMember(t, time.Now)
 	before := heap()

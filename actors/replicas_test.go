@@ -12,10 +12,15 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/cluster/placement"
 	"sojourn/cts/session"
+	"sojourn/internal/testenv"
 	"sojourn/internal/unavailable"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	testenv.CollectGarbageRarely()
+	testenv.UseOneThread()
+	goleak.VerifyTestMain(m)
+}
 
 // TestExistingSessionIsNotGivenToAnotherUser: if a login has already created a session, answers that authenticate a different user do
 // not get that session.

@@ -15,6 +15,7 @@ import (
 // Under random faults, a revocation applies on every member as soon as it is acknowledged, and no member reports a
 // session as revoked that never was.
 func TestRevocationsUnderFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random faults")
 	for seed := range testenv.ChooseSize[uint64](3, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {

@@ -33,6 +33,7 @@ func newDeviceStart() grant.DeviceStart {
 // While members are killed and partitioned, every member that responds knows an acknowledged user
 // code and approval, and at most one of many concurrent polls gets tokens.
 func TestDeviceFlowUnderFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random faults")
 	keys := newGrantKeys(t)
 	for seed := range testenv.ChooseSize[uint64](4, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -37,6 +37,7 @@ func number(t *testing.T, variable string, otherwise uint64) uint64 {
 // Under random faults, no session is lost, no session is valid after its logout, and no existing session is
 // reported as not found.
 func TestFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random faults")
 	seeds, first := number(t, seedsVariable, testenv.ChooseSize[uint64](6, 2)), number(t, firstVariable, 1)
 	for seed := first; seed < first+seeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -41,6 +41,7 @@ type applications struct {
 // Under random faults, at most one of several requests with the same code or refresh token gets tokens. Reuse
 // revokes the tokens of the grant. After a logout, no member accepts the tokens of that session.
 func TestGrantsUnderFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random faults")
 	keys := newGrantKeys(t)
 	for seed := range testenv.ChooseSize[uint64](4, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

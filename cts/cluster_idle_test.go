@@ -7,6 +7,7 @@ import (
 
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/testenv"
 )
 
 // lastsIdle creates a session with an idle timeout of one minute and the given touch interval.
@@ -42,6 +43,7 @@ func (c *cluster) agree(t *testing.T, x session.Session, want error) {
 // A session that is in constant use on one member is not idle on any member, however rarely its access time is
 // written. Once use stops, the session expires on time on all members.
 func TestSessionUsedOnOneMemberIsNotIdle(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates minutes of cluster time")
 	for _, every := range []time.Duration{time.Minute, 10 * time.Minute} {
 		t.Run(every.String(), func(t *testing.T) {
 			inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {

@@ -9,6 +9,7 @@ import (
 
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -45,6 +46,7 @@ func (m *member) keys(t *testing.T) (n int) {
 // Each user change is applied exactly once, although clients retry it until it succeeds while leaders are
 // partitioned or killed. The idempotency keys are deleted once no retry is possible.
 func TestUserChangesApplyExactlyOnce(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random faults")
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.formed(3)
 		if err := c.member("a").PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "u"}, true); err != nil {

@@ -89,6 +89,7 @@ func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
 // The session quota also applies while members fail and leaders change. A login whose response was lost evicts
 // sessions only once, and no member accepts an evicted session.
 func TestQuotaUnderFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random faults")
 	const limit = 3
 	for seed := range testenv.ChooseSize[uint64](3, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

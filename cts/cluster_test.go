@@ -87,6 +87,9 @@ func (c *cluster) open(name, folder string) (*member, error) {
 		Network: n, Address: host.Addr(raftPort), Name: name, Join: true, Expect: c.expect,
 		Boottime: func() time.Duration { return time.Duration(time.Now().UnixNano()) },
 		bootID:   func() (string, error) { return "same", nil },
+
+		DiskBallast: testFileSize,
+		segmentSize: testFileSize,
 	}
 	if c.change != nil {
 		c.change(&config)

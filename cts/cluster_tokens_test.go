@@ -36,6 +36,7 @@ func (k *chain) won(t *testing.T, now token.Token) {
 // Under random faults, only one of several puts that replace the same version of a token wins. A winning put is
 // never lost, and any member returns it when given its raft index.
 func TestTokensUnderFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random faults")
 	const tokens = 3
 	for seed := range testenv.ChooseSize[uint64](3, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

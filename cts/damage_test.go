@@ -16,6 +16,7 @@ import (
 	"sojourn/cts/internal/state"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/unavailable"
 )
 
@@ -94,6 +95,7 @@ func removeFile(t *testing.T, path string) {
 // Open either rejects a damaged data directory and names the file, or opens it with all data. It never silently
 // loses data.
 func TestDamagedDataDirectory(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "opens a store for each kind of damage")
 	const sessions = 300
 	source := filepath.Join(t.TempDir(), "cts")
 	filled(t, testConfig(t, source), sessions)
@@ -148,6 +150,7 @@ func TestDamagedDataDirectory(t *testing.T) {
 // Like TestDamagedDataDirectory, but for a data directory after kill -9: Badger has written no table yet, and the log has
 // all the data.
 func TestDamagedDataDirectoryAfterKill(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "opens a store for each kind of damage")
 	const sessions = 300
 	source := filepath.Join(t.TempDir(), "cts")
 	c := testConfig(t, filepath.Join(t.TempDir(), "cts"))

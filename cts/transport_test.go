@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sojourn/cts/internal/replication"
+	"sojourn/internal/testenv"
 )
 
 // However long a member was partitioned, it catches up and serves again within a second of its return, even if it
@@ -68,6 +69,7 @@ func trim(t *testing.T, m *member) {
 // A raft request that the transport holds back for an unreachable member ends promptly when the leader loses
 // leadership, the member is removed, or the store is closed.
 func TestRequestsToUnreachableMemberAreCanceled(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates minutes of cluster time")
 	for what, do := range map[string]func(c *cluster, leader, lost string){
 		"closed": func(c *cluster, leader, _ string) {
 			begun := time.Now()

@@ -15,6 +15,7 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/actors/nodes"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // A replaced version is retained until the last login that uses it has expired. A version that becomes current
@@ -106,6 +107,7 @@ func TestVersionsAreRetainedForLongestLoginTimeout(t *testing.T) {
 // The number of stored versions stays bounded when a tree is published in a loop. A version that was current for a
 // long time is deleted last.
 func TestVersionsAreBounded(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "publishes hundreds of large versions")
 	synctest.Test(t, func(t *testing.T) {
 		catalog, docs := newCatalog(t)
 		ctx, stop := context.WithCancel(t.Context())

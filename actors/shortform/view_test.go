@@ -272,6 +272,7 @@ func editRandomly(t *rapid.T, e draft.Editor) error {
 }
 
 func TestViewFollowsRandomEdits(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random edits")
 	rapid.Check(t, func(t *rapid.T) {
 		text, j := annotated, apply(t, annotated, newImportedJourney(t))
 		for step := range rapid.IntRange(1, 8).Draw(t, "steps") {

@@ -17,9 +17,11 @@ import (
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 func TestOpen(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "generates RSA keys")
 	for _, signing := range []realm.Signing{realm.SigningNone, realm.HS256, realm.HS384, realm.HS512, realm.RS256, realm.ES256, realm.ES384, realm.ES512} {
 		for _, encryption := range []realm.Encryption{realm.EncryptionNone, realm.Direct, realm.AESKeyWrap, realm.RSAEncryption} {
 			if signing == realm.SigningNone && (encryption == realm.EncryptionNone || encryption == realm.RSAEncryption) {

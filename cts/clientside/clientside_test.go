@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 func TestCheck(t *testing.T) {
@@ -93,6 +94,7 @@ func readable(t *testing.T, text string) string {
 
 // A change at any position makes a token invalid, even a change that does not alter its meaning.
 func TestTamperedTokenIsRejected(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "changes every byte of a token for each algorithm")
 	c := codec(t, allKeys(t))
 	for _, how := range settings() {
 		t.Run(label(how), func(t *testing.T) {

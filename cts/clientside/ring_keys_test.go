@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"sojourn/internal/testenv"
 )
 
 // derive derives a key with HKDF from a fixed secret.
@@ -101,6 +103,7 @@ func TestSealedKeyFormatIsStable(t *testing.T) {
 }
 
 func TestPrivateKeys(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "generates RSA keys")
 	for p, algorithms := range map[RingID][]Algorithm{
 		SessionSigning:    {RS256, ES256, ES384, ES512},
 		SessionEncryption: {OAEP},

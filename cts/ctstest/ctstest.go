@@ -14,7 +14,7 @@ import (
 // Log and DiskMin in c.
 func Open(t testing.TB, c cts.Config) *cts.Store {
 	t.Helper()
-	c.Dir, c.Log, c.DiskMin = t.TempDir(), slog.New(slog.NewTextHandler(t.Output(), nil)), 64<<20
+	c.Dir, c.Log, c.DiskMin = t.TempDir(), slog.New(slog.NewTextHandler(t.Output(), nil)), 4<<20
 	s, err := cts.Open(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)

@@ -7,15 +7,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
-// TestBrowser checks the pages that refresh themselves in Chromium, in each scene. BROWSER names a
+// TestBrowser checks the pages that refresh themselves in Chromium, in each scene. BROWSER_SCRIPTS names a
 // directory with the packages of .ci/pages. PICTURES, if set, names a directory for screenshots.
 func TestBrowser(t *testing.T) {
-	packages := os.Getenv("BROWSER")
-	if packages == "" {
-		t.Skip("set BROWSER, as .ci/run does")
-	}
+	packages := testenv.BrowserScripts(t)
 	s := newServer(t)
 	s.Mux.HandleFunc("/scene", func(_ http.ResponseWriter, r *http.Request) {
 		if scene := r.URL.Query().Get("name"); scene == "locked" {

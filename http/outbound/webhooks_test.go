@@ -22,6 +22,7 @@ import (
 	"sojourn/cts/session"
 	"sojourn/internal/mail"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -268,6 +269,7 @@ func TestHangingReceiverDelaysNoOtherWebhook(t *testing.T) {
 // A receiver that hangs does not delay the ending of sessions. Calls that do not fit into the queue are dropped
 // and counted.
 func TestWebhookQueueIsBounded(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for a real timeout")
 	release := make(chan struct{})
 	s := newSender(t, WebhooksConfig{
 		Hosts: []string{"h"}, Documents: stored{"one": `{"url":"http://h/"}`},

@@ -10,15 +10,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
-// TestBrowser checks all pages in Chromium. BROWSER names a directory with the packages of .ci/pages. PICTURES, if
+// TestBrowser checks all pages in Chromium. BROWSER_SCRIPTS names a directory with the packages of .ci/pages. PICTURES, if
 // set, names a directory for screenshots.
 func TestBrowser(t *testing.T) {
-	packages := os.Getenv("BROWSER")
-	if packages == "" {
-		t.Skip("set BROWSER, as .ci/run does")
-	}
+	packages := testenv.BrowserScripts(t)
 	g := newGallery(t)
 	g.offerAllLinks()
 	s := httptest.NewServer(g.http)

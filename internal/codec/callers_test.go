@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 const self = "sojourn/internal/codec"
@@ -22,6 +24,7 @@ const self = "sojourn/internal/codec"
 // Serialize accepts any value, and panics on an unsupported type. This test type-checks all calls to Serialize in
 // the module, and verifies that the type of every argument is supported.
 func TestSerializeCallersPassSupportedTypes(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "compiles the whole module")
 	type listed struct {
 		ImportPath, Dir, Export string
 		GoFiles, Imports        []string

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // attack is a group of redirect targets that are all allowed or all rejected, for the same reason.
@@ -77,10 +78,7 @@ require("readline").createInterface({input: process.stdin}).on("line", line => {
 
 func newBrowser(t testing.TB) *browser {
 	t.Helper()
-	node, err := exec.LookPath("node")
-	if err != nil {
-		t.Skip("requires Node.js, whose URL class is the reference parser")
-	}
+	node := testenv.Program(t, "node")
 	c := exec.Command(node, "-e", readURLs) //nolint:noctx // the process exits when its input is closed
 	in, err := c.StdinPipe()
 	if err != nil {

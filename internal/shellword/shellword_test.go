@@ -7,13 +7,11 @@ import (
 	"testing"
 
 	"sojourn/internal/shellword"
+	"sojourn/internal/testenv"
 )
 
 func TestShellSplitsJoinedWords(t *testing.T) {
-	shell, err := exec.LookPath("sh")
-	if err != nil {
-		t.Skip("needs a POSIX shell")
-	}
+	shell := testenv.Program(t, "sh")
 	words := []string{"ann@example.com", "", "a b", "it's", `"$(exit 1)"`, "a;b", "*", "~", "a\nb", `a\`, "Jörg", "#"}
 	out, err := exec.CommandContext(t.Context(), shell, "-c", `printf '%s\0' `+shellword.Join(words...)).Output()
 	if got := strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00"); err != nil || !slices.Equal(got, words) {

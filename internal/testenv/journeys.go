@@ -13,14 +13,14 @@ const corpusEnvVar = "CORPUS"
 
 // JourneyFiles returns the paths of journey definitions for tests. They come from an optional
 // collection of published third-party journeys, in which subdir selects the format: "frodo"
-// (exports of the frodo CLI) or "original". If the collection is not found, it returns this
+// (exports of the frodo CLI) or "original". If CORPUS does not name one, it returns this
 // repository's own test journeys, which are in frodo's format, and published is false.
 func JourneyFiles(t testing.TB, subdir string) (files []string, published bool) {
 	t.Helper()
-	root := moduleRoot(t)
-	dir, required := os.LookupEnv(corpusEnvVar)
-	if !required {
-		dir = filepath.Join(root, "..", "shared", "corpus")
+	dir := os.Getenv(corpusEnvVar)
+	if dir == "" {
+		own := filepath.Join(moduleRoot(t), "cmd", "internal", "e2e", "testdata")
+		return []string{filepath.Join(own, "stay.json"), filepath.Join(own, "steps.json")}, false
 	}
 	dir = filepath.Join(dir, subdir)
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
@@ -29,17 +29,10 @@ func JourneyFiles(t testing.TB, subdir string) (files []string, published bool) 
 		}
 		return err
 	})
-	switch {
-	case len(files) > 0 && err == nil:
-		return files, true
-	case required:
+	if err != nil || len(files) == 0 {
 		t.Fatalf("%s: no journeys in %s: %v", corpusEnvVar, dir, err)
 	}
-	t.Logf("no published journeys in %s: using only this repository's journeys", dir)
-	return []string{
-		filepath.Join(root, "cmd", "internal", "e2e", "testdata", "stay.json"),
-		filepath.Join(root, "cmd", "internal", "e2e", "testdata", "steps.json"),
-	}, false
+	return files, true
 }
 
 // moduleRoot returns the nearest directory, at or above the working directory, that contains

@@ -5,7 +5,22 @@ import (
 	"testing"
 )
 
-const longEnvVar = "LONG"
+const (
+	slowEnvVar = "SLOW"
+	longEnvVar = "LONG"
+)
+
+// Slow reports whether the slow tests should run: SLOW or LONG is set.
+func Slow() bool { return os.Getenv(slowEnvVar) != "" || os.Getenv(longEnvVar) != "" }
+
+// SkipUnlessSlow skips a test, with the given reason, unless Slow is true. It is for tests that
+// take a second or more, and that CI runs for every change.
+func SkipUnlessSlow(t testing.TB, reason string) {
+	t.Helper()
+	if !Slow() {
+		t.Skip(reason + ": run with SLOW=1")
+	}
+}
 
 // Long reports whether tests should run their long form: LONG is set and -short is not.
 func Long() bool { return os.Getenv(longEnvVar) != "" && !testing.Short() }

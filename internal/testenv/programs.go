@@ -33,3 +33,14 @@ func Missing(t testing.TB, prerequisite string) {
 	}
 	t.Skip("needs " + prerequisite)
 }
+
+// BrowserScripts returns the directory with the scripts of .ci/pages and their npm packages, or
+// skips the test if BROWSER_SCRIPTS does not name one.
+func BrowserScripts(t testing.TB) string {
+	t.Helper()
+	dir := os.Getenv("BROWSER_SCRIPTS")
+	if dir == "" {
+		t.Skip(`needs chromium, node and npm packages: set BROWSER_SCRIPTS, as ".ci/run pages" does`)
+	}
+	return dir
+}

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/cluster/placement"
+	"sojourn/internal/testenv"
 )
 
 // history runs one random simulation, then lets it settle without faults, and returns the first violation.
@@ -43,6 +44,7 @@ const runs = 5_000
 // TestOneHistoryWithUniformRandomChoices is TestCommittedRecordsFormOneHistory with uniformly random choices, which reach deeper states than rapid's
 // choices, which are biased for shrinking.
 func TestOneHistoryWithUniformRandomChoices(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random faults")
 	for seed := range uint64(runs) {
 		if err := history(seeded(seed), sound()); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)

@@ -110,7 +110,10 @@ func recordLogins(t *testing.T, subject journeytest.Subject, isThorough bool) (t
 }
 
 // Logins that are recorded in the console pass in "sojourn journeys test", with the exported journeys.
-func TestRecordedLoginsPass(t *testing.T) { checkRecordedLogins(t, false) }
+func TestRecordedLoginsPass(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "takes every built-in journey through the console")
+	checkRecordedLogins(t, false)
+}
 
 func TestRecordedLoginsOfAllUsersPass(t *testing.T) {
 	testenv.SkipUnlessLong(t, "records about 300 logins")

@@ -11,11 +11,13 @@ import (
 	editor "sojourn/http/console/journeys"
 	"sojourn/http/console/ui"
 	manage "sojourn/http/manage/journeys"
+	"sojourn/internal/testenv"
 )
 
 // The console's review has no finding for an unchanged journey, and requires an acknowledgment once a
 // password check is removed.
 func TestReviewFlagsARemovedPasswordCheck(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "takes every built-in journey through the console")
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"sojourn/http/client"
 	"sojourn/http/console/consoletest"
+	"sojourn/internal/testenv"
 )
 
 // markup creates an element or attribute named x-y if a page inserts it without escaping, and ends
@@ -26,9 +27,8 @@ const markup = `"'><x-y x-y=$HOME>`
 // markup in its text fields. No link may be broken, markup must stay text, and every command that a
 // page shows must be one that the command line accepts.
 func TestConsoleCrawl(t *testing.T) {
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("needs a POSIX shell")
-	}
+	testenv.SkipUnlessSlow(t, "visits every page and sends every form")
+	testenv.Program(t, "sh")
 	// Identity providers are checked when they are saved. The proxy keeps those requests on this machine.
 	o := openOffice(t, "--set", "outboundProxy.url=http://127.0.0.1:1")
 	const username, password = "o'neil & $HOME", "Correct-Horse-7" // a user name cannot contain markup

@@ -16,6 +16,7 @@ import (
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/builtin/builtintest"
 	"sojourn/http/client"
+	"sojourn/internal/testenv"
 )
 
 func encodeJourneys(t *testing.T, export tree.Export) string {
@@ -54,6 +55,7 @@ func (o *office) runDoctor() string {
 }
 
 func TestJourneysUpdateRecognizesEarlierReleases(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "installs the journeys of each release")
 	o := openOffice(t)
 	stored := map[string]tree.Export{
 		"/v2": builtintest.LoadJourneys(t, "0.2.0"), "/v3": builtintest.LoadJourneys(t, "0.3.0"), "/dev3": builtintest.LoadDevJourneys(t),

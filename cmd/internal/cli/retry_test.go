@@ -10,9 +10,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 func TestInterruptedBackupStartsOver(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for a real retry")
 	t.Parallel()
 	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

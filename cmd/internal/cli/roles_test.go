@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"sojourn/cmd/internal/cli/command"
+	"sojourn/internal/testenv"
 )
 
 // office is a running member for tests of the command line. Each user has a separate configuration directory,
@@ -247,6 +248,7 @@ func rights(t *testing.T) map[string]string {
 
 // Each role can use the commands that the documentation lists for it, and no others.
 func TestCommandsByRole(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs every command with every role")
 	const none, reader, support, administrator, top = "none", "reader", "support", "administrator", " in the top-level realm"
 	people := []struct {
 		name, realm string

@@ -50,10 +50,13 @@ func TestScripts(t *testing.T) {
 			return nil
 		},
 		Condition: func(name string) (bool, error) {
-			if name != "long" {
-				return false, fmt.Errorf("there is no condition %q", name)
+			switch name {
+			case "slow":
+				return testenv.Slow(), nil
+			case "long":
+				return testenv.Long(), nil
 			}
-			return testenv.Long(), nil
+			return false, fmt.Errorf("there is no condition %q", name)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"mode":        checkMode,

@@ -69,6 +69,7 @@ func answerWithPasskey(step *wire.Step) (err error) {
 
 // TestImportedUsersSignIn imports every sample. The name of each user says what must happen at login.
 func TestImportedUsersSignIn(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "verifies expensive password hashes")
 	testenv.SkipInRaceRun(t, "the member is another process")
 	t.Parallel()
 	o := openOffice(t, "--set", "http.publicURL=https://login.example") // the origin that passkeytest reports

@@ -12,6 +12,7 @@ import (
 
 // If the access log is enabled, it has a line for each request, without query parameters that may be secret.
 func TestAccessLog(t *testing.T) {
+	t.Parallel()
 	for _, on := range []bool{false, true} {
 		var log bytes.Buffer
 		c := testConfig(t, func(c *config.Config) { c.Log.Access = on })

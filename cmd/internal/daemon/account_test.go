@@ -67,6 +67,7 @@ func accountEffects() map[string]func(*testing.T, *site) {
 // A user who was logged in by a persistent cookie may make sensitive changes after a login with ForceAuth, but not
 // after a journey that asks for no credential. The same applies to client-side sessions.
 func TestFreshLogin(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	for _, clientSide := range []string{"false", "true"} {
 		s.set(realm.DocumentAuthentication, `{"general":{"statelessSessionsEnabled":`+clientSide+`}}`)
@@ -99,6 +100,7 @@ func TestFreshLogin(t *testing.T) {
 // A user who signs out of all other sessions keeps the current session, which does not count as a fresh login.
 // Browsers that have a remember-me cookie must enter the password again.
 func TestLogoutOthers(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	for _, clientSide := range []string{"false", "true"} {
 		s.set(realm.DocumentAuthentication, `{"general":{"statelessSessionsEnabled":`+clientSide+`}}`)
@@ -128,6 +130,7 @@ func TestLogoutOthers(t *testing.T) {
 // login without counting a failure. A new password clears the requirement, whether it is set in a journey or with
 // changePassword.
 func TestPasswordThatMustBeChanged(t *testing.T) {
+	t.Parallel()
 	const check, askless = "70000000-0000-4000-8000-000000000009", "70000000-0000-4000-8000-000000000010"
 	s := newSite(t)
 	s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true,"loginFailureCount":2,"lockoutDuration":5}}`)

@@ -13,6 +13,7 @@ import (
 
 // The link of an account journey must not pass its user's second factor on to a weaker session.
 func TestAccountLinkInAnotherSessionAsksAgain(t *testing.T) {
+	t.Parallel()
 	s, emails := newPrintingSite(t, nil)
 	s.addWithEmail("ann", "ann@example.com")
 	signIn := func() string { return "iPlanetDirectoryPro=" + s.enter("", "ann", firstPassword).member(t, "tokenId") }

@@ -18,6 +18,7 @@ import (
 // TestReimportExistingUser checks that a user who is imported again with the same password keeps the account and its
 // sessions. A different password ends the sessions, and a different ID makes it a different account.
 func TestReimportExistingUser(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	account := func() string {
 		t.Helper()
@@ -58,6 +59,7 @@ func TestReimportExistingUser(t *testing.T) {
 // TestImportedHashes checks that a hash without a work factor is never stored unwrapped, and that the first login
 // replaces it. Importing the user again neither ends sessions nor restores the old hash.
 func TestImportedHashes(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	sum := sha1.Sum([]byte(s.demo.Password + "saltsalt"))
 	line := fmt.Sprintf(`{"username":%q,"_hash":"{SSHA}%s"}`, s.demo.User, base64.StdEncoding.EncodeToString(append(sum[:], "saltsalt"...)))
@@ -82,6 +84,7 @@ func TestImportedHashes(t *testing.T) {
 // TestHashesImportedByPreviousRelease covers hashes that the previous release stored unchanged and without
 // ImportedHash. After a login has replaced such a hash, a repeated import of the same file still recognizes it.
 func TestHashesImportedByPreviousRelease(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	key, err := pbkdf2.Key(sha256.New, s.demo.Password, []byte("saltsalt"), 1000, 32)
 	if err != nil {

@@ -103,6 +103,7 @@ func administratorEffects() map[string]func(*testing.T, *site) {
 // A realm administrator has access only to that realm, and only while they have the role. The user can still log
 // in after the role is removed.
 func TestAdministratorOfARealm(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	token := s.chief("chief")("")
 	if here, top := s.lists(below, token), s.lists("", token); here != http.StatusOK || top != http.StatusForbidden {
@@ -140,6 +141,7 @@ func (g grouped) SettingsIncludingInactive(context.Context, realm.Name) (*realm.
 // A deleted or disabled user has no role, even if their sessions are still valid. If the role cannot be
 // determined, the lookup returns an error.
 func TestRolesOf(t *testing.T) {
+	t.Parallel()
 	down := &unavailable.Error{Reason: "no lease"}
 	desk := identity.Identity{Name: "sam", Attributes: map[string][]string{"memberOf": {"CN=Desk"}}}
 	with := func(status identity.Status, failures identity.Failures) identity.Identity {

@@ -13,6 +13,7 @@ import (
 
 // The audit log records who logged in to which application, and which OAuth client was refused.
 func TestAuditOfApplications(t *testing.T) {
+	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
 	secrets := []string{appSecret}

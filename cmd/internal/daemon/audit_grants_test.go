@@ -12,6 +12,7 @@ import (
 
 // The audit log records the grant that a user gives to an application, and its revocation.
 func TestAuditOfGrants(t *testing.T) {
+	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
 	g, err := m.grants.NewGrant(t.Context(), grant.Grant{Realm: "/", Client: "app", Username: "demo", Scopes: []string{"openid"}})

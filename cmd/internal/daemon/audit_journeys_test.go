@@ -17,6 +17,7 @@ import (
 // A login has an audit event from its first page on, even if nobody submits the page, and another event when it is
 // resumed after a suspension.
 func TestAuditOfLoginStartAndResume(t *testing.T) {
+	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
 	s.begin("")
@@ -58,6 +59,7 @@ func TestAuditOfLoginStartAndResume(t *testing.T) {
 // The audit log records the changes that journeys make to users, with the login that made them. A lockout has no
 // acting user, and a write that changes nothing has no event.
 func TestAuditOfChangedUsers(t *testing.T) {
+	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
 	const (

@@ -12,6 +12,7 @@ import (
 // The audit log names the user who acts through a role, even if the request is refused. It names the holder of the
 // cluster secret "operator".
 func TestAuditOfRoles(t *testing.T) {
+	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
 	s := &site{member: m, t: t}

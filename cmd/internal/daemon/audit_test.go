@@ -13,11 +13,13 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/cts/session"
+	"sojourn/internal/testenv"
 )
 
 // The audit file has a line for each event in a session's life cycle, with PingAM's event names and without
 // secrets.
 func TestAuditFile(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "audit.jsonl")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.File = file }), nil)
 	clients := 0
@@ -79,7 +81,8 @@ func TestAuditFile(t *testing.T) {
 
 // A session that times out in the store has exactly one line in the audit log.
 func TestTimeoutIsAuditedOnce(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	testenv.SkipUnlessSlow(t, "waits for real timers")
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "audit.jsonl")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.File = file }), nil)
 	count := func(user string) int {
@@ -113,6 +116,7 @@ func TestTimeoutIsAuditedOnce(t *testing.T) {
 // Disabling an account ends all of its sessions, both server-side and client-side. A client-side session can also
 // be ended by its handle.
 func TestDisablingAccountRevokesSessions(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	stored := s.token()
 	s.set("authentication", `{"general":{"statelessSessionsEnabled":true}}`)

@@ -37,6 +37,7 @@ func events(t *testing.T, folder, topic string) []audit.Event {
 // Logins, logouts and changes appear in PingAM's four audit files, and can be correlated by PingAM's transaction
 // IDs and tracking IDs.
 func TestAuditTopics(t *testing.T) {
+	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
 	s := &site{member: m, t: t}

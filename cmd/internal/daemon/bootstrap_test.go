@@ -16,6 +16,7 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // founded runs a member until it is ready, passes it to look, stops it, and returns its log.
@@ -61,6 +62,7 @@ func journeysOf(t *testing.T, d *Daemon) string {
 // A new server has a login journey and lockout settings, and logs how to add an administrator. A journey or
 // setting that an operator deletes is not installed again.
 func TestDefaultJourneyIsInstalledOnce(t *testing.T) {
+	t.Parallel()
 	c := testConfig(t, func(c *config.Config) { c.SecretFile = "it's secret" })
 	want := func(want string) func(*Daemon) {
 		return func(d *Daemon) {
@@ -107,6 +109,7 @@ func TestDefaultJourneyIsInstalledOnce(t *testing.T) {
 
 // A server that has a realms directory has only the journeys in that directory, and installs no default journey.
 func TestNoDefaultJourneyWithRealmsDirectory(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "Other.json"), []byte(folderJourney("Other", "UsernameCollectorNode")), 0o600); err != nil {
 		t.Fatal(err)
@@ -121,7 +124,8 @@ func TestNoDefaultJourneyWithRealmsDirectory(t *testing.T) {
 // Members that bootstrap a cluster together install the login journey once, and only one of them logs it. A new
 // member of an existing cluster does not install the journey.
 func TestClusterInstallsDefaultJourneyOnce(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
+	t.Parallel()
 	listed := make([]string, 3)
 	for i := range listed {
 		port, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")

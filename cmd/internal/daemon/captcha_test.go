@@ -45,6 +45,7 @@ func newCaptchaSite(t *testing.T, down *atomic.Bool) *site {
 }
 
 func TestCaptchaIsVerifiedAndAnOutageIsNoRefusal(t *testing.T) {
+	t.Parallel()
 	var down atomic.Bool
 	s := newCaptchaSite(t, &down)
 	if a := s.reply(s.begin("Human"), "guessed"); a.status != http.StatusUnauthorized {

@@ -18,6 +18,7 @@ import (
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/changelog"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // changeAs sends a request that must succeed, as the operator unless headers authenticate it.
@@ -58,6 +59,7 @@ func (s *site) wantChanges(realmPath, query string, want ...string) {
 }
 
 func TestChangeHistory(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	const session, group = below + "/realm-config/services/session", below + "/groups/helpers"
 	asChief := []string{"iPlanetDirectoryPro", s.chief("chief")("Login")}
@@ -188,6 +190,8 @@ func fillHistory(t testing.TB, d *Daemon, n int) {
 }
 
 func TestChangeHistoryIsTrimmed(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "fills the change history")
+	t.Parallel()
 	s := newSite(t)
 	s.changeAs(http.MethodPut, below+"/realm-config/services/session", `{"dynamic":{"maxIdleTime":15}}`)
 	fillHistory(t, s.Daemon, changelog.MaxChanges)

@@ -47,6 +47,7 @@ func pair(t *testing.T, dir string) (cert, key string) {
 
 // Check reports each configuration problem that makes New fail, with the key that causes it.
 func TestCheckReportsErrorsThatFailNew(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	cert, key := pair(t, dir)
 	directory := config.LDAP{

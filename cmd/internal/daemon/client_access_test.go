@@ -13,6 +13,7 @@ import (
 )
 
 func TestApplicationAccessRule(t *testing.T) {
+	t.Parallel()
 	auditDir := filepath.Join(t.TempDir(), "audit")
 	s := newSite(t, func(c *config.Config) { c.Audit.Dir = auditDir })
 	t.Run("requests", func(t *testing.T) { requestRestrictedApplication(t, &site{member: s.member, t: t}) })
@@ -78,6 +79,7 @@ func requestRestrictedApplication(t *testing.T, s *site) {
 }
 
 func TestSignedInPageSearchesManyApplications(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.provider(`{` + skipping + `}`)
 	var writes []realm.DocumentWrite

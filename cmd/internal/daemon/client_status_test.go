@@ -10,6 +10,7 @@ import (
 	"sojourn/http/clientstatus"
 	manage "sojourn/http/manage/clients"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 func (m *member) operatorClient(t testing.TB) *client.Client {
@@ -23,6 +24,8 @@ func (m *member) operatorClient(t testing.TB) *client.Client {
 }
 
 func TestClientActivityIsMergedOverMembers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
+	t.Parallel()
 	sites := threeSites(t, func(c *config.Config) { c.HTTP.PublicURL = "https://login.example.com" })
 	c := sites[0].operatorClient(t)
 	if _, _, err := manage.Add(t.Context(), c, "/", manage.Registration{ID: "reports", Service: true}); err != nil {

@@ -34,6 +34,7 @@ func (s *site) lockAuthenticator(name string, a identity.Authenticator) {
 // Support staff see locked authenticators on the operators' page and unlock them, also if the user is in a
 // read-only LDAP directory.
 func TestSupportUnlocksCodes(t *testing.T) {
+	t.Parallel()
 	for _, store := range []string{"embedded", "read-only LDAP"} {
 		t.Run(store, func(t *testing.T) {
 			s := newSite(t, func(c *config.Config) {

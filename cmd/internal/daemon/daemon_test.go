@@ -29,6 +29,7 @@ func TestMain(m *testing.M) {
 		os.Exit(workers.Main())
 	}
 	testenv.UseTmpfs()
+	testenv.CollectGarbageRarely()
 	flag.Parse()
 	if err := flag.Set("test.parallel", "4"); err != nil { // parallel tests mostly wait, so this need not depend on the CPU count
 		panic(err)
@@ -49,7 +50,7 @@ type member struct {
 func testConfig(t testing.TB, change func(*config.Config)) Config {
 	t.Helper()
 	c := config.Default()
-	c.Data, c.HTTP.Addr, c.Limits.MinFreeDisk = t.TempDir(), "127.0.0.1:0", 64<<20
+	c.Data, c.HTTP.Addr, c.Limits.MinFreeDisk = t.TempDir(), "127.0.0.1:0", 16<<20
 	if change != nil {
 		change(&c)
 	}
@@ -147,6 +148,7 @@ func (m *member) operator() []string {
 }
 
 func TestRunShutsDownGracefully(t *testing.T) {
+	t.Parallel()
 	c := testConfig(t, nil)
 	m := start(t, c, nil)
 	if status, text := m.login(t, m.demo.Password); status != http.StatusOK || !strings.Contains(text, "tokenId") {
@@ -184,6 +186,7 @@ func (f failing) Failure() error {
 
 // If the store fails, the member shuts down gracefully and Run returns the error.
 func TestStoreFailureShutsDownMember(t *testing.T) {
+	t.Parallel()
 	c := testConfig(t, nil)
 	store := failing{make(chan struct{})}
 	ended := make(chan error, 1)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestBuiltInEmailsCanBePreviewedAndSent(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.set("sojourn", `{"pages":{"name":"Shop","logo":"data:image/png;base64,AAAA"}}`)
 	const path = below + "/realm-config/sojourn/emails"

@@ -105,6 +105,7 @@ const (
 )
 
 func TestEmailedLinks(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	for name, test := range map[string]func(*testing.T, *site){
 		"scanner and reload": testLinkSurvivesScannerAndReload, "check your email": testCheckYourEmail,
@@ -228,6 +229,7 @@ func testInvitationRequests(t *testing.T, s *site) {
 
 // A realm without a passkey login offers no passkey, with which the user could never sign in again.
 func TestInvitationInEmptyRealmWithoutSMTP(t *testing.T) {
+	t.Parallel()
 	s := newSite(t, func(c *config.Config) { c.Mail = config.Default().Mail })
 	if a := s.do(http.MethodPost, "/global-config/realms?_action=create", `{"name":"empty","parentPath":"/","active":true}`, s.operator()...); a.status != http.StatusCreated {
 		t.Fatalf("%d %s", a.status, a.text)

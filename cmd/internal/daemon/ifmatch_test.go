@@ -9,6 +9,7 @@ import (
 // If two administrators update the same revision of a user concurrently, one gets 412. A delete with an outdated
 // revision also gets 412.
 func TestIfMatchOnUsers(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	path := below + "/users/" + s.demo.User
 	for round := range 20 {

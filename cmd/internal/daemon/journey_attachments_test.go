@@ -21,6 +21,7 @@ func (s *site) wantAttachments(when string, draftStatus, testsStatus int) {
 }
 
 func TestJourneyAttachmentsFollowTheirRealm(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.changeAs(http.MethodPut, wholeJourneys+"Verdict/draft", `{"content":{}}`)
 	s.changeAs(http.MethodPut, wholeJourneys+"Verdict/tests", `{"content":"old"}`)
@@ -49,6 +50,7 @@ func TestJourneyAttachmentsFollowTheirRealm(t *testing.T) {
 }
 
 func TestJourneyDraftIsOnlyAudited(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := newSite(t, func(c *config.Config) { c.Audit.Dir = dir })
 	history := s.listChanges(below, "")

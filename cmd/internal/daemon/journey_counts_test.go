@@ -91,6 +91,7 @@ func awaitVersion(t *testing.T, sites []*site, journey string, version int) {
 // login of each batch, the journey is changed or rolled back. A member restarts between two batches. The long
 // test runs 10,000 logins and restarts all members.
 func TestJourneyCountsEqualWhatClientsDid(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
 	t.Parallel()
 	batch, restarts := 12, 1
 	if testenv.Long() {

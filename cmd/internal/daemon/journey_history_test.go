@@ -51,6 +51,7 @@ func (s *site) journeyRevision(journey string) string {
 }
 
 func TestJourneyRollbackDuringALogin(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.changeAs(http.MethodPut, wholeJourneys+"Verdict?note=closed", verdictJourney("Verdict", 1, "false"))
 	s.changeAs(http.MethodPut, wholeJourneys+"Other?note=open", verdictJourney("Other", 2, "true"))
@@ -74,6 +75,7 @@ func TestJourneyRollbackDuringALogin(t *testing.T) {
 
 // Of several writers that have read the same revision, one succeeds, whichever members they use.
 func TestJourneyIfMatchIsAtomic(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.changeAs(http.MethodPut, wholeJourneys+"Verdict", verdictJourney("Verdict", 1, "true"), "If-None-Match", "*")
 	precondition := realm.Precondition{IfMatch: strings.Trim(s.journeyRevision("Verdict"), `"`)}
@@ -94,6 +96,7 @@ func TestJourneyIfMatchIsAtomic(t *testing.T) {
 }
 
 func TestJourneyVersionsOfEveryPath(t *testing.T) {
+	t.Parallel()
 	for name, mixed := range map[string]bool{"uniform cluster": false, "mixed cluster": true} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)

@@ -20,6 +20,7 @@ import (
 	"sojourn/http/logbook"
 	"sojourn/http/manage/journeys"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/password"
 )
 
@@ -59,6 +60,7 @@ journeys:
 
 // The administrator of a sub-realm tries journeys on a member that could send emails and HTTP requests.
 func TestTryingAJourneyHasNoRealEffects(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs scripts up to their time and memory limits")
 	t.Parallel()
 	must := func(err error) {
 		t.Helper()

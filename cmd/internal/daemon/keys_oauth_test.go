@@ -105,6 +105,7 @@ func TestSigningKeysRotate(t *testing.T) {
 // After a rotation, tokens that were issued to applications can be decrypted for the longest token lifetime of any
 // realm.
 func TestGrantKeysAreRetainedForTokenLifetime(t *testing.T) {
+	t.Parallel()
 	k := newLagging(t, 1).managers[0]
 	k.cfg.Realms.(*oneRealm).settings.Provider = &realm.Provider{RefreshTokenLifetime: 100 * 24 * time.Hour}
 	all, err := k.Rotate(t.Context(), []string{string(clientside.GrantEncryption)}, nil)

@@ -171,6 +171,7 @@ func newLagging(t *testing.T, members int) *lagging {
 // However a rotation fails, and whichever member retries it, no member ever uses a key generation that another
 // member does not accept.
 func TestRotationNeverUsesKeyUnknownToAMember(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		const members = 3
 		l := newLagging(t, members)
@@ -204,6 +205,7 @@ func accepts(k *wire.AuthIDKeys, key []byte) bool {
 // A rotation that follows a half-finished rotation activates the generation that was already announced, instead of
 // creating another.
 func TestInterruptedRotationIsCompleted(t *testing.T) {
+	t.Parallel()
 	l := newLagging(t, 3)
 	fate := []outcome{done, lost} // the generation is announced, and then the member loses contact with the leader
 	l.outcome = func() outcome {
@@ -337,6 +339,7 @@ func TestOldKeyGenerationExpires(t *testing.T) {
 
 // The previous generation is accepted for the longest login or session lifetime of any realm.
 func TestKeyRetentionCoversLongestLifetime(t *testing.T) {
+	t.Parallel()
 	l := newLagging(t, 1)
 	k := l.managers[0]
 	k.cfg.Realms.(*oneRealm).settings.MaxSession = 90 * 24 * time.Hour
@@ -410,6 +413,7 @@ func TestPrivateKeysAreGeneratedOnDemand(t *testing.T) {
 // whether the token is valid. If it is up to date and still lacks the key, the token is invalid. Once the key
 // arrives, it opens the token.
 func TestTokenWithUnknownNewerKey(t *testing.T) {
+	t.Parallel()
 	l := newLagging(t, 2)
 	ahead, behind := l.managers[0], l.managers[1]
 	how := realm.DefaultSettings().ClientSide
@@ -437,6 +441,7 @@ func TestTokenWithUnknownNewerKey(t *testing.T) {
 }
 
 func TestRotateRefuses(t *testing.T) {
+	t.Parallel()
 	l := newLagging(t, 1)
 	k := l.managers[0]
 	var refused *api.ConflictError

@@ -88,6 +88,7 @@ func ber(tag byte, parts ...[]byte) []byte {
 // directory does not allow, with an error that names the server. It does not create local users, who could never
 // log in.
 func TestUsersAPIWithLDAPDirectory(t *testing.T) {
+	t.Parallel()
 	c := testConfig(t, func(c *config.Config) {
 		c.LDAP = []config.LDAP{directoryServer(t, 0)}
 		c.LDAP[0].Writable = []string{"mail"}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 )
 
 // patience is longer than the timeouts that the tests set, and shorter than all default timeouts.
@@ -292,6 +293,8 @@ var limitTests = map[string]struct {
 var unseen = map[string]bool{"sessions": true, "handoverTime": true, "noticeTime": true}
 
 func TestLimits(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for real timers")
+	t.Parallel()
 	for f := range reflect.TypeFor[config.Limits]().Fields() {
 		name := f.Tag.Get("yaml")
 		tc, ok := limitTests[name]

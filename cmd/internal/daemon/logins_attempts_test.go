@@ -44,6 +44,7 @@ func (s *site) listFailures() (failures []string) {
 }
 
 func TestGuessesInUnfinishedLoginsAreListed(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	export, err := builtin.Decode([]byte(retryingJourneys))
 	if err != nil {

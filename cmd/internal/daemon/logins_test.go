@@ -10,6 +10,7 @@ import (
 
 	"sojourn/http/logbook"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -38,6 +39,7 @@ func (s *site) namedThen(tree, kind, title, config, connections string) {
 
 // For each way in which a login can fail, the login history gives the operator the reason.
 func TestWhyLoginsFail(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	const trueFalse = `"true":"` + success + `","false":"` + failure + `"`
 	for name, tt := range map[string]struct {
@@ -138,6 +140,8 @@ func TestWhyLoginsFail(t *testing.T) {
 // Every member lists the logins of all members. Each login has its request ID, even if the step was forwarded to
 // another member.
 func TestLoginsOfAllMembers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
+	t.Parallel()
 	sites := threeSites(t)
 	first := sites[0].begin("")
 	for i, s := range sites { // the login's leader runs a step, and the other members forward it
@@ -166,6 +170,7 @@ func TestLoginsOfAllMembers(t *testing.T) {
 // A user with a role in a realm sees the logins of that realm and its sub-realms. The top-level realm sees all
 // logins.
 func TestLoginsOfARealm(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.login("X-OpenAM-Password", "wrong")
 	s.do(http.MethodPost, "/authenticate", "", "X-OpenAM-Username", "nobody", "X-OpenAM-Password", "wrong") // at the top level

@@ -4,11 +4,13 @@ import (
 	"testing"
 
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // Every member reports the release and the median login time of all members.
 func TestMembersReportReleaseAndLoginTime(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
+	t.Parallel()
 	all := threeSites(t)
 	for _, s := range all[1:] {
 		s.token()

@@ -34,6 +34,7 @@ func (m *member) scrape(t *testing.T, headers ...string) scraped {
 
 // The metrics reflect the logins and logouts that users perform.
 func TestMetricsOfLogins(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.monitoring.meters.Count("logins")
 	token := s.token()
@@ -127,6 +128,7 @@ func passwordFile(t *testing.T) string {
 }
 
 func TestMetricsAccessControl(t *testing.T) {
+	t.Parallel()
 	paths := []string{"/metrics", "/metrics/prometheus", "/metrics/prometheus/0.0.4", "/json/metrics/prometheus"}
 	file := passwordFile(t)
 	closed := start(t, testConfig(t, nil), nil)
@@ -153,6 +155,7 @@ func TestMetricsAccessControl(t *testing.T) {
 
 // The separate metrics port serves metrics but not the API, and closes when the member stops.
 func TestMetricsPort(t *testing.T) {
+	t.Parallel()
 	m := start(t, testConfig(t, func(c *config.Config) { c.Metrics.Addr, c.Metrics.WithoutPassword = "127.0.0.1:0", true }), nil)
 	at := *m
 	for _, base := range []string{"", "/am"} {

@@ -12,6 +12,7 @@ import (
 
 // A journey can connect to the LDAP server that it names only if the operator has allowed that host.
 func TestJourneyLDAPServerMustBeAllowed(t *testing.T) {
+	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

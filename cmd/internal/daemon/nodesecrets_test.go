@@ -15,6 +15,7 @@ import (
 // Every way to write a node keeps a secret that it omits, but not for another server. No
 // response contains the secret unless the request asks for it.
 func TestNodeSecretsSurviveWrites(t *testing.T) {
+	t.Parallel()
 	const (
 		nodes = below + "/realm-config/authentication/authenticationtrees/nodes"
 		path  = nodes + "/OneTimePasswordSmtpSenderNode/" + anyone

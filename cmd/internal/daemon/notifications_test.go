@@ -73,6 +73,7 @@ func (s *site) addWithEmail(name, address string) {
 
 // Each step reads the next email, so an extra email fails the step after it.
 func TestNotificationsOverREST(t *testing.T) {
+	t.Parallel()
 	s, emails := newPrintingSite(t, nil)
 	const ann, byAdministrator = "ann@example.com", "Changed by: an administrator"
 	s.addWithEmail("ann", ann)
@@ -109,6 +110,7 @@ func TestNotificationsOverREST(t *testing.T) {
 }
 
 func TestUpdateMailJourneySendsOneNotification(t *testing.T) {
+	t.Parallel()
 	s, emails := newPrintingSite(t, nil)
 	s.addWithEmail("ann", "ann@example.com")
 	cookie := "iPlanetDirectoryPro=" + s.enter("", "ann", firstPassword).member(t, "tokenId")
@@ -143,6 +145,7 @@ func showNotificationsSetting(t *testing.T, _ *site) {
 }
 
 func TestNotificationsHaveTheirOwnHourlyLimit(t *testing.T) {
+	t.Parallel()
 	const limit = 18
 	s := newSite(t)
 	changePassword := func(name string, times int) {

@@ -27,6 +27,7 @@ func (s *site) page(query, token string) answered {
 
 // An administrator can see the login overview, search for a login and view its details. Other users cannot.
 func TestOperatorsPage(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	ctx := s.context()
 	who, err := s.store.Identity(ctx, where, s.demo.User)

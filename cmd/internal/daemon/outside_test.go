@@ -51,6 +51,7 @@ func (p *postbox) code(t *testing.T, from string) string {
 // A one-time code is sent through the deployment's SMTP server, or through the journey's own server if the
 // operator has allowed it. A user without an email address is still asked for the code.
 func TestOneTimeCodeByEmail(t *testing.T) {
+	t.Parallel()
 	theirs := newPostbox(t)
 	s := newSite(t, func(c *config.Config) { c.Scripts.Hosts = []string{fmt.Sprintf("127.0.0.1:%d", theirs.port())} })
 	own := func(port int) string {
@@ -82,6 +83,7 @@ func TestOneTimeCodeByEmail(t *testing.T) {
 
 // A realm's webhook serves as the SMS gateway, with an API key from the operator's values directory.
 func TestCodeByWebhook(t *testing.T) {
+	t.Parallel()
 	told := make(chan string, 10)
 	gateway := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -118,6 +120,7 @@ func TestCodeByWebhook(t *testing.T) {
 // Nodes can call the servers that the operator has allowed, to check whether a password appears in data breaches
 // or to send a journey's own REST requests.
 func TestNodesCallAllowedExternalServers(t *testing.T) {
+	t.Parallel()
 	asked := make(chan string, 10)
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)

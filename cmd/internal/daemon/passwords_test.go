@@ -108,6 +108,7 @@ func (s *site) remembering() {
 // Every action that ends a user's sessions also revokes the remember-me cookie. A later login gets a new, valid
 // cookie.
 func TestRememberMeCookieIsRevokedWithSessions(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.remembering()
 	operator := s.operator()
@@ -181,6 +182,7 @@ func TestRememberMeCookieIsRevokedWithSessions(t *testing.T) {
 
 // A wrong current password in changePassword counts toward the realm's lockout, like a failed login.
 func TestChangePasswordCountsTowardLockout(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true,"loginFailureCount":3,"lockoutDuration":5}}`)
 	s.add("guessed", firstPassword)

@@ -29,6 +29,7 @@ func (s *site) named(name, password string) answered {
 // TestUsernamesIgnoreInvisibleCharacters checks that invisible characters in a username are ignored. Names that an earlier
 // release stored with such characters are still found as before.
 func TestUsernamesIgnoreInvisibleCharacters(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	operator := s.operator()
 	if a := s.do(http.MethodPost, "/users?_action=create", `{"username":"pas\u200bted\ufeff","userpassword":"Probe-Pass-99","mail":"p@example.com"}`, operator...); a.member(t, "username") != "pasted" {
@@ -73,6 +74,7 @@ func TestUsernamesIgnoreInvisibleCharacters(t *testing.T) {
 // TestUniversalIDsOfSessions checks that a session's universal ID escapes the characters that are special in a
 // distinguished name.
 func TestUniversalIDsOfSessions(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	operator := s.operator()
 	if a := s.do(http.MethodPost, "/users?_action=create", `{"username":"a+b@example.com","userpassword":"Probe-Pass-99"}`, operator...); a.status != http.StatusCreated {
@@ -87,6 +89,7 @@ func TestUniversalIDsOfSessions(t *testing.T) {
 // TestRealmNamesAreUnicodeNormalized checks that realm names are equal regardless of Unicode composition and invisible
 // characters. A realm that an earlier release created keeps its name, and is found by equivalent names.
 func TestRealmNamesAreUnicodeNormalized(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	operator := s.operator()
 	older := realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: "/a\u0308lter", Body: json.RawMessage(`{"active":true,"aliases":[],"name":"a\u0308lter","parentPath":"/"}`)}
@@ -118,6 +121,7 @@ func TestRealmNamesAreUnicodeNormalized(t *testing.T) {
 // TestArgon2KernelsProduceCompatibleHashes checks that a member with all Argon2 kernels disabled and a member with
 // the default kernels verify each other's hashes.
 func TestArgon2KernelsProduceCompatibleHashes(t *testing.T) {
+	t.Parallel()
 	with := start(t, testConfig(t, nil), nil)
 	without := start(t, testConfig(t, func(c *config.Config) { c.Argon2.DisabledKernels = argon2.Kernels() }), nil)
 	if kernel := without.argon2.Kernel(); kernel != "" {

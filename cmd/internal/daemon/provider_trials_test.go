@@ -34,6 +34,7 @@ func newOAuthProvider(t *testing.T, redeemed *atomic.Int32) *httptest.Server {
 }
 
 func TestProviderTrialChangesNoUser(t *testing.T) {
+	t.Parallel()
 	var redeemed atomic.Int32
 	provider := newOAuthProvider(t, &redeemed)
 	s := newSite(t, func(c *config.Config) { c.Scripts.Hosts = []string{provider.Listener.Addr().String()} })

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -56,6 +57,8 @@ func sceptic(t *testing.T, signed []tls.Certificate) (address string, believed <
 // Every outbound connection of a member trusts a certificate from the custom CA if, and only if, that CA is
 // configured.
 func TestCustomCACertificates(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for real timers")
+	t.Parallel()
 	ca, signed := authority(t)
 	for _, known := range []string{ca, ""} {
 		t.Run(fmt.Sprintf("known %t", known != ""), func(t *testing.T) {

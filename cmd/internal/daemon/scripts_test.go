@@ -9,6 +9,7 @@ import (
 
 // ConfigProviderNode configures a journey's node with a script that is stored in the realm.
 func TestConfigProvider(t *testing.T) {
+	t.Parallel()
 	const script = "5e771265-0000-4000-8000-000000000021"
 	s := newSite(t)
 	text := base64.StdEncoding.EncodeToString([]byte(`config = {message: {en: "In " + realm}, messageYes: {en: "Go"}}`))

@@ -13,6 +13,7 @@ import (
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
+	"sojourn/internal/testenv"
 )
 
 const (
@@ -31,7 +32,8 @@ func folderJourney(name, kind string) string {
 // The realms directory is applied before the member is ready, and changes to it take effect soon after. An invalid
 // file leaves the previous configuration in effect, and the API refuses to change journeys.
 func TestRealmsDirectory(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	testenv.SkipUnlessSlow(t, "waits for real timers")
+	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
@@ -98,6 +100,7 @@ func TestRealmsDirectory(t *testing.T) {
 
 // The realms directory defines the OAuth clients, but their secrets are set through the API.
 func TestOAuthClientsFromRealmsDirectory(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for real timers")
 	t.Parallel()
 	dir := t.TempDir()
 	const file = `{"application":{"grafana":{"coreOAuth2ClientConfig":{"scopes":{"inherited":false,"value":["openid"]}}}}}`
@@ -152,6 +155,7 @@ func TestOAuthClientsFromRealmsDirectory(t *testing.T) {
 }
 
 func TestMissingRealmsDirectory(t *testing.T) {
+	t.Parallel()
 	missing := filepath.Join(t.TempDir(), "nowhere")
 	d, err := New(t.Context(), testConfig(t, func(c *config.Config) { c.RealmsDir = missing }))
 	if err == nil {

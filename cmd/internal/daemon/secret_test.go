@@ -10,6 +10,7 @@ import (
 // A member that starts with a different cluster secret than its data directory was last used with logs one
 // warning.
 func TestDataDirectoryWithDifferentSecretWarns(t *testing.T) {
+	t.Parallel()
 	c, other := testConfig(t, nil), testConfig(t, nil)
 	other.Data = c.Data
 	for i, step := range []struct {

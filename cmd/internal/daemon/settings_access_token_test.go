@@ -78,6 +78,7 @@ func accessTokenEffects() map[string]func(*testing.T, *site) {
 
 // A realm's scripts do not see the JWT access tokens of other realms.
 func TestScriptsSeeNoForeignJWTAccessTokens(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.provider(`{` + jwtAccessTokens + `}`)
 	token := s.tokens().member(t, "access_token")

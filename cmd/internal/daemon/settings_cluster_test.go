@@ -8,6 +8,7 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/password"
 )
 
@@ -52,7 +53,8 @@ func eventually(t *testing.T, what string, holds func() bool) {
 // A setting that is written on any member is in effect on every member when the request returns. This applies to
 // both realm settings and global settings.
 func TestSettingsOnEveryMember(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
+	t.Parallel()
 	all := threeSites(t)
 	seconds := func(s *site) float64 {
 		claims := s.claims(s.begin(""))
@@ -85,7 +87,8 @@ func TestSettingsOnEveryMember(t *testing.T) {
 
 // A realm setting determines how many members store a replica of each login.
 func TestReplicasOfARealm(t *testing.T) {
-	t.Parallel() // it waits most of the time
+	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
+	t.Parallel()
 	all := threeSites(t)
 	held := func() (n int64) {
 		for _, s := range all {

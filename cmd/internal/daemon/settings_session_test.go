@@ -82,6 +82,7 @@ func sessionEffects() map[string]func(*testing.T, *site) {
 
 // Session time limits have PingAM's order of precedence: user, node, journey, realm, global.
 func TestSessionLimitPrecedence(t *testing.T) {
+	t.Parallel()
 	const limiting = "5e771265-0000-4000-8000-000000000004"
 	s := newSite(t)
 	s.node(anyone, "UsernameCollectorNode", "{}")

@@ -17,6 +17,7 @@ import (
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/password"
 )
@@ -289,6 +290,8 @@ var elsewhere = map[string][2]string{
 }
 
 func TestSettingsTakeEffect(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries every realm setting")
+	t.Parallel()
 	s := newSite(t)
 	all := effects()
 	for _, name := range slices.Sorted(maps.Keys(all)) {

@@ -13,6 +13,7 @@ import (
 
 // A session must not become a new one with a new lifetime unless its user authenticates.
 func TestStepUpDoesNotRenewASession(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	token := s.token()
 	start := func(query string) answered {
@@ -31,6 +32,7 @@ func TestStepUpDoesNotRenewASession(t *testing.T) {
 
 // A step-up adds a factor to an existing session, and cannot log a user in without that session.
 func TestStepUpNeedsItsSession(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.addPasswordJourney("PasswordOnly")
 	s.addUserWithApp("enrolled")
@@ -51,6 +53,7 @@ func TestStepUpNeedsItsSession(t *testing.T) {
 // A reset journey may verify its user in a way that the server does not record. The server then asks for
 // the second factor, and not for the password that the user has forgotten.
 func TestResetDoesNotAskForTheOldPassword(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.remembering()
 	s.addPasswordJourney("PasswordOnly")
@@ -66,6 +69,7 @@ func TestResetDoesNotAskForTheOldPassword(t *testing.T) {
 
 // A wrong password for one user must not keep the Failure node from counting another.
 func TestFailureCountsTheNextUser(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.addTemporaryUser("first", "{}")
 	s.addTemporaryUser("second", "{}")
@@ -93,6 +97,7 @@ func TestFailureCountsTheNextUser(t *testing.T) {
 // A new password ends a client-side session, and an account journey cannot continue without one. So a
 // user whose session is older than the MFA policy enrolls before the password is stored.
 func TestEnrollmentComesBeforeANewPassword(t *testing.T) {
+	t.Parallel()
 	s, _ := newPrintingSite(t, nil)
 	s.set(realm.DocumentAuthentication, `{"general":{"statelessSessionsEnabled":true}}`)
 	s.addWithEmail("ann", "ann@example.com")

@@ -9,6 +9,7 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // installEcho stores the journey "Echo" in the realm at path. At every step its script sends
@@ -68,6 +69,8 @@ func (s *site) rememberMeCookie() string {
 // The scripts of a realm read its own credentials and never those of another realm, wherever
 // the request carries them.
 func TestScriptsSeeOnlyCredentialsOfTheirRealm(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries every kind of credential")
+	t.Parallel()
 	s := newSite(t)
 	s.installEcho("/realms/root")
 	s.installEcho(below)
@@ -129,6 +132,7 @@ func scriptOutput(response string) string {
 
 // Scripts cannot read what continues another login, but do read tokens of other servers.
 func TestScriptsSeeNoOtherLogins(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	s.installEcho(below)
 	const otherAM = "Zk3Zk3Zk3Zk3Zk3Zk3Zk3Zk3Zk3.*AAJTSQACMDIAAlNLABxBQUFBQUFBQUFBQUFBQUFBQUFB*"
@@ -144,6 +148,7 @@ func TestScriptsSeeNoOtherLogins(t *testing.T) {
 
 // A claims script cannot read the operator token in a header that a proxy has added.
 func TestClaimsScriptsSeeNoForeignCredentials(t *testing.T) {
+	t.Parallel()
 	const id = "5e771265-0000-4000-8000-000000000032"
 	s := newSite(t)
 	source := base64.StdEncoding.EncodeToString([]byte(`claims.seen = JSON.stringify(requestProperties); ({values: claims})`))

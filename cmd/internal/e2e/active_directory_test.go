@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/ldap/sambatest"
 )
 
@@ -15,10 +16,7 @@ import (
 // controller with an unchanged schema. The service account has no write access. The script
 // .ci/pages/new-hire.mjs plays the employee, and asks this test for the administrator's actions.
 func TestActiveDirectoryNewHire(t *testing.T) {
-	packages := os.Getenv("BROWSER")
-	if packages == "" {
-		t.Skip(`set BROWSER, as ".ci/run directory" does`)
-	}
+	packages := testenv.BrowserScripts(t)
 	domain := sambatest.Start(t)
 	domain.AddUser("ann", sambatest.Attributes{"pwdLastSet": {"0"}})
 	domain.AddGroup("Tier1", "ann")

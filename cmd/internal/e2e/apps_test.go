@@ -10,15 +10,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 // TestAMSDKAppInABrowser opens the web page of docs/guides/am-sdks.md in a browser, and follows its redirects to the
-// login page and back. BROWSER names a directory with the packages of .ci/pages.
+// login page and back. BROWSER_SCRIPTS names a directory with the packages of .ci/pages.
 func TestAMSDKAppInABrowser(t *testing.T) {
-	packages := os.Getenv("BROWSER")
-	if packages == "" {
-		t.Skip("set BROWSER, as .ci/run does")
-	}
+	packages := testenv.BrowserScripts(t)
 	text := fileOfManual(t, "am-sdks.md", "app.html")
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html")

@@ -13,6 +13,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // request is a raw HTTP request, so that tests can send input that no HTTP library would.
@@ -45,6 +46,7 @@ func (r request) bytes() []byte {
 // TestBadInput sends malformed and invalid requests. Each must get the expected status with only PingAM's error
 // object as its body, and the member must keep serving.
 func TestBadInput(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends large and malformed requests to a real member")
 	p := newPlace(t)
 	m := p.start(t)
 	c := m.client(t)

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -108,15 +107,14 @@ func needsMachine(t *testing.T) {
 		t.Skip("needs root to create network namespaces and mount file systems")
 	}
 	for _, program := range []string{"ip", "mkfs.ext4", "mount", "unshare"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skip("needs", program)
-		}
+		testenv.Program(t, program)
 	}
 }
 
 // TestOneMemberUnderLoad kills and restarts a single server under load, and checks that no guarantee is violated.
 // It requires only a few successful requests, because the machine may be busy.
 func TestOneMemberUnderLoad(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "kills real members")
 	report := runChaos(t, chaos.Scenario{Name: "one member", Members: 1, Steps: []chaos.Step{
 		{Action: chaos.NoAction, Hold: time.Second, MaxGap: time.Second, ForbidFailures: true},
 		{Action: chaos.Kill, Target: chaos.Leader, Hold: 200 * time.Millisecond},

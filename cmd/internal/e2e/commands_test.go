@@ -145,6 +145,7 @@ func TestCommandSessions(t *testing.T) {
 }
 
 func TestCommandRealms(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs the binary many times")
 	s := newShell(t)
 	s.ok("", "realms", "create", "/beta")
 	s.ok("", "realms", "create", "/beta/eu")
@@ -178,6 +179,7 @@ func TestCommandRealms(t *testing.T) {
 // "check" accepts, and a rejected file must leave nothing behind. After an export, deletion and second import, the
 // journeys must be unchanged, and users must be able to log in with them.
 func TestCommandJourneys(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs the binary many times")
 	s := newShell(t)
 	files, published := testenv.JourneyFiles(t, "frodo")
 	if !testenv.Long() { // each file needs several processes
@@ -227,6 +229,7 @@ func TestCommandJourneys(t *testing.T) {
 // TestCommandsWithoutMember checks the error messages for another cluster's secret and for a server that is not
 // running.
 func TestCommandsWithoutMember(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs the binary many times")
 	s := newShell(t)
 	other := newPlace(t)
 	said := ""

@@ -9,21 +9,11 @@ import (
 	"testing"
 
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // consolePassword is the password of all users that startConsoleServer creates.
 const consolePassword = "Correct-Horse-7"
-
-// browserPackages returns the directory with the scripts and npm packages of .ci/pages, or skips the
-// test if BROWSER does not name one.
-func browserPackages(t *testing.T) string {
-	t.Helper()
-	packages := os.Getenv("BROWSER")
-	if packages == "" {
-		t.Skip("set BROWSER, as .ci/run does")
-	}
-	return packages
-}
 
 // startConsoleServer starts a server with the users "chief" (administrator), "desk" (support),
 // "wall" (reader) and "anna" (no role). It returns the server and its URL for a browser.
@@ -48,7 +38,7 @@ func startConsoleServer(t *testing.T) (m *member, base string) {
 // runBrowserScript runs a script of .ci/pages with Node.js, and fails the test if the script fails.
 func runBrowserScript(t *testing.T, name string, args ...string) {
 	t.Helper()
-	script := exec.CommandContext(t.Context(), "node", append([]string{filepath.Join(browserPackages(t), name)}, args...)...)
+	script := exec.CommandContext(t.Context(), "node", append([]string{filepath.Join(testenv.BrowserScripts(t), name)}, args...)...)
 	script.Stdout, script.Stderr = t.Output(), t.Output()
 	must(t, script.Run())
 }
@@ -56,7 +46,7 @@ func runBrowserScript(t *testing.T, name string, args ...string) {
 // TestConsoleScreens runs each script in .ci/pages/console against a new server. The scripts open a
 // screen's pages and states, and check them with axe.
 func TestConsoleScreens(t *testing.T) {
-	scripts, err := os.ReadDir(filepath.Join(browserPackages(t), "console"))
+	scripts, err := os.ReadDir(filepath.Join(testenv.BrowserScripts(t), "console"))
 	must(t, err)
 	for _, script := range scripts {
 		screen := strings.TrimSuffix(script.Name(), ".mjs")

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // TestConsoleTour sets up a new cluster of three members in Chromium, with only the admin console:
@@ -16,7 +17,7 @@ import (
 // The user signs in to that application, and loses its session when disabled. The leader is killed on
 // the way. The script .ci/pages/console-tour.mjs plays both people.
 func TestConsoleTour(t *testing.T) {
-	packages := browserPackages(t)
+	packages := testenv.BrowserScripts(t)
 	for _, inputDevice := range []string{"mouse", "keyboard"} {
 		t.Run(inputDevice, func(t *testing.T) {
 			cluster, base := startConsoleCluster(t)
@@ -44,7 +45,7 @@ func TestConsoleTour(t *testing.T) {
 // administrator adds a retry limit, tries it, saves the run as a test, publishes it, sees a login on the new edge,
 // and rolls back while another login is in progress. The script is .ci/pages/editor-tour.mjs.
 func TestEditorTour(t *testing.T) {
-	packages := browserPackages(t)
+	packages := testenv.BrowserScripts(t)
 	for _, inputDevice := range []string{"mouse", "keyboard"} {
 		t.Run(inputDevice, func(t *testing.T) {
 			cluster, base := startConsoleCluster(t)

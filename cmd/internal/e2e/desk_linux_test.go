@@ -67,7 +67,7 @@ func TestSupportDesk(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds an earlier release and starts three members of it")
 	old, err := buildReleased()
 	if errors.Is(err, errNoHistory) {
-		t.Skip(err)
+		testenv.Missing(t, "git and the repository's history")
 	}
 	must(t, err)
 	_, err = build() // build now, so that the build time does not count against a timeout

@@ -17,12 +17,9 @@ import (
 
 // TestSocialLoginAndPushInABrowser signs users in through an identity provider on another site (npm's oidc-provider), and
 // with push approval on a phone. The identity provider "club" uses the form_post response mode, as Apple does.
-// BROWSER names a directory with the packages of .ci/pages.
+// BROWSER_SCRIPTS names a directory with the packages of .ci/pages.
 func TestSocialLoginAndPushInABrowser(t *testing.T) {
-	packages := os.Getenv("BROWSER")
-	if packages == "" {
-		t.Skip("set BROWSER, as .ci/run does")
-	}
+	packages := testenv.BrowserScripts(t)
 	b := newBehind(t, "--set", "cookie.secure=true") // browsers treat localhost as a secure origin
 	free := httptest.NewServer(nil)
 	free.Close()

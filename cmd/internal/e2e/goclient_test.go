@@ -5,11 +5,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 // TestGoClientImportPaths compiles a program that was written for release 0.3.0. It uses a separate
 // module, which cannot import internal packages, as a user's program would.
 func TestGoClientImportPaths(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "compiles another module")
 	root, err := filepath.Abs("../../..")
 	must(t, err)
 	dir := t.TempDir()

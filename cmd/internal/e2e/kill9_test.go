@@ -12,6 +12,7 @@ import (
 
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // TestKill9 repeatedly kills a member with SIGKILL while clients log in, validate and log out. After each restart,
@@ -19,6 +20,7 @@ import (
 // that. A request without a response may or may not have taken effect, but at most once. Repeating the last step
 // of a login must return that login's only session, and must not undo a logout.
 func TestKill9(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "kills real members")
 	const workers = 8
 	rounds := pick(100, 20, 4)
 	p := newPlace(t)

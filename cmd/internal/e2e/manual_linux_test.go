@@ -34,7 +34,7 @@ const blockLimit = 2 * time.Minute
 //	<!-- needs PROGRAM -->  skip the block unless this program, or the file at this path, is installed
 //	<!-- opens URL -->      the block serves this URL, where the test signs in; the following text block is
 //	                        the expected content of the page
-//	<!-- long, ... -->      run the block only with LONG=1, because it is slow
+//	<!-- long, ... -->      run the block only with LONG=1, because it is slow or downloads libraries
 //	<!-- file NAME -->      write the block, which may be in any language, to this file
 //
 // "needs" and "opens" can be combined, separated by a comma. A text block after a command block is the expected
@@ -46,9 +46,7 @@ const blockLimit = 2 * time.Minute
 // file sets the address. For "<!-- with the release before -->", see the constant earlier.
 func TestDocumentedCommands(t *testing.T) {
 	for _, tool := range []string{"bash", "curl"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skip(err)
-		}
+		testenv.Program(t, tool)
 	}
 	for _, page := range manualPages(t) {
 		text, err := os.ReadFile(page)
@@ -75,6 +73,9 @@ func TestDocumentedCommands(t *testing.T) {
 			})
 		}
 		t.Run(filepath.Base(page), func(t *testing.T) {
+			if filepath.Base(page) != "README.md" {
+				testenv.SkipUnlessSlow(t, "starts a server for each page")
+			}
 			t.Parallel()
 			reader := newReader(t)
 			if strings.Contains(string(text), "\n<!-- with its own addresses -->\n") {
@@ -126,6 +127,7 @@ type block struct {
 	commands string
 	serves   bool
 	members  int    // how many members it starts in the background
+	needs    string // the program, or the absolute path of a file, that must be installed, or ""
 	opens    string // the URL that it serves, or ""
 	prints   string // the expected output, or "" if the page shows none
 }
@@ -166,10 +168,13 @@ func blocksOf(page string) []block {
 				all[len(all)-1].prints = text
 			}
 			printed = false
-		case strings.HasPrefix(comment, "not run: "), lacks(strings.CutPrefix(comment, "needs ")):
+		case strings.HasPrefix(comment, "not run: "):
 			printed = false
 		default:
 			b := block{line: strings.Count(page[:at[6]], "\n") + 1, commands: text, serves: comment == "serves", opens: opens}
+			if program, ok := strings.CutPrefix(comment, "needs "); ok {
+				b.needs = program
+			}
 			if started := startMembers.FindStringSubmatch(comment); started != nil {
 				b.members, _ = strconv.Atoi(started[1]) // digits
 			}
@@ -180,17 +185,20 @@ func blocksOf(page string) []block {
 	return all
 }
 
-// lacks reports whether a block needs a program or file that is not installed.
-func lacks(program string, needed bool) bool {
-	if !needed {
-		return false
-	}
-	if filepath.IsAbs(program) {
-		_, err := os.Stat(program)
-		return err != nil
-	}
-	_, err := exec.LookPath(program)
-	return err != nil
+// isInstalled looks for a program, or for the file at an absolute path. It does so in a subtest, so
+// that a skip is reported and the rest of the page still runs.
+func isInstalled(t *testing.T, name string) (found bool) {
+	t.Run("needs "+filepath.Base(name), func(t *testing.T) {
+		if !filepath.IsAbs(name) {
+			if _, err := exec.LookPath(name); err != nil { // the page's shell searches only PATH
+				testenv.Missing(t, "the program "+name)
+			}
+		} else if _, err := os.Stat(name); err != nil {
+			testenv.Missing(t, "the file "+name)
+		}
+		found = true
+	})
+	return found
 }
 
 // reader simulates a reader who types a page's commands into a shell.
@@ -262,6 +270,9 @@ func (r *reader) types(t *testing.T, text string) {
 // do runs a block, waits for it, and compares its output with the page.
 func (r *reader) do(t *testing.T, b block) {
 	t.Helper()
+	if b.needs != "" && !isInstalled(t, b.needs) {
+		return
+	}
 	r.typed++
 	if b.opens != "" {
 		r.open(t, b)

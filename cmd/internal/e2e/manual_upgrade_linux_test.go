@@ -8,6 +8,7 @@ import (
 
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // earlier marks, on a line by itself, a section that starts with the test cluster of cluster.md
@@ -50,7 +51,7 @@ func upgrades(t *testing.T, start block, section []block) {
 	t.Helper()
 	old, err := buildPrevious()
 	if errors.Is(err, errNoHistory) {
-		t.Skip(err)
+		testenv.Missing(t, "git and the repository's history")
 	}
 	must(t, err)
 	r := newReader(t)

@@ -273,6 +273,7 @@ func typeOf(t *testing.T, id string) string {
 
 // TestStoreMatrix runs all cases in all cells, over one member and over three.
 func TestStoreMatrix(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries every combination of stores")
 	for _, members := range []int{1, 3} {
 		t.Run(fmt.Sprintf("members=%d", members), func(t *testing.T) {
 			if members > 1 {

@@ -86,7 +86,7 @@ func TestMixedVersions(t *testing.T) {
 		t.Run(commit, func(t *testing.T) {
 			old, err := build()
 			if errors.Is(err, errNoHistory) {
-				t.Skip(err)
+				testenv.Missing(t, "git and the repository's history")
 			}
 			must(t, err)
 			upgradeUnderLoad(t, old, hold)

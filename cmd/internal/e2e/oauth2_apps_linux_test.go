@@ -87,7 +87,7 @@ func applications(t *testing.T) string {
 	t.Helper()
 	dir := os.Getenv("APPS")
 	if dir == "" {
-		t.Skip("set APPS, as .ci/run does")
+		t.Skip(`needs node, apache2, oauth2-proxy and npm packages: set APPS, as ".ci/run apps" does`)
 	}
 	return dir
 }

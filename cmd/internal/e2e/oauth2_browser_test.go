@@ -10,16 +10,14 @@ import (
 	"testing"
 
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // TestApplicationsInABrowser signs a user in to unmodified browser applications: the React page of
 // docs/guides/app-development.md, Ping's SDK and that SDK's successor. Each request goes to the next of three
-// members. BROWSER names a directory with the packages of .ci/pages.
+// members. BROWSER_SCRIPTS names a directory with the packages of .ci/pages.
 func TestApplicationsInABrowser(t *testing.T) {
-	packages := os.Getenv("BROWSER")
-	if packages == "" {
-		t.Skip("set BROWSER, as .ci/run does")
-	}
+	packages := testenv.BrowserScripts(t)
 	front := newFront(t)
 	react, reactFolder := webPage(t)
 	ping, pingFolder := webPage(t)

@@ -182,7 +182,7 @@ func TestTokenRequestsWithEarlierReleaseMember(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds another release")
 	old, err := buildRelease(latest)
 	if errors.Is(err, errNoHistory) {
-		t.Skip(err)
+		testenv.Missing(t, "git and the repository's history")
 	}
 	must(t, err)
 	s := newSigners(t, old)

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/internal/testenv"
+
 	"github.com/go-jose/go-jose/v4"
 )
 
@@ -18,6 +20,7 @@ import (
 // (oidcc-basic-certification-test-plan) over HTTP. Each module of the suite is a subtest with the same name. The
 // suite's warnings count as failures, unless a module explains why not.
 func TestConformance(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for the real clock")
 	p := newPlace(t)
 	m := p.start(t, "--set", "http.publicURL=http://login.example.com")
 	must(t, m.client(t).PutSettings(t.Context(), "/", "oauth-oidc", []byte(`{

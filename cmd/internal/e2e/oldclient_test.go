@@ -18,7 +18,7 @@ func TestEarlierCLIsAdministerCurrentServer(t *testing.T) {
 		t.Run(commit, func(t *testing.T) {
 			old, err := build()
 			if errors.Is(err, errNoHistory) {
-				t.Skip(err)
+				testenv.Missing(t, "git and the repository's history")
 			}
 			must(t, err)
 			administers(t, old)

@@ -3,13 +3,13 @@ package e2e
 import (
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"sojourn/http/client"
+	"sojourn/internal/testenv"
 )
 
 // Nodes of the trees for passkeys.
@@ -77,13 +77,10 @@ func publishPasskeys(t *testing.T, c *client.Client) {
 	}
 }
 
-// TestPasskeys registers a passkey in Chromium on the built-in login pages, and logs in with it. BROWSER names a
+// TestPasskeys registers a passkey in Chromium on the built-in login pages, and logs in with it. BROWSER_SCRIPTS names a
 // directory with the packages of .ci/pages.
 func TestPasskeys(t *testing.T) {
-	packages := os.Getenv("BROWSER")
-	if packages == "" {
-		t.Skip("set BROWSER, as .ci/run does")
-	}
+	packages := testenv.BrowserScripts(t)
 	p := newPlace(t)
 	m := p.start(t)
 	publishPasskeys(t, m.client(t))

@@ -17,6 +17,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"sojourn/internal/testenv"
 )
 
 // The host names in the configurations of docs/proxies.
@@ -69,11 +71,6 @@ func modules(names ...string) string {
 // startProxy runs a configuration from docs/proxies, with the test's addresses substituted.
 func startProxy(t *testing.T, name string, members []*member, application string) *proxy {
 	t.Helper()
-	if _, err := exec.LookPath(name); err != nil {
-		if _, err := os.Stat("/usr/sbin/" + name); err != nil {
-			t.Skip(name, "is not installed")
-		}
-	}
 	dir := t.TempDir()
 	address, port := freeAddress(t)
 	here := strings.NewReplacer(
@@ -121,10 +118,7 @@ func runProxy(t *testing.T, dir, address string, args ...string) *proxy {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		}, MaxIdleConnsPerHost: 64},
 	}}
-	p.cmd = exec.Command(args[0], args[1:]...)
-	if _, err := exec.LookPath(args[0]); err != nil {
-		p.cmd = exec.Command("/usr/sbin/"+args[0], args[1:]...)
-	}
+	p.cmd = exec.Command(testenv.Program(t, args[0]), args[1:]...)
 	p.cmd.Dir, p.cmd.SysProcAttr, p.cmd.Stdout, p.cmd.Stderr = dir, attributes(), p.said, p.said
 	p.cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
 	must(t, p.cmd.Start())
@@ -274,6 +268,7 @@ func variable(header string) string {
 // TestProxies tests the forward auth configurations in docs/proxies. Each proxy must admit only signed-in users,
 // pass the user's identity to the application, and remove spoofed identity headers.
 func TestProxies(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts four reverse proxies")
 	members := guarded(t)
 	application := newApplication(t)
 	for name := range proxies() {

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"sojourn/internal/testenv"
 )
 
 // TestProxyFaults sends users through nginx to an application while members are killed and restarted in turn. Each
@@ -17,6 +19,7 @@ import (
 // redirected to the login page, and a logged-out user must never be admitted. A spoofed identity header must never
 // reach the application.
 func TestProxyFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "kills real members")
 	visits := pick(1000, 250, 12)    // each visit is one login
 	minKills := int64(pick(1, 1, 0)) // visits continue until this many members have been killed
 	const looks, visitors = 90, 8    // requests per visit, and concurrent visits

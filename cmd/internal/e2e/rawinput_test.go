@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"sojourn/http/client"
+	"sojourn/internal/testenv"
 )
 
 // TestNoHeaderInjection puts encoded and raw line breaks wherever a client can send text. No response may contain
@@ -71,6 +72,7 @@ func TestNoHeaderInjection(t *testing.T) {
 // TestSlowClients checks that a client that sends its headers or body too slowly gets 408 or is disconnected after
 // the configured timeout. Other clients must be served in the meantime.
 func TestSlowClients(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for real timeouts")
 	const allowed = 300 * time.Millisecond
 	p := newPlace(t)
 	m := p.start(t, "--set", "limits.readTime="+allowed.String(), "--set", "limits.headerTime="+allowed.String(), "--set", "limits.idleTime="+allowed.String())
@@ -117,6 +119,7 @@ func closedByPeer(err error) bool {
 // TestIdleConnections checks that up to ten thousand idle connections do not block logins, and that each uses a
 // bounded amount of memory.
 func TestIdleConnections(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for real timeouts")
 	n := pick(10_000, 4_000, 4_000)
 	files := filesAllowed(t)
 	if room := int(min(files, 1<<20)) - 200; room < n { //nolint:gosec // bounded

@@ -22,6 +22,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // makeRelease1 makes TestMakeRelease1 regenerate the fixtures that TestFirstReleaseDataDirectory reads.
@@ -132,6 +133,7 @@ func pack(t *testing.T, data, name string) {
 // shutdown. All data must be present and usable, also after another restart. The same must hold after restoring
 // the first release's backup, and after restoring an offline backup of its data directory.
 func TestFirstReleaseDataDirectory(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "opens four data directories with real members")
 	text, err := os.ReadFile(filepath.Join(release1, "left.json"))
 	must(t, err)
 	var l left

@@ -35,6 +35,7 @@ const (
 // Each round has a user for each realm and each way to change a password. Half of them send the change
 // to the member that is killed. The short form has one round and two realms.
 func TestRevocationAcrossKill(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "kills real members")
 	realms, times, roles := listAllRealms(), []killTime{killDuring, killBefore, killAfter}, []string{"leader", "follower"}
 	if !testenv.Long() {
 		realms, times, roles = []testRealm{realms[0], realms[len(realms)-1]}, times[:1], roles[:1]

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sojourn/http/client"
+	"sojourn/internal/testenv"
 )
 
 // called is an HTTP server that scripts call. It counts its successful responses by path and visit ID.
@@ -41,6 +42,7 @@ func (c *called) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // TestScriptFaults kills members with SIGKILL while journey scripts make two HTTP calls, the second of which needs
 // the response to the first. No completed call may be repeated, and every successful login must have made both.
 func TestScriptFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "kills real members")
 	logins := pick(3000, 400, 40)
 	minKills := int64(pick(1, 1, 0)) // logins continue until this many members have been killed
 	const people = 8

@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 const slapdConfig = `include /etc/ldap/schema/core.schema
@@ -24,10 +26,7 @@ directory %s
 // of their realm.
 func startLDAPServer(t *testing.T, users []*testUser) (flags []string) {
 	t.Helper()
-	const slapd = "/usr/sbin/slapd"
-	if _, err := os.Stat(slapd); err != nil {
-		t.Fatalf("%v: install the package slapd", err)
-	}
+	slapd := testenv.Program(t, "slapd")
 	dir := t.TempDir()
 	writeFile := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -39,7 +38,7 @@ func startLDAPServer(t *testing.T, users []*testUser) (flags []string) {
 		entries += fmt.Sprintf("\ndn: uid=%[1]s,o=example\nobjectClass: inetOrgPerson\nuid: %[1]s\ncn: %[1]s\nsn: %[1]s\nmail: %s\nuserPassword: %s\n", u.name, u.email, u.password)
 	}
 	config := writeFile("slapd.conf", fmt.Sprintf(slapdConfig, dir))
-	if out, err := exec.CommandContext(t.Context(), "/usr/sbin/slapadd", "-f", config, "-l", writeFile("users.ldif", entries)).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), testenv.Program(t, "slapadd"), "-f", config, "-l", writeFile("users.ldif", entries)).CombinedOutput(); err != nil {
 		t.Fatalf("slapadd: %v\n%s", err, out)
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -28,7 +28,7 @@ func startOldCluster(t *testing.T, size int) *upgradeTest {
 	t.Helper()
 	oldBinary, err := buildRelease030()
 	if errors.Is(err, errNoHistory) {
-		t.Skip(err)
+		testenv.Missing(t, "git and the repository's history")
 	}
 	must(t, err)
 	_, err = build()

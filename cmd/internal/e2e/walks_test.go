@@ -20,17 +20,16 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"sojourn/internal/testenv"
 )
 
 // TestAccountLifecycleInABrowser follows an account's life cycle in a browser, with the built-in journeys. Users register, reset a
 // forgotten password, use a passkey and an authenticator app, lose their phone, and use the account page. They
-// start at an application and return to it. Meanwhile, members are killed and restarted in turn. BROWSER names a
+// start at an application and return to it. Meanwhile, members are killed and restarted in turn. BROWSER_SCRIPTS names a
 // directory with the packages of .ci/pages.
 func TestAccountLifecycleInABrowser(t *testing.T) {
-	packages := os.Getenv("BROWSER")
-	if packages == "" {
-		t.Skip("set BROWSER, as .ci/run does")
-	}
+	packages := testenv.BrowserScripts(t)
 	post := openPostbox(t)
 	front := newFront(t)
 	flags := append(post.settings(), "--set", "http.publicURL="+front.site)

@@ -119,6 +119,7 @@ func TestPowerFailureRecovery(t *testing.T) {
 // The kernel may write a later memtable file before an earlier one. The disk then has the checkpoint, a gap, and
 // the newest entries with metadata that claims that everything is applied. Recovery must return to the checkpoint.
 func TestRecoveryFromMemtableGap(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, at = 150, 20
 	r := rand.New(rand.NewPCG(5, 5)) //nolint:gosec // test randomness
@@ -186,6 +187,7 @@ func TestRecoveryFromMemtableGap(t *testing.T) {
 
 // The state at a checkpoint stays readable, however often keys are overwritten and tables are compacted afterward.
 func TestCompactionKeepsTheCheckpoint(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, at = 200, 20
 	r := rand.New(rand.NewPCG(6, 6)) //nolint:gosec // test randomness
@@ -219,6 +221,7 @@ func TestCompactionKeepsTheCheckpoint(t *testing.T) {
 // A long-lived view still sees the data from when it was opened, despite later overwrites, checkpoints and
 // compactions.
 func TestLongLivedViewIsStable(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	r := rand.New(rand.NewPCG(8, 8)) //nolint:gosec // test randomness
 	document := func(i int) *raft.Log {

@@ -87,6 +87,7 @@ func TestLargestDocument(t *testing.T) {
 // Entries are applied completely however many keys they change. Applying them one by one or in a batch gives the
 // same store.
 func TestManyChangesAtOnce(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	for _, together := range []int{1, 24} {
 		t.Run(fmt.Sprintf("%d commands an entry", together), func(t *testing.T) {
@@ -115,6 +116,7 @@ func TestManyChangesAtOnce(t *testing.T) {
 // If the store stops between the Badger transactions of one large entry, none of the entry's changes are visible.
 // Replaying the log from there works with any batch size.
 func TestStopBetweenTransactionsOfOneEntry(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	come, leave := crowd(t, 6_000, record.MaxDelete, 8)
 	reference := mustOpen(t, t.TempDir(), false)

@@ -45,6 +45,7 @@ func stored(t testing.TB, dir string) (total int64) {
 
 // The disk space of a replaced document is reclaimed, however large the document is.
 func TestReplacedDocumentSpaceIsReclaimed(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	dir := t.TempDir()
 	m := mustOpen(t, dir, false)

@@ -15,6 +15,7 @@ import (
 // Earlier releases used larger memtables. Their files are read completely, both untouched and after Badger has
 // begun to replay and truncate them. The next start uses this release's memtable size.
 func TestLargerMemtablesOfEarlierReleases(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const size, keys = 16 << 20, 200_000
 	options := func(dir string) badger.Options {

@@ -14,6 +14,7 @@ import (
 
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
+	"sojourn/internal/testenv"
 )
 
 // written maps "document path" keys to the JSON values of settings.
@@ -95,6 +96,7 @@ func TestSamples(t *testing.T) {
 // Each setting comes from the highest-priority layer that specifies it, and the rendered documents decode to the
 // same settings.
 func TestLayers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "explores random settings")
 	rapid.Check(t, func(t *rapid.T) {
 		global, own := written{}, written{}
 		for _, s := range settings.Reference() {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"sojourn/internal/testenv"
 )
 
 func testConfig(t *testing.T) Config {
@@ -51,6 +53,7 @@ func ask(t *testing.T, f *Fleet, i int, path string, to ...string) string {
 }
 
 func TestFleet(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for real timeouts")
 	t.Parallel() // it waits most of the time
 	f := start(t, testConfig(t))
 	if f.Len() != 3 || f.Name(2) != "m2" {
@@ -145,6 +148,7 @@ func TestSpawn(t *testing.T) {
 }
 
 func TestStartRefused(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for real timeouts")
 	t.Parallel() // it waits most of the time
 	for name, tc := range map[string]struct {
 		change func(*Config)
@@ -186,11 +190,10 @@ func needsRoot(t *testing.T) {
 // TestNamespaces checks DropPackets. It blocks datagrams only in the given direction, blocks connections in both
 // directions, and never affects clients.
 func TestNamespaces(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for real timeouts")
 	t.Parallel() // it waits most of the time
 	needsRoot(t)
-	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("needs the ip command from iproute2")
-	}
+	testenv.Program(t, "ip")
 	c := testConfig(t)
 	c.Namespaces = true
 	f := start(t, c)

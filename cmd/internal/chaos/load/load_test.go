@@ -13,6 +13,7 @@ import (
 
 	"sojourn/cluster/simnet"
 	"sojourn/cmd/internal/chaos/history"
+	"sojourn/internal/testenv"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -41,6 +42,7 @@ func loadFor(t *testing.T, c *fakeCluster, d time.Duration) *Load {
 // TestLoadAndVerdict checks that the load finds no violation in a correct cluster, and that it reports each
 // injected violation with the right message.
 func TestLoadAndVerdict(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "generates load in real time")
 	for name, tc := range map[string]struct {
 		faults fakeFaults
 		want   []string // parts of the error; empty if none is expected
@@ -173,6 +175,7 @@ func TestLoadStopsWhenHistoryIsFull(t *testing.T) {
 
 // TestVerdictReportsMemberDownDuringFinalReads checks that the verdict reports a member that is down during the final reads.
 func TestVerdictReportsMemberDownDuringFinalReads(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "generates load in real time")
 	c := newFake(t, 2, fakeFaults{})
 	l, err := New(Config{BaseURLs: c.bases(), Pause: time.Millisecond, Timeout: time.Second, Users: 1})
 	must(t, err)

@@ -9,6 +9,7 @@ import (
 
 	"sojourn/cluster/simnet"
 	"sojourn/cmd/internal/chaos/history"
+	"sojourn/internal/testenv"
 )
 
 // travelFor runs multi-step logins on a fake cluster for at least d and 300 requests, and then finishes them.
@@ -51,6 +52,7 @@ func runUntil(t *testing.T, l *Load, enough func() bool) {
 // TestMultiStepLoginsAndVerdict checks that multi-step logins show no anomaly in a correct cluster, and that each injected
 // violation is reported with the right message.
 func TestMultiStepLoginsAndVerdict(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "generates load in real time")
 	for name, tc := range map[string]struct {
 		faults fakeFaults
 		want   []string // parts of the error; empty if none is expected

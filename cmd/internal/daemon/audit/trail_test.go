@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // full is a fake full disk: its first writes fail.
@@ -183,6 +184,7 @@ func TestSyslogServerUnreachable(t *testing.T) {
 
 // A syslog server that accepts connections but reads nothing does not block the other sinks.
 func TestSyslogServerHangs(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "waits for a real timeout")
 	server, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

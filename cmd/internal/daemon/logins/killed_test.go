@@ -10,6 +10,7 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/http/logbook"
+	"sojourn/internal/testenv"
 )
 
 // toldBy is the environment variable that passes the history directory to the process that TestKillLosesOnlyLatestLogins kills.
@@ -17,6 +18,7 @@ const toldBy = "SOJOURN_TEST_LOGINS"
 
 // A killed process loses only the logins that it recorded in its last moments.
 func TestKillLosesOnlyLatestLogins(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "kills a process under load")
 	c := &clock{time.Now()}
 	if folder := os.Getenv(toldBy); folder != "" {
 		b := book(t, "one", folder, c, func(c *Config) { c.MaxLogins = 1_000_000 })

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 const monitoring = "../../../../docs/monitoring"
@@ -15,10 +17,7 @@ const monitoring = "../../../../docs/monitoring"
 // promtool runs Prometheus's validation tool in docs/monitoring.
 func promtool(t *testing.T, stdin []byte, args ...string) {
 	t.Helper()
-	tool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skip(err)
-	}
+	tool := testenv.Program(t, "promtool")
 	cmd := exec.CommandContext(t.Context(), tool, args...)
 	cmd.Dir, cmd.Stdin = monitoring, bytes.NewReader(stdin)
 	if said, err := cmd.CombinedOutput(); err != nil || stdin != nil && len(said) > 0 {
@@ -27,6 +26,7 @@ func promtool(t *testing.T, stdin []byte, args ...string) {
 }
 
 func TestRules(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "evaluates the alert rules over long series")
 	promtool(t, nil, "check", "rules", "rules.yaml")
 	promtool(t, nil, "test", "rules", "rules.test.yaml")
 }

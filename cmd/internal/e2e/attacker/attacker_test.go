@@ -45,7 +45,7 @@ func TestAttacker(t *testing.T) {
 		running.Go(func() {
 			t.Run(fmt.Sprint("realm", i), func(t *testing.T) {
 				if r == nil {
-					t.Skip("LDAP users need " + slapdPath + ": install Debian's package slapd")
+					testenv.Missing(t, "the program "+slapdPath)
 				}
 				for seed := first; seed < end && !covered.hasViolation(*until); seed++ {
 					if seed%len(realms) == i {

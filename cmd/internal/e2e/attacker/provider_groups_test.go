@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 const providerRule rule = "an identity provider grants only its own groups, and a role only through a mapping"
@@ -89,6 +90,7 @@ func (p providerRealm) expect(result, wantResult, user, attribute string, want .
 
 // TestProviderSync checks groups, profiles and restrictions with the built-in journeys of each release.
 func TestProviderSync(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "signs in with the journeys of each release")
 	s := startServerWith(t, nil, nil)
 	for _, c := range realms[:2] {
 		r := s.createRealm(t, c)

@@ -33,6 +33,7 @@ func TestMain(m *testing.M) {
 		os.Exit(workers.Main())
 	}
 	testenv.UseTmpfs()
+	testenv.CollectGarbageRarely()
 	debug.SetGCPercent(400)
 	m.Run()
 }

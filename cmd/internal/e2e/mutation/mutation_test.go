@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 const sample = `package sample
@@ -31,6 +33,7 @@ func TestSample(*testing.T) {
 `
 
 func TestOnlyTheSelectedMutantRuns(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "compiles a test binary")
 	t.Chdir(t.TempDir())
 	must(t, os.WriteFile("go.mod", []byte("module sample\n"), 0o600))
 	must(t, os.WriteFile("sample_test.go", []byte(sample), 0o600))

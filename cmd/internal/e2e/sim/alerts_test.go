@@ -34,11 +34,9 @@ const (
 // TestAlerts checks that each scenario fires its alert from docs/monitoring, and no other alert. promtool
 // evaluates the rules against the metrics that were scraped from the members.
 func TestAlerts(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	testenv.SkipInRaceRun(t, "it is about what members tell")
-	tool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skip(err)
-	}
+	tool := testenv.Program(t, "promtool")
 	for name, scenario := range map[string]struct {
 		fires  string
 		happen func(t *testing.T, c *cluster, g *guesser)

@@ -190,6 +190,7 @@ func (s *logoutScene) disable(u *appUser) error {
 }
 
 func TestEveryEndOfASessionNotifiesApplications(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	withLogoutScene(t, func(s *logoutScene) {
 		ctx, operator := s.t.Context(), s.clients[1]
 		s.changeSettings("session", `{"dynamic":{"quotaLimit":1},"quotas":{"iplanet-am-session-enable-session-constraint":"ON"}}`)

@@ -14,6 +14,7 @@ import (
 	"sojourn/cluster/simnet"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon"
+	"sojourn/internal/testenv"
 )
 
 // wallClock is the member's wall clock. Timers and the lease clock follow the shared virtual clock.
@@ -165,6 +166,7 @@ func (c *clockTest) others(than *member) (others []*member) {
 }
 
 func TestLeadersClockJumps(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	runClockTest(t, 3, func(t *testing.T, c *clockTest) {
 		for _, skew := range []time.Duration{3 * time.Hour, -3 * time.Hour} {
 			wrong := c.leader()
@@ -194,6 +196,7 @@ func TestLeadersClockJumps(t *testing.T) {
 
 // Each member has the wrong clock once, whichever of them wins the election.
 func TestStartWithWrongClock(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	runClockTest(t, 3, func(t *testing.T, c *clockTest) {
 		for _, wrong := range c.members {
 			must(t, c.all((*member).close))
@@ -231,6 +234,7 @@ func TestBootstrapWithWrongClock(t *testing.T) {
 }
 
 func TestClockJumpsWhileAMemberIsDown(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	runClockTest(t, 3, func(_ *testing.T, c *clockTest) {
 		wrong := c.leader()
 		right, down := c.others(wrong)[0], c.others(wrong)[1]
@@ -284,6 +288,7 @@ func TestAllClocksStepTogether(t *testing.T) {
 }
 
 func TestAMinuteOfSkewIsTolerated(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	runClockTest(t, 3, func(t *testing.T, c *clockTest) {
 		c.members[0].setClock(time.Minute)
 		c.members[1].setClock(-time.Minute)

@@ -151,7 +151,7 @@ func (m *member) start() error {
 	settings.Name, settings.Data = m.name, filepath.Join(c.dir, m.name)
 	settings.HTTP.Addr = m.host.Addr(httpPort)
 	settings.Cluster.Addr, settings.Cluster.Join, settings.Cluster.Expect = m.host.Addr(clusterPort), c.join(), m.expect
-	settings.Limits.MinFreeDisk, settings.Limits.HandoverTime = 64<<20, handoverTime
+	settings.Limits.MinFreeDisk, settings.Limits.HandoverTime = 16<<20, handoverTime
 	if c.edit != nil {
 		c.edit(&settings)
 	}
@@ -327,5 +327,7 @@ func TestMain(m *testing.M) {
 		os.Exit(workers.Main())
 	}
 	testenv.UseTmpfs()
+	testenv.CollectGarbageRarely()
+	testenv.UseOneThread()
 	m.Run()
 }

@@ -51,6 +51,7 @@ func publish(ctx context.Context, t *testing.T, c *client.Client, name string, f
 // the same user's login count and passes through a retry limit, and clients retry when a response is lost. Each
 // login must count once, and exactly as many must pass as the limit allows.
 func TestCountersAreExactUnderFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		journeys := 1000
 		if seed > *first || !testenv.Long() {

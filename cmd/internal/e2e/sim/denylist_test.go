@@ -22,6 +22,7 @@ const (
 // TestDenylist logs out client-side sessions at one member. Every member must reject a session as soon as the
 // logout returns, and also after all members restart. After the sessions have expired, the denylist must be empty.
 func TestDenylist(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, c *cluster, g *guesser) {
 		must(t, g.clients[0].PutSettings(t.Context(), "/", "authentication", []byte(`{"general":{"statelessSessionsEnabled":true}}`)))

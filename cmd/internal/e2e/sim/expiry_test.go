@@ -23,6 +23,7 @@ type waiting struct {
 // TestLoginsAndSessionsExpireInEveryStore checks that logins and sessions expire on time at every member, whichever store holds them. An
 // expired login returns error code 110, on which clients start a new login.
 func TestLoginsAndSessionsExpireInEveryStore(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, _ *cluster, g *guesser) {
 		must(t, g.clients[0].PutSettings(t.Context(), "/", "session", []byte(`{"dynamic":{"maxSessionTime":2,"maxIdleTime":2}}`)))

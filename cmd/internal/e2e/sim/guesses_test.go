@@ -33,6 +33,7 @@ const (
 // crashes. The whole cluster must not verify more wrong passwords than the lockout limit allows. Before that, as
 // many concurrent logins with the correct password must all succeed.
 func TestLockoutLimitsConcurrentGuessesUnderFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		guesses := 1000
 		if seed > *first || !testenv.Long() {

@@ -92,6 +92,7 @@ func (s *signer) awaitRecovery(t *testing.T) {
 // Hundreds of requests redeem one code concurrently at all members, while one member is cut off and another
 // crashes. At most one request gets tokens, and all other responses are 400 or 503.
 func TestAuthorizationCodeIsRedeemedOnce(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	withApp(t, func(t *testing.T, s *signer) {
 		for round, trouble := range []func(){
 			func() {},
@@ -214,6 +215,7 @@ func TestPartitionedMemberDoesNotConsumeCode(t *testing.T) {
 // Once a logout or a revocation returns, no member reports the revoked tokens as active, even while one member is
 // cut off. A session timeout revokes no tokens.
 func TestRevokedTokensAreInactiveOnAllMembers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	withApp(t, func(t *testing.T, s *signer) {
 		for round := range 12 {
 			session := s.login(t)
@@ -262,6 +264,7 @@ func TestRevokedTokensAreInactiveOnAllMembers(t *testing.T) {
 
 // A logout also revokes tokens that are issued while the logout is in progress.
 func TestLogoutRevokesConcurrentlyIssuedTokens(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	withApp(t, func(t *testing.T, s *signer) {
 		given := 0
 		for round := range 100 {

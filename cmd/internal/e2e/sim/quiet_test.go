@@ -16,6 +16,7 @@ const quietWait = 100 * time.Millisecond
 // TestIdleClusterAddsNoLatency checks that a request to an idle cluster is not slower than one to a busy cluster. An idle
 // cluster renews leases rarely, so no request may wait for the next renewal.
 func TestIdleClusterAddsNoLatency(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	inThree(t, func(t *testing.T, c *cluster, g *guesser) {
 		for _, settings := range []string{`{"general":{"statelessSessionsEnabled":false}}`, `{"general":{"statelessSessionsEnabled":true}}`} {

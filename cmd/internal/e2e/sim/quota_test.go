@@ -32,6 +32,7 @@ const (
 // ever list more than five sessions, and each evicted session must be invalid at all members. The remaining
 // sessions must be the ones that PingAM's quota action leaves.
 func TestQuota(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	logins := 500
 	if !testenv.Long() {

@@ -14,6 +14,7 @@ import (
 	"sojourn/cluster/simnet"
 	"sojourn/cmd/internal/builtin"
 	"sojourn/http/client"
+	"sojourn/internal/testenv"
 )
 
 const registerJourney = `
@@ -33,6 +34,7 @@ journeys:
 
 // A thousand users with different names register one email address at once, through three members.
 func TestParallelRegistrationsCreateOneAccount(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	const registrations, address = 1000, "one@example.com"
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"sojourn/cluster/simnet"
 	"sojourn/cmd/internal/chaos/history"
 	"sojourn/cmd/internal/chaos/load"
+	"sojourn/internal/testenv"
 )
 
 // rollingWait is how long a request may wait for other members during a restart. The rest of a 100 ms budget is
@@ -23,6 +24,7 @@ const leavingTime = time.Second
 // TestRollingRestart restarts one member at a time under load. No request may be delayed or get 503. Refused
 // connections do not count, because the client immediately tries another member.
 func TestRollingRestart(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) { restartAll(t, seed, dir) })
 	})

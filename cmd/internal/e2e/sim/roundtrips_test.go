@@ -9,6 +9,7 @@ import (
 	"sojourn/cluster/simnet"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // roundTrip is the simulated round-trip time between any two members.
@@ -18,6 +19,7 @@ const roundTrip = 40 * time.Millisecond
 // round trips at the leader, and two more at a follower, which forwards each. Simulated time passes only
 // on the network, so the duration of a login counts its round trips.
 func TestLoginRoundTrips(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) { measureRoundTrips(t, seed, dir) })
 	})

@@ -13,11 +13,13 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // TestChangeSecret rotates the cluster secret with rolling restarts of members whose data directories are
 // encrypted. Server-side and client-side sessions must stay valid, and in the end the old secret must be rejected.
 func TestChangeSecret(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond}), least, dir)

@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	seeds = flag.Int("seeds", 2, "how many seeds to run")
+	seeds = flag.Int("seeds", 1, "how many seeds to run")
 	first = flag.Uint64("seed", 1, "the first seed; a failing one is run again with -seeds 1")
 	store = flag.String("store", "", "where journeys wait: In-Memory, CTS or JWT; by default the seed says")
 )

@@ -15,6 +15,7 @@ import (
 	"sojourn/cmd/internal/chaos/load"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // withSites runs test in virtual time, on sites of the given sizes.
@@ -30,6 +31,7 @@ func withSites(t *testing.T, primaries, standbys int, test func(t *testing.T, s 
 }
 
 func TestStandbyTakesOverFromLostSite(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	withSites(t, 3, 3, func(t *testing.T, s *sites) {
 		ctx, home := t.Context(), s.primary[0]
 		s.wantRoles(s.standby[0], "standby standby standby voter voter voter")
@@ -196,6 +198,7 @@ func TestStandbyDownDoesNotDelayIdleTimeout(t *testing.T) {
 // with different logs, one that is down, a source that crashes, and a primary site that keeps
 // writing and electing leaders. Nothing that the promoted site acknowledged may then be undone.
 func TestSimulatedSiteLoss(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) {
 			draw := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // faults, not secrets

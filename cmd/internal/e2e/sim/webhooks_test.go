@@ -62,6 +62,7 @@ func (r *receiver) since(n int) []string {
 // TestWebhooks checks that a session's webhook is called exactly once, with the reason, however the session ends
 // and whichever of three members receives the request.
 func TestWebhooks(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
