@@ -20,10 +20,10 @@ jobs:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
     timeout-minutes: 90
-    # .ci/run installs Debian packages as root. Tests keep their data in /dev/shm if it has 4 GiB.
+    # .ci/run installs Debian packages as root, and creates namespaces. Tests keep their data in /dev/shm if it has 4 GiB.
     container:
       image: golang:1.26-bookworm
-      options: --init --shm-size=6g
+      options: --init --privileged --shm-size=6g
     steps:
       - uses: actions/checkout@v4
         with:
