@@ -18,6 +18,8 @@ import (
 	"testing"
 	"text/template"
 	"time"
+
+	"sojourn/internal/testenv"
 )
 
 const slapdConf = `
@@ -60,8 +62,8 @@ type slapd struct {
 	cmd   *exec.Cmd
 }
 
-// startSlapd starts an LDAP server with the users in testdata/users.ldif. If slapd is not installed, it fails the
-// test instead of skipping it, so that LDAP is never silently left untested.
+// startSlapd starts an LDAP server with the users in testdata/users.ldif, or skips the test if slapd is not
+// installed.
 func startSlapd(t *testing.T) *slapd {
 	t.Helper()
 	return startSlapdWith(t, "", "")
@@ -71,9 +73,7 @@ func startSlapd(t *testing.T) *slapd {
 // that take precedence over the usual ones.
 func startSlapdWith(t *testing.T, global, acl string) *slapd {
 	t.Helper()
-	if _, err := exec.LookPath("/usr/sbin/slapd"); err != nil {
-		t.Fatalf("%v: install Debian's package slapd (apt-get install slapd)", err)
-	}
+	testenv.Program(t, "slapd") // first, so that a skip names the package to install
 	s := &slapd{t: t, dir: t.TempDir(), plain: freePort(t), tls: freePort(t)}
 	s.certify()
 	schema, err := filepath.Abs("testdata/account.schema")
@@ -89,7 +89,7 @@ func startSlapdWith(t *testing.T, global, acl string) *slapd {
 	if err := os.Mkdir(filepath.Join(s.dir, "db"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	load := exec.CommandContext(t.Context(), "/usr/sbin/slapadd", "-f", s.path("slapd.conf"), "-l", "testdata/users.ldif")
+	load := exec.CommandContext(t.Context(), testenv.Program(t, "slapadd"), "-f", s.path("slapd.conf"), "-l", "testdata/users.ldif")
 	if out, err := load.CombinedOutput(); err != nil {
 		t.Fatalf("slapadd: %v\n%s", err, out)
 	}
@@ -118,7 +118,7 @@ func (s *slapd) password(name string) func() (string, error) {
 // start runs the server and waits until it accepts connections, which is shortly after it logs its start.
 func (s *slapd) start() {
 	s.t.Helper()
-	s.cmd = exec.Command("/usr/sbin/slapd", "-d", "none", "-f", s.path("slapd.conf"),
+	s.cmd = exec.Command(testenv.Program(s.t, "slapd"), "-d", "none", "-f", s.path("slapd.conf"),
 		"-h", "ldap://"+s.plain+" ldaps://"+s.tls)
 	stderr, err := s.cmd.StderrPipe()
 	if err != nil {
