@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -20,74 +19,25 @@ import (
 // the given result code, to simulate servers other than OpenLDAP.
 func scripted(t *testing.T, code uint16, diagnostic string, attributes map[string]string) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	demo := &ldap.Entry{DN: "uid=demo,dc=example,dc=com"}
+	for name, value := range attributes {
+		setValues(demo, name, value)
 	}
-	var all sync.WaitGroup
-	all.Go(func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
+	return listen(t, func(c net.Conn) {
+		serveLDAP(c, func(request *ber.Packet, reply replyFunc) {
+			switch request.Tag {
+			case ldap.ApplicationBindRequest:
+				reply(result(ldap.ApplicationBindResponse, code, diagnostic))
+			case ldap.ApplicationSearchRequest:
+				reply(encodeEntry(demo, []string{"*"}))
+				reply(result(ldap.ApplicationSearchResultDone, ldap.LDAPResultSuccess, ""))
+			case ldap.ApplicationCompareRequest:
+				reply(result(ldap.ApplicationCompareResponse, ldap.LDAPResultInsufficientAccessRights, ""))
+			default:
+				_ = c.Close()
 			}
-			all.Go(func() { answer(c, code, diagnostic, attributes) })
-		}
+		})
 	})
-	t.Cleanup(func() { _ = l.Close(); all.Wait() })
-	return l.Addr().String()
-}
-
-// answer serves one connection until the client disconnects.
-func answer(c net.Conn, code uint16, diagnostic string, attributes map[string]string) {
-	defer c.Close()
-	for {
-		request, err := ber.ReadPacket(c)
-		if err != nil || len(request.Children) < 2 {
-			return
-		}
-		id := request.Children[0].Value
-		reply := func(operation *ber.Packet) {
-			envelope := ber.NewSequence("response")
-			envelope.AppendChild(ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagInteger, id, ""))
-			envelope.AppendChild(operation)
-			_, _ = c.Write(envelope.Bytes())
-		}
-		switch request.Children[1].Tag {
-		case ldap.ApplicationBindRequest:
-			reply(result(ldap.ApplicationBindResponse, code, diagnostic))
-		case ldap.ApplicationSearchRequest:
-			entry := ber.Encode(ber.ClassApplication, ber.TypeConstructed, ldap.ApplicationSearchResultEntry, nil, "")
-			entry.AppendChild(text("uid=demo,dc=example,dc=com"))
-			list := ber.NewSequence("attributes")
-			for name, value := range attributes {
-				attribute, values := ber.NewSequence(""), ber.Encode(ber.ClassUniversal, ber.TypeConstructed, ber.TagSet, nil, "")
-				values.AppendChild(text(value))
-				attribute.AppendChild(text(name))
-				attribute.AppendChild(values)
-				list.AppendChild(attribute)
-			}
-			entry.AppendChild(list)
-			reply(entry)
-			reply(result(ldap.ApplicationSearchResultDone, ldap.LDAPResultSuccess, ""))
-		case ldap.ApplicationCompareRequest:
-			reply(result(ldap.ApplicationCompareResponse, ldap.LDAPResultInsufficientAccessRights, ""))
-		default:
-			return
-		}
-	}
-}
-
-func text(s string) *ber.Packet {
-	return ber.NewString(ber.ClassUniversal, ber.TypePrimitive, ber.TagOctetString, s, "")
-}
-
-func result(kind ber.Tag, code uint16, diagnostic string) *ber.Packet {
-	p := ber.Encode(ber.ClassApplication, ber.TypeConstructed, kind, nil, "")
-	p.AppendChild(ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagEnumerated, int64(code), ""))
-	p.AppendChild(text(""))
-	p.AppendChild(text(diagnostic))
-	return p
 }
 
 // TestBindResults checks that only result codes about the password or the account become a verdict. All other
