@@ -13,9 +13,10 @@ import (
 )
 
 // A user's attributes include the groups, because they grant roles, and all writable attributes.
-func TestGroups(t *testing.T) {
-	s := startSlapd(t)
-	root, err := ldap.DialURL("ldap://" + s.plain)
+func TestGroups(t *testing.T) { testGroups(t, startSlapd(t)) }
+
+func testGroups(t *testing.T, s testServer) {
+	root, err := ldap.DialURL(s.config().Servers[0])
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,8 +14,9 @@ import (
 )
 
 // TestServerOutageAndRecovery kills the LDAP server between and during requests.
-func TestServerOutageAndRecovery(t *testing.T) {
-	s := startSlapd(t)
+func TestServerOutageAndRecovery(t *testing.T) { testServerOutageAndRecovery(t, startSlapd(t)) }
+
+func testServerOutageAndRecovery(t *testing.T, s testServer) {
 	c := s.config()
 	c.ConnectTimeout, c.Timeout = time.Second, 2*time.Second
 	d := open(t, c)
@@ -67,10 +68,11 @@ func TestServerOutageAndRecovery(t *testing.T) {
 }
 
 // TestFailoverToNextServer checks the failover to the next server when the first is down.
-func TestFailoverToNextServer(t *testing.T) {
-	s := startSlapd(t)
+func TestFailoverToNextServer(t *testing.T) { testFailoverToNextServer(t, startSlapd(t)) }
+
+func testFailoverToNextServer(t *testing.T, s testServer) {
 	c := s.config()
-	c.Servers = []string{"ldap://" + freePort(t), "ldap://" + s.plain}
+	c.Servers = []string{"ldap://" + freePort(t), c.Servers[0]}
 	d := open(t, c)
 	for range 3 {
 		if verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); err != nil || verdict != identity.Match {
@@ -85,22 +87,7 @@ func TestFailoverToNextServer(t *testing.T) {
 // silent starts a server that accepts connections and never responds, and returns its address.
 func silent(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var all sync.WaitGroup
-	all.Go(func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			all.Go(func() { _, _ = io.Copy(io.Discard, c); _ = c.Close() })
-		}
-	})
-	t.Cleanup(func() { _ = l.Close(); all.Wait() })
-	return l.Addr().String()
+	return listen(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 }
 
 func silentConfig(t *testing.T, addr string) Config {

@@ -25,8 +25,9 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const horse identity.Secret = "correct horse"
 
-func TestAuthenticate(t *testing.T) {
-	s := startSlapd(t)
+func TestAuthenticate(t *testing.T) { testAuthenticate(t, startSlapd(t)) }
+
+func testAuthenticate(t *testing.T, s testServer) {
 	d := open(t, s.config())
 	for name, tc := range map[string]struct {
 		user     string
@@ -118,8 +119,9 @@ func TestLockout(t *testing.T) {
 	check(horse, identity.Match)
 }
 
-func TestLookup(t *testing.T) {
-	s := startSlapd(t)
+func TestLookup(t *testing.T) { testLookup(t, startSlapd(t)) }
+
+func testLookup(t *testing.T, s testServer) {
 	d := open(t, s.config())
 	who, err := d.Lookup(t.Context(), "/alpha", "DEMO")
 	want := identity.Identity{
@@ -156,8 +158,8 @@ func TestLookup(t *testing.T) {
 	t.Run("all attributes but the password", func(t *testing.T) {
 		c := s.config()
 		c.Attributes = []string{"*"}
-		c.BindDN, c.BindPassword = "cn=root,dc=example,dc=com", s.password("rootpassword")
-		s.write("rootpassword", "rootsecret")
+		c.BindDN = "cn=root,dc=example,dc=com"
+		c.BindPassword = func() (string, error) { return "rootsecret", nil }
 		who, err := open(t, c).Lookup(t.Context(), realm.Root, "demo")
 		if err != nil || len(who.Attributes["objectClass"]) == 0 || len(who.Attributes["userPassword"]) != 0 {
 			t.Fatalf("Lookup = %+v, %v", who, err)
@@ -277,8 +279,10 @@ func TestUpdate(t *testing.T) {
 
 // Users are listed in name order, one page at a time. The filter is passed to the LDAP server, so that it returns
 // only users who may match.
-func TestUsers(t *testing.T) {
-	d := open(t, startSlapd(t).config())
+func TestUsers(t *testing.T) { testUsers(t, startSlapd(t)) }
+
+func testUsers(t *testing.T, s testServer) {
+	d := open(t, s.config())
 	all, err := d.Users(t.Context(), "/alpha", filter.Constant(true), "", 1000)
 	if err != nil || len(all) < 10 || !slices.IsSortedFunc(all, func(a, b identity.Identity) int { return strings.Compare(identity.Key(a.Name), identity.Key(b.Name)) }) {
 		t.Fatalf("%d users, %v", len(all), err)
@@ -315,8 +319,9 @@ func TestUsers(t *testing.T) {
 	}
 }
 
-func TestChangePassword(t *testing.T) {
-	s := startSlapd(t)
+func TestChangePassword(t *testing.T) { testChangePassword(t, startSlapd(t)) }
+
+func testChangePassword(t *testing.T, s testServer) {
 	if _, _, err := open(t, s.config()).ChangePassword(t.Context(), realm.Root, "scarter", horse, "next password", identity.Guess{}); !errors.Is(err, identity.ErrReadOnly) {
 		t.Fatalf("password not writable: got %v, want ErrReadOnly", err)
 	}
@@ -420,8 +425,9 @@ func TestMisconfigured(t *testing.T) {
 }
 
 // TestConcurrent checks that verdicts are correct when many logins share a few connections.
-func TestConcurrent(t *testing.T) {
-	s := startSlapd(t)
+func TestConcurrent(t *testing.T) { testConcurrent(t, startSlapd(t)) }
+
+func testConcurrent(t *testing.T, s testServer) {
 	c := s.config()
 	c.Connections = 2
 	d := open(t, c)

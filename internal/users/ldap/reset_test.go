@@ -10,8 +10,9 @@ import (
 )
 
 // If passwords are writable, the service account can reset a user's password.
-func TestResetPassword(t *testing.T) {
-	s := startSlapd(t)
+func TestResetPassword(t *testing.T) { testResetPassword(t, startSlapd(t)) }
+
+func testResetPassword(t *testing.T, s testServer) {
 	if _, err := open(t, s.config()).ResetPassword(t.Context(), realm.Root, "scarter", "next password"); !errors.Is(err, identity.ErrReadOnly) {
 		t.Fatalf("password not writable: got %v, want ErrReadOnly", err)
 	}

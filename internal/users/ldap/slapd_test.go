@@ -170,11 +170,15 @@ func (s *slapd) kill() {
 // config returns a configuration for unencrypted connections as the service account.
 func (s *slapd) config() Config {
 	s.write("password", "service secret\n")
+	return serviceConfig(s.plain, s.password("password"))
+}
+
+func serviceConfig(addr string, password func() (string, error)) Config {
 	return Config{
-		Servers:         []string{"ldap://" + s.plain},
+		Servers:         []string{"ldap://" + addr},
 		Plaintext:       true,
 		BindDN:          "cn=service,dc=example,dc=com",
-		BindPassword:    s.password("password"),
+		BindPassword:    password,
 		BaseDN:          "ou=people,dc=example,dc=com",
 		LoginAttributes: []string{"mail"},
 		LockoutDuration: 10 * time.Minute,
