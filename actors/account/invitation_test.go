@@ -5,8 +5,10 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"sojourn/actors/account"
+	"sojourn/internal/realm"
 )
 
 // FuzzParseInvitationToken checks that a token round-trips, and that any text parses without a panic.
@@ -32,5 +34,20 @@ func TestZeroInvitationMatchesNothing(t *testing.T) {
 	var zero account.Invitation
 	if err := json.Unmarshal([]byte(`{}`), &zero); err != nil || zero.Matches("") || zero.Matches(zero.Secret.String()) {
 		t.Errorf("the zero invitation matches: %v", err)
+	}
+}
+
+func TestInvitationExpires(t *testing.T) {
+	w := embeddedWorld()
+	w.who.Hash = "" // an account with a password cannot be invited
+	expires := noon().Add(time.Hour)
+	if err := w.apply(t, account.Edit{Invitation: &account.Invitation{Expires: expires}}, account.Actor{}); err != nil {
+		t.Fatal(err)
+	}
+	settings := realm.DefaultSettings()
+	for offset, want := range map[time.Duration]bool{-time.Nanosecond: true, 0: false, time.Hour: false} {
+		if _, pending := account.PendingInvitation(w.who, &settings, expires.Add(offset)); pending != want {
+			t.Errorf("%s from the expiry: pending is %t, want %t", offset, pending, want)
+		}
 	}
 }
