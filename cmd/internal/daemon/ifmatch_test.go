@@ -39,3 +39,21 @@ func TestIfMatchOnUsers(t *testing.T) {
 		t.Errorf("%d %s", a.status, a.text)
 	}
 }
+
+// The API's own tests use a fake document store, so they do not reach this check in changes.Recorder.
+func TestIfMatchOnDeletingADocument(t *testing.T) {
+	s := newSite(t)
+	path := below + "/realm-config/authentication/authenticationtrees/nodes/MessageNode/" + greeting
+	outdated := s.requireOK(s.do("PUT", path, `{"message":{"en":"One"}}`, s.operator()...)).header.Get("Etag")
+	current := s.requireOK(s.do("PUT", path, `{"message":{"en":"Two"}}`, s.operator()...)).header.Get("Etag")
+
+	if a := s.do("DELETE", path, "", append(s.operator(), "If-Match", outdated)...); a.status != 412 {
+		t.Fatalf("delete with an outdated revision: %d %s, want 412", a.status, a.text)
+	}
+	s.requireOK(s.do("GET", path, "", s.operator()...))
+
+	s.requireOK(s.do("DELETE", path, "", append(s.operator(), "If-Match", current)...))
+	if a := s.do("GET", path, "", s.operator()...); a.status != 404 {
+		t.Errorf("read after the delete: %d %s, want 404", a.status, a.text)
+	}
+}
