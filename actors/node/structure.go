@@ -52,7 +52,7 @@ func describePage() Help {
 	return Help{
 		Category: CategoryFlow,
 		Purpose: "Combines several nodes on one page, such as a username and a password field. " +
-			"A Page Node has the outcomes of the last node on the page. Only the last node on a page may have more than one outcome. " +
+			"The page has the outcomes of its last node. No other node on it may have more than one outcome. " +
 			"A page cannot contain another page, an inner journey or a node that suspends the login.",
 		Attributes: map[string]string{
 			"pageHeader":      "The page's heading, by locale.",

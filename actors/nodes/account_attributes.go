@@ -32,7 +32,7 @@ func describeAttributePresentDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Checks whether the user's stored profile has a value for an attribute. " +
-			"If the user's account is not found, the login stops with an error.",
+			"If the account is not found, the login stops with an error.",
 		Attributes: map[string]string{
 			"presentAttribute":  "The attribute to look for. `password` checks whether the user has a password.",
 			"identityAttribute": identifiedAttributeHelp,
@@ -83,7 +83,7 @@ func describeAttributeValueDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Compares an attribute of the user's stored profile with a fixed value. " +
-			"If the user's account is not found, the login stops with an error.",
+			"If the account is not found, the login stops with an error.",
 		Attributes: map[string]string{
 			"comparisonOperation": "`EQUALS` checks that one of the attribute's values equals `comparisonValue`. " +
 				"`PRESENT` checks that the attribute has any value.",

@@ -61,9 +61,9 @@ func describeAgentDataStoreDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Verifies the collected username and password of an agent, such as a gateway. " +
-			"An agent, such as a gateway, is a user account with the attribute `agentType`. " +
-			"Create an agent with `sojourn users add gateway --attribute agentType=IdentityGatewayAgent --password-stdin`. " +
-			"A logged-in agent, such as a gateway, can look up a user's session by presenting that user's session token.",
+			"An agent is a user account with the attribute `agentType`. " +
+			"Create one with `sojourn users add gateway --attribute agentType=IdentityGatewayAgent --password-stdin`. " +
+			"Once logged in, it can look up a user's session by presenting the session token.",
 	}
 }
 

@@ -58,7 +58,7 @@ func describeEmailSuspend() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Sends an email with a link (a magic link) and suspends the login until the link is opened. " +
-			"Use the Email Suspend Node to verify an email address or to reset a password. " +
+			"Use it to verify an email address or to reset a password. " +
 			"The user sees the same message whether or not the account and its email address exist. " + templateSyntaxHelp,
 		Attributes: map[string]string{
 			"emailTemplateName":   "The name of the email template. In the template, `{{object.resumeURI}}` is the link, and `{{object.expiresIn}}` says how long it is valid.",

@@ -29,7 +29,7 @@ func describeIncrementLoginCount() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Adds one to the user's stored login count, which the Login Count Decision node reads. " +
-			"The login continues even if the user is not found or the new login count cannot be stored.",
+			"The login continues even if the user is not found or the count cannot be stored.",
 		Attributes: map[string]string{
 			"identityAttribute": identifiedAttributeHelp,
 		},

@@ -50,7 +50,7 @@ func describeRetryLimitDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Limits the number of retries, for example after a wrong password or code. " +
-			"Retry Limit Decision counts how many times the login has passed through the node.",
+			"The node counts how many times the login has passed through it.",
 		Attributes: map[string]string{
 			"retryLimit": "The number of retries allowed.",
 			"incrementUserAttributeOnFailure": "Stores the count in the user's profile, so that a new login does not reset it. " +

@@ -29,7 +29,7 @@ func describeAccountActiveDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Checks whether the user's account is active: neither disabled nor locked out. " +
-			"If the user's account is not found, the login stops with an error.",
+			"If the account is not found, the login stops with an error.",
 	}
 }
 
@@ -71,7 +71,7 @@ func accountLockoutType() node.Type {
 func describeAccountLockout() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
-		Purpose:  "Locks or unlocks the user's account by setting its status. If the user's account is not found, the login stops with an error.",
+		Purpose:  "Locks or unlocks the user's account by setting its status. If the account is not found, the login stops with an error.",
 		Attributes: map[string]string{
 			"lockAction": "`LOCK` disables the account until it is unlocked. `UNLOCK` makes the account active again.",
 		},

@@ -65,7 +65,7 @@ func describeDisplayUserName() node.Help {
 	return node.Help{
 		Category: node.CategoryAccounts,
 		Purpose: "Shows the user's username, for example in a forgotten-username journey. " +
-			"If no earlier node has collected a username, Display Username looks up the user's account to find it.",
+			"If no earlier node has collected it, the node looks up the account.",
 		Attributes: map[string]string{
 			"userName":          "The attribute that contains the name to show.",
 			"identityAttribute": "The attribute used to find the user if no username has been collected.",

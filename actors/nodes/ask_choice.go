@@ -40,7 +40,7 @@ func describeChoiceCollector() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
 		Purpose: "Asks the user to choose one of several options. Each option is an outcome. " +
-			"If the user has only one option to choose from, the node selects that option without prompting.",
+			"If there is only one option, the node selects it without prompting.",
 		Attributes: map[string]string{
 			"choices":       "The options to show, which are also the names of the outcomes. Without options, the login ends with an error.",
 			"defaultChoice": "The preselected option. If empty, the first option is preselected.",

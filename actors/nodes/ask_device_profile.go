@@ -39,7 +39,7 @@ func describeDeviceProfileCollector() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Asks the browser or app for a device profile (device fingerprint), and stores it in shared state as `forgeRock.device.profile`. " +
-			"The device profile comes from the browser or app, and Sojourn cannot verify its contents.",
+			"Sojourn cannot verify what the device reports.",
 		Attributes: map[string]string{
 			"maximumSize":    "The maximum size of the profile, in KiB, capped at 64. A larger profile is rejected.",
 			"deviceMetadata": "Requests device metadata, such as the platform and browser.",

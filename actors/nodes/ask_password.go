@@ -68,7 +68,7 @@ func describeCreatePassword() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
 		Purpose: "Prompts for a new password twice, and checks it against the realm's password policy. " +
-			"A later node, such as Create Object or Patch Object, stores the new password.",
+			"A later node, such as Create Object or Patch Object, stores it.",
 		Attributes: map[string]string{
 			"minPasswordLength": "The minimum password length, in characters. The realm setting `passwords.minimumLength` applies if it is higher.",
 		},

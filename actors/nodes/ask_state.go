@@ -35,8 +35,8 @@ func describeStateMetadata() node.Help {
 	return node.Help{
 		Category: node.CategoryInput,
 		Purpose: "Returns values from shared state to the client in a `MetadataCallback`. " +
-			"Place State Metadata inside a Page Node, before the page's last node. " +
-			"Outside a Page Node, the login never gets past State Metadata.",
+			"Place it inside a Page Node, before the page's last node. " +
+			"Outside a page, the login never gets past it.",
 		Attributes: map[string]string{
 			"attributes": "The shared state keys to return.",
 		},
@@ -79,8 +79,8 @@ func describeDebug() node.Help {
 	return node.Help{
 		Category: node.CategoryFlow,
 		Purpose: "Shows the login's state in a browser popup, to help you debug a journey. " +
-			"The debug popup hides secret values in the login's state, such as passwords. " +
-			"Every user who reaches a Debug Node sees the login's shared state, so remove the node before production use.",
+			"Secret values, such as passwords, are hidden. " +
+			"Every user who reaches the node sees the shared state, so remove it before production use.",
 		Attributes: map[string]string{
 			"popupEnabled": "Opens the popup. If false, the node continues without showing the state.",
 		},

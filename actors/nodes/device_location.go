@@ -63,7 +63,7 @@ func describeGeofence() node.Help {
 		Category: node.CategoryDevices,
 		Purpose: "Checks whether the device is near a trusted location. " +
 			"The journey must first run a Device Profile Collector node with `deviceLocation` enabled. " +
-			"The device reports its own location, so an attacker can fake the location. " +
+			"The device reports its own location, so an attacker can fake it. " +
 			"A device that reports no location gives the outcome `false`.",
 		Attributes: map[string]string{
 			"locations": "The trusted locations, each as `latitude,longitude`.",
@@ -105,7 +105,7 @@ func describeLocationMatch() node.Help {
 		Category: node.CategoryDevices,
 		Purpose: "Checks whether the device is near the location in its saved profile. " +
 			"The journey must first run a Device Profile Collector node with `deviceLocation` enabled. " +
-			"The device reports its own location, so an attacker can fake the location.",
+			"The device reports its own location, so an attacker can fake it.",
 		Attributes: map[string]string{
 			"distance": "The maximum distance from the saved location, in kilometers. Decimals are allowed.",
 		},
@@ -161,7 +161,7 @@ func describeTamperingCheck() node.Help {
 	return node.Help{
 		Category: node.CategoryDevices,
 		Purpose: "Checks the device's jailbreak or root detection score. Requires an earlier Device Profile Collector. " +
-			"The app reports its own jailbreak score, so an attacker can fake the score.",
+			"The app reports its own score, so an attacker can fake it.",
 		Attributes: map[string]string{
 			"score": "The highest accepted score, from 0 (no sign of tampering) to 1.",
 		},

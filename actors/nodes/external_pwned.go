@@ -51,7 +51,7 @@ func describePwnedPassword() node.Help {
 	return node.Help{
 		Category: node.CategoryExternal,
 		Purpose: "Checks whether the collected password appears in known data breaches, using the Have I Been Pwned range API. " +
-			"Only the first five hexadecimal digits of the password's SHA-1 hash are sent to Have I Been Pwned.",
+			"Only the first five hexadecimal digits of the password's SHA-1 hash are sent.",
 		Attributes: map[string]string{
 			"url":       "The URL of the range API: the public service or your mirror. The server setting `scripts.hosts` must list its host.",
 			"userAgent": "The `User-Agent` header of the request.",

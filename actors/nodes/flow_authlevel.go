@@ -26,7 +26,7 @@ func describeAuthLevelDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryFlow,
 		Purpose: "Checks whether the login's authentication level is at least a given value. " +
-			"The outcome is `false` if no authentication level has been set for the login.",
+			"The outcome is `false` if no level has been set.",
 		Attributes: map[string]string{
 			"authLevelRequirement": "The minimum authentication level.",
 		},

@@ -28,7 +28,7 @@ func describeMeter() node.Help {
 	return node.Help{
 		Category: node.CategoryFlow,
 		Purpose: "Increments a counter in the member's metrics each time a login reaches the node. " +
-			"The Meter node's counter is approximate: a retried login step is counted again, and a server restart resets the counter.",
+			"The count is approximate: a retried login step is counted again, and a server restart resets it.",
 		Attributes: map[string]string{
 			"metricKey": "The value of the label `metric` in the Prometheus counter `sojourn_node_events_total`.",
 		},
@@ -94,7 +94,7 @@ func describeTimerStop() node.Help {
 	return node.Help{
 		Category: node.CategoryFlow,
 		Purpose: "Measures the time since the Timer Start node ran, and records it in the server's metrics. " +
-			"If no Timer Start node has run, Timer Stop records nothing.",
+			"If none has run, nothing is recorded.",
 		Attributes: map[string]string{
 			"startTimeProperty": "The shared state key that Timer Start has used.",
 			"metricKey":         "The value of the label `metric` in the Prometheus counters `sojourn_node_seconds_total` and `sojourn_node_events_total`.",

@@ -58,7 +58,7 @@ func describeSessionData() node.Help {
 	return node.Help{
 		Category: node.CategoryFlow,
 		Purpose: "Copies a property of the request's existing session into shared state. " +
-			"If the request has no session, or the session lacks the property, Get Session Data copies nothing. " +
+			"If the request has no session, or the session lacks the property, nothing is copied. " +
 			"If no username has been collected, later nodes use the user of the existing session.",
 		Attributes: map[string]string{
 			"sessionDataKey": "The session property to read. " +

@@ -24,7 +24,7 @@ const (
 // Sentences that are appended to the help text of several node types.
 const (
 	templateSyntaxHelp = "In an email template, `{{object.mail}}` inserts the user's `mail` attribute and `{{object.site}}` inserts the server's name. " +
-		"For conditional text in an email template, write `{{#if object.mail}}...{{else}}...{{/if}}`."
+		"For conditional text, write `{{#if object.mail}}...{{else}}...{{/if}}`."
 	scriptReferenceHelp = "The value is a script ID. In YAML, it can also be the source code, or a file such as `file://check.js`."
 )
 

@@ -135,7 +135,7 @@ func describeOATHRegistration() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Enrolls an authenticator app (TOTP or HOTP) by showing a QR code. " +
-			"OATH Registration does not check that the user has scanned the QR code. " +
+			"The node does not check that the user has scanned it. " +
 			"To save the app only after a valid code, set `postponeDeviceProfileStorage` and add two nodes: OATH Token Verifier, then OATH Device Storage Node.",
 		Attributes: node.MergeMaps(describeAppRegistrationAttributes(), map[string]string{
 			"minSharedSecretLength":        "The length of the shared secret, in hexadecimal digits. Values outside 32 to 256 are adjusted to that range.",

@@ -72,9 +72,9 @@ func describeRegistrationOptions() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Asks a user without a second factor whether to register a device, get the app, skip or opt out. " +
-			"Place MFA Registration Options after the \"not registered\" outcome of OATH Token Verifier or Push Sender. " +
+			"Place it after the \"not registered\" outcome of OATH Token Verifier or Push Sender. " +
 			"As in PingAM, users who have opted out of MFA are asked to register again at their next login. " +
-			"To skip users who have opted out, first check with an Attribute Value Decision node whether `oath2faEnabled` is `1`.",
+			"To skip them, first check with an Attribute Value Decision node whether `oath2faEnabled` is `1`.",
 		Attributes: map[string]string{
 			"mandatory":           "Removes the options to skip and to opt out.",
 			"getApp":              "Offers the option to get an authenticator app.",

@@ -49,7 +49,7 @@ func describeOneTimePasswordGenerator() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Generates a random numeric one-time password (OTP) and stores it in transient state as `oneTimePassword`. " +
-			"Send the one-time password with an OTP Email Sender or OTP SMS Sender node, and verify it with an OTP Collector Decision node.",
+			"Send it with an OTP Email Sender or OTP SMS Sender node, and verify it with an OTP Collector Decision node.",
 		Attributes: map[string]string{
 			"length": "The number of digits, at most 64.",
 		},

@@ -60,8 +60,8 @@ func describeOTPEmailSender() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Sends the one-time password from the HOTP Generator node by email. " +
-			"The node uses the email address that the journey has collected, or else the address in the user's profile. " +
-			"If the user has no email address, the login continues as if the code had been sent.",
+			"The node uses the email address that the journey has collected, or else the one in the user's profile. " +
+			"If there is none, the login continues as if the code had been sent.",
 		Attributes: node.MergeMaps(describeOTPSenderAttributes(), map[string]string{
 			"passwordPurpose": "A label for reading the SMTP password from `scripts.values`. " +
 				"With the label `LABEL`, the value is named `am.authentication.nodes.otp.mail.LABEL.password`.",

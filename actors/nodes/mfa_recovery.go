@@ -37,8 +37,8 @@ func describeRecoveryDisplay() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Shows the recovery codes that an earlier registration node has generated. " +
-			"Recovery codes have 16 characters and are stored as hashes, so they can be shown only once. " +
-			"If this login has generated no recovery codes, the node shows nothing.",
+			"They have 16 characters and are stored as hashes, so they can be shown only once. " +
+			"If this login has generated none, the node shows nothing.",
 	}
 }
 

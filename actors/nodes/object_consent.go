@@ -35,7 +35,7 @@ func describeConsentCollector() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Asks the user for consent to share data with each party in the realm setting `consents.texts`. " +
-			"If `consents.texts` is empty, the user is not asked for consent. " +
+			"If that is empty, the user is not asked. " +
 			"A later Create Object or Patch Object node stores the user's consents in the attribute `consentedMappings`.",
 		Attributes: map[string]string{
 			"allRequired": "Prompts again until the user consents to all parties.",

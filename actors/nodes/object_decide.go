@@ -38,7 +38,7 @@ func describeQueryFilterDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Checks whether the user's stored profile matches a query filter. " +
-			"If the user's account is not found, the login stops with an error.",
+			"If the account is not found, the login stops with an error.",
 		Attributes: map[string]string{
 			"queryFilter":       "A filter in the syntax of the REST API's `_queryFilter`, such as `/country eq \"DE\" and /mail pr`.",
 			"identityAttribute": identifiedAttributeHelp,

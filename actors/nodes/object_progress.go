@@ -25,7 +25,7 @@ func profileCompletenessDecisionType() node.Type {
 			Category: node.CategoryProfile,
 			Purpose: "Checks how much of the user's stored profile is filled in, for progressive profiling. " +
 				"These attributes count: `" + strings.Join(completenessAttributes(), "`, `") + "`. " +
-				"If the user's account is not found, the login stops with an error.",
+				"If the account is not found, the login stops with an error.",
 			Attributes: map[string]string{
 				"threshold":         "A percentage from 0 to 100. The outcome is `true` if a higher percentage of the attributes have a value, or all of them.",
 				"identityAttribute": identifiedAttributeHelp,
@@ -82,7 +82,7 @@ func timeSinceDecisionType() node.Type {
 		Help: node.Help{
 			Category: node.CategoryProfile,
 			Purpose: "Checks whether the user's account was created at least a given time ago. " +
-				"The outcome is `false` if the creation time is not recorded. If the user's account is not found, the login stops with an error.",
+				"The outcome is `false` if the creation time is not recorded. If the account is not found, the login stops with an error.",
 			Attributes: map[string]string{
 				"elapsedTime":       "The minimum age of the account, such as `1 week` or `2 days and 12 hours`. A number without a unit means minutes.",
 				"identityAttribute": identifiedAttributeHelp,

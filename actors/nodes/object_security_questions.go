@@ -45,8 +45,8 @@ func describeDefineQuestions() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Asks the user to choose and answer security questions (knowledge-based authentication, KBA). " +
-			"The realm settings `questions.texts` and `questions.minimum` define the security questions and how many each user must answer. " +
-			"A later Create Object or Patch Object node stores hashes of the answers to the security questions.",
+			"The realm settings `questions.texts` and `questions.minimum` define the questions and how many each user must answer. " +
+			"A later Create Object or Patch Object node stores hashes of the answers.",
 		Attributes: map[string]string{
 			"message":                   "The message shown with each question, by locale.",
 			"allowUserDefinedQuestions": "Lets users write their own questions.",
@@ -219,9 +219,9 @@ func describeVerifyQuestions() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Asks the user's security questions and verifies the answers, ignoring case and spaces. " +
-			"The realm setting `questions.asked` sets how many security questions the user is asked. " +
-			"The outcome is `false` if an answer is wrong, or if the user has stored fewer security answers than required. " +
-			"To limit guessing of answers, connect the `false` outcome to a Retry Limit Decision node.",
+			"The realm setting `questions.asked` sets how many are asked. " +
+			"The outcome is `false` if an answer is wrong, or if the user has stored fewer answers than required. " +
+			"To limit guessing, connect that outcome to a Retry Limit Decision node.",
 		Attributes: map[string]string{
 			"kbaInfoAttribute":  "The profile attribute that contains the stored answers.",
 			"identityAttribute": identifiedAttributeHelp,

@@ -34,8 +34,8 @@ func describeAcceptTerms() node.Help {
 	return node.Help{
 		Category: node.CategoryProfile,
 		Purpose: "Shows the terms and conditions from the realm settings `terms.version` and `terms.texts`, and continues when the user accepts them. " +
-			"A later Create Object or Patch Object node records that the user accepted the terms. " +
-			"If the realm has no terms and conditions configured, the login stops with an error.",
+			"A later Create Object or Patch Object node records the acceptance. " +
+			"If the realm has no terms, the login stops with an error.",
 	}
 }
 

@@ -122,7 +122,7 @@ func describePushWait() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Makes the client wait for the response to a push notification. " +
-			"If the push notification uses number matching, the login page shows the number that the user must select in the app.",
+			"With number matching, the login page shows the number that the user must select in the app.",
 		Attributes: map[string]string{
 			"secondsToWait":    "How long to wait before the next check, in seconds.",
 			"waitingMessage":   "The message shown while waiting, by locale. `{{time}}` is replaced with `secondsToWait`.",

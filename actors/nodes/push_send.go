@@ -78,8 +78,8 @@ func describePushSender() node.Help {
 	return node.Help{
 		Category: node.CategoryMFA,
 		Purpose: "Sends a push notification that asks the user to approve the login. " +
-			"The push notification is delivered through the realm's webhook named `push`. " +
-			"After Push Sender, add a Push Wait Node and a Push Result Verifier Node.",
+			"It is delivered through the realm's webhook named `push`. " +
+			"Follow this node with a Push Wait Node and a Push Result Verifier Node.",
 		Attributes: map[string]string{
 			"messageTimeout": "How long the user has to respond, in milliseconds, capped at one hour.",
 			"userMessage":    "The notification's message, by locale. `{{user}}` and `{{issuer}}` are replaced with the username and the issuer.",

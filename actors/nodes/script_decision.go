@@ -53,7 +53,7 @@ func describeScriptedDecision() node.Help {
 	return node.Help{
 		Category: node.CategoryScripts,
 		Purpose: "Runs a JavaScript script that chooses an outcome. The script can also prompt the user for input (with callbacks) or suspend the login. " +
-			"When the user responds to a script's prompt, the script runs again from the beginning.",
+			"When the user responds, the script runs again from the beginning.",
 		Attributes: map[string]string{
 			"script":   "The script to run. " + scriptReferenceHelp,
 			"outcomes": "The outcomes that the script can choose. Any other outcome ends the login with an error.",

@@ -95,9 +95,9 @@ func describeDesignerNode() node.Help {
 	return node.Help{
 		Category: node.CategoryScripts,
 		Purpose: "Runs a custom node type that was created with PingAM's Node Designer. The type's name starts with `designer-`. " +
-			"A custom node type's definition contains its script, attributes and outcomes. " +
+			"Its definition contains the script, attributes and outcomes. " +
 			"Import the definition together with the journey, under `nodeTypes` in the same file. " +
-			"If a custom node type enables `errorOutcome`, a failing script gives the outcome `Script Error`.",
+			"If it enables `errorOutcome`, a failing script gives the outcome `Script Error`.",
 	}
 }
 

@@ -59,7 +59,7 @@ func describeConfigProvider() node.Help {
 	return node.Help{
 		Category: node.CategoryScripts,
 		Purpose: "Runs a node of another type, with attributes that a script computes each time a login reaches the node. " +
-			"Configuration Provider has the outcomes of the node type that it runs, plus `CONFIGURATION_FAILED`.",
+			"It has the outcomes of that type, plus `CONFIGURATION_FAILED`.",
 		Attributes: map[string]string{
 			"script": "The script, which must set the variable `config` to an object with the attributes. " + scriptReferenceHelp,
 			"nodeType": "The type name of the node to run. " +

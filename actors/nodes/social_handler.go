@@ -83,8 +83,8 @@ func describeLegacyProviderHandler() node.Help {
 	return node.Help{
 		Category: node.CategoryProviders,
 		Purpose: "Logs the user in at the identity provider chosen in a Select Identity Provider node (social login), and finds the linked Sojourn account. " +
-			"If authentication at the identity provider fails or is cancelled, the journey stops. " +
-			"To handle a failure at the identity provider within the journey, use Social Provider Handler Node.",
+			"If authentication there fails or is cancelled, the journey stops. " +
+			"To handle such a failure within the journey, use Social Provider Handler Node.",
 		Attributes: map[string]string{
 			"script": "The script that maps the identity provider's normalized profile to user attributes. " +
 				"If empty, a built-in mapping is used. " + scriptReferenceHelp,

@@ -95,7 +95,7 @@ func describeLegacySocial(providerType string) node.Help {
 			"userInfoEndpoint":  "The URL that returns the user's profile.",
 			"scopeString":       "The `scope` parameter, sent exactly as written.",
 			"redirectURI": "The redirect URI that is registered at the identity provider. " +
-				"If empty, the server's default redirect URI for identity providers is used.",
+				"If empty, the server's default is used.",
 			"provider":                "The identity provider's name. Account links start with this name, so do not reuse it for another identity provider.",
 			"authenticationIdKey":     "The claim that contains the user's unique ID at the identity provider.",
 			"basicAuth":               "Sends the client credentials with HTTP Basic authentication. If false, they are sent in the request body.",
@@ -270,9 +270,9 @@ func describeProvisionAccount() node.Help {
 		Category: node.CategoryProviders,
 		Purpose: "Creates an account from the profile that an identity provider has returned, and links it to that identity provider. " +
 			"Place the node after the outcome `NO_ACCOUNT`. " +
-			"If the identity provider returns no username, the new account is named after the email address. " +
-			"Without an email address either, the account is named after the identifier that links it to the identity provider. " +
-			"The login fails if another account already has the new account's username.",
+			"If the profile has no username, the account is named after the email address. " +
+			"Without that either, it is named after the identifier that links it to the identity provider. " +
+			"The login fails if another account already has that name.",
 		Attributes: map[string]string{
 			"accountProviderClass": accountProviderHelp,
 		},

@@ -61,14 +61,14 @@ func describeProviderChoice() node.Help {
 	return node.Help{
 		Category: node.CategoryProviders,
 		Purpose: "Lets the user choose one of the realm's identity providers, or a local login. " +
-			"If the user has only one option to choose from, the node selects that option without prompting. " +
-			"If Select Identity Provider is the last node of a page, users can choose an identity provider without filling in the page's other fields.",
+			"If there is only one option, the node selects it without prompting. " +
+			"If it is the last node of a page, users can choose an identity provider without filling in the page's other fields.",
 		Attributes: map[string]string{
 			"includeLocalAuthentication": "Offers a local login as well, and adds the outcome `localAuthentication`.",
 			"offerOnlyExisting":          "Offers only the identity providers that the user's account is linked to.",
 			"passwordAttribute":          node.NoEffect,
 			"identityAttribute":          "The attribute used to find the user if `offerOnlyExisting` is true.",
-			"filteredProviders":          "The names of the identity providers to offer. If empty, all enabled identity providers are offered.",
+			"filteredProviders":          "The names of the identity providers to offer. If empty, all enabled ones are offered.",
 		},
 		Outcomes: map[string]string{
 			"socialAuthentication": "The user chose an identity provider. Connect this outcome to a Social Provider Handler Node.",

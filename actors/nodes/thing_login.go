@@ -67,8 +67,8 @@ func describeThingLogin() node.Help {
 	return node.Help{
 		Category: node.CategoryThings,
 		Purpose: "Authenticates an IoT device (a thing) with a JWT that it has signed. " +
-			"An IoT device is stored as a user with the attributes `thingType` and `thingKeys`. " +
-			"The attribute `thingKeys` holds the device's JSON Web Key Set. " +
+			"The device is stored as a user with the attributes `thingType` and `thingKeys`. " +
+			"The latter holds its JSON Web Key Set. " +
 			"To block a thing, disable its account. PingAM's `/json/things` endpoint is not implemented.",
 		Attributes: map[string]string{
 			"jwtAuthenticationMethod": "With `PROOF_OF_POSSESSION`, the thing signs a challenge. " +

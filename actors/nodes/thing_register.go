@@ -64,7 +64,7 @@ func describeThingRegistration() node.Help {
 		Category: node.CategoryThings,
 		Purpose: "Registers the public key of an IoT device (a thing). " +
 			"To trust a CA for IoT devices in all realms, set `am.services.iot.cert.verification` under `scripts.values` to its PEM certificate. " +
-			"An IoT device's certificate is verified only at registration, and revocation lists are not checked.",
+			"A device's certificate is verified only at registration, and revocation lists are not checked.",
 		Attributes: map[string]string{
 			"jwtRegistrationMethod": "With `POP_WITH_CERTIFICATE`, the thing's key must have a trusted certificate in `x5c`. " +
 				"With `POP_WITHOUT_TRUST`, any client can register. Software statements are not supported.",

@@ -35,13 +35,13 @@ func Command(env command.Env) *cobra.Command {
 		Long: `Benchmark a Sojourn server on this machine, and verify every response. Each worker waits for
 a response before it sends its next request.
 
-Without --server, "sojourn bench" starts a Sojourn server and a minimal echo server as a
-baseline. Both servers listen on loopback and use a temporary directory under TMPDIR. The
-benchmark reports Sojourn's CPU time per 1000 operations, also as a multiple of the echo
-server's CPU time. The baseline echo server uses Go's net/http, and only decodes and encodes
-a JSON body of the same size as Sojourn's. The benchmark's workloads, called subjects, take
-turns in each round. A wrong response counts as an error, and any error sets the exit code
-to 1.
+Without --server, the command starts Sojourn and a baseline: a minimal net/http echo server
+that only decodes and encodes a JSON body of the same size. Both listen on loopback and use
+a temporary directory under TMPDIR. The report gives Sojourn's CPU time per 1000 operations,
+also as a multiple of the baseline's.
+
+The workloads, called subjects, take turns in each round. A wrong response counts as an
+error, and any error sets the exit code to 1.
 
 Subjects:
 ` + formatSubjectHelp(14, func(spec subjectSpec) bool {
@@ -49,11 +49,10 @@ Subjects:
 		}) + `
 
 With --members 3, the benchmark also measures a three-member cluster, in the same rounds and
-on the same disk as the single server. Measuring starts when all three members are raft
-voters. The CPU time reported for a cluster is the sum over all members, including their
-background work. Background work affects the benchmark's result at low request rates, but is
-negligible with 16 concurrent workers. Each benchmark worker sends its requests to the
-cluster's members in round-robin order.
+on the same disk as the single server. It starts when all three are raft voters, and each
+worker sends its requests to them in turn. The cluster's CPU time is the sum over all
+members, including background work, which matters at low request rates but is negligible
+with 16 concurrent workers.
 ` + formatSubjectHelp(18, func(spec subjectSpec) bool { return strings.HasPrefix(spec.name, clusterPrefix) }) + `
 
 Before the load starts, the benchmark measures the idle CPU usage of the single server and

@@ -105,17 +105,16 @@ func chaosHelp() string {
 	b.WriteString(`Test fault tolerance: inject faults into a cluster under load, and verify the responses that
 clients received.
 
-The chaos test starts a cluster of local processes in a temporary directory. The test runs
-logins and multi-step journeys, and sends each request to a different member. The simulated
-users submit some login steps twice with different answers, and leave some logins idle.
-Failed requests are retried on another member. Half of the simulated users also log in to an
-OpenID Connect application. The test verifies that the application's tokens are revoked when
-the user's session ends.
+The test starts a cluster of local processes in a temporary directory, and runs logins and
+multi-step journeys against it. Each request goes to a different member, and is retried on
+another if it fails. The simulated users submit some steps twice with different answers, and
+leave some logins idle. Half of them also log in to an OpenID Connect application, whose
+tokens must be revoked when the session ends.
 
-After the last fault is repaired, the chaos test completes every login in progress and reads
-every session on every member. For each kind of fault, the test report shows how many logins
-were in progress, lost and duplicated. The report also shows how long clients waited for a
-login step (maximum and 99th percentile). The test checks six guarantees, P1 to P6:
+After repairing the last fault, the test completes every login in progress and reads every
+session on every member. For each kind of fault, it reports how many logins were in
+progress, lost and duplicated, and how long clients waited for a step (maximum and 99th
+percentile). It checks six guarantees:
 
   P1  any member: every member accepts a step that another member acknowledged
   P2  logins survive failures: no journey is lost, rolled back or left stuck
@@ -144,22 +143,20 @@ memory, or in a temporary copy of the binary. With --previous, it shifts only th
 members that run this release.
 
 With --previous, every second member runs the binary of another release, as in a
-half-finished rolling upgrade. A cluster with mixed releases must pass the same checks as
-any other cluster.
+half-finished rolling upgrade. The cluster must still pass the same checks.
 
-With --against, each test run is repeated with the binary of another release, so that you
-can compare the two releases. With --scenario leader, a table shows how long the service was
-unavailable after the leader was killed. Results of the release given with --against do not
-affect the exit code.
+With --against, each run is repeated with the binary of another release for comparison,
+whose results do not affect the exit code. With --scenario leader, a table shows how long
+the service was unavailable after the leader was killed.
 
-With --attach, "sojourn chaos" sends load to a running cluster and injects no faults. You
-inject the faults yourself, and must repair them within the test duration that --for sets.
-The test creates a temporary realm in your cluster and deletes the realm afterward.
+With --attach, the test sends load to a running cluster, in a temporary realm that it
+deletes afterward. You inject the faults yourself, and must repair them within the duration
+that --for sets.
 
 The exit code is 0 if the cluster passed all checks. Exit codes 11 to 16 identify the first
-guarantee that was violated, from P1 (11) to P6 (16). Exit code 3 means that the cluster
-behaved correctly, but clients waited longer than the test scenario allows. Exit code 1
-means that the test could not be completed, and 2 means a usage error.`)
+guarantee that was violated, from P1 (11) to P6 (16). Code 3 means that the cluster behaved
+correctly but clients waited longer than the scenario allows, 1 that the test could not be
+completed, and 2 a usage error.`)
 	return b.String()
 }
 

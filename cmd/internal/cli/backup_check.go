@@ -18,10 +18,10 @@ import (
 func newBackupCheckCommand(env Env, member *command.Member, runBackup func(*cobra.Command, []string) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check FILE", Short: "Verify a backup and summarize its contents",
-		Long: `Verify that the backup in FILE ("-" for standard input) can be restored. A valid backup is
-complete, can be decrypted with the cluster secret, and comes from a compatible release. No
-server is contacted. The exit code is 0 for a valid backup. For an invalid backup, the exit
-code is 1 and the reason is printed on standard error.
+		Long: `Verify, without contacting a server, that the backup in FILE ("-" for standard input) can be
+restored. It must be complete, decrypt with the cluster secret, and come from a compatible
+release. If so, the exit code is 0. Otherwise it is 1, and the reason is printed on standard
+error.
 
 In the summary of the backup's contents, the column OTHERS counts journey nodes, scripts,
 settings, email templates, webhooks and identity providers.

@@ -219,10 +219,10 @@ func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 func newClientsRotateSecretCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate-secret ID", Short: "Create a new client secret and print it", Args: command.RequireArgs("ID"),
-		Long: `Create a new client secret and print it. The secret cannot be shown again.
+		Long: `Create a new client secret and print it. It cannot be shown again.
 
-The old client secret stays valid for one day, which gives you time to update the
-application. To revoke the old client secret immediately, pass --keep-old 0.`,
+The old secret stays valid for one day, which gives you time to update the application. To
+revoke it immediately, pass --keep-old 0.`,
 	}
 	keepOld := cmd.Flags().Duration("keep-old", clients.DefaultSecretGrace, "`duration` for which the old secret stays valid, such as 1h or 7d")
 	asJSON := command.JSONFlag(cmd)

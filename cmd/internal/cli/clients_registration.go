@@ -113,8 +113,8 @@ have already registered continue to work, unless you pass --remove-clients.`,
 func newRegistrationListCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "List the clients that registered themselves", Args: command.RequireArgs(),
-		Long: `List the OAuth clients that registered themselves. The clients chose their own names.
-To remove a client, run "sojourn clients remove ID".`,
+		Long: `List the OAuth clients that registered themselves, under the names that they chose. To
+remove one, run "sojourn clients remove ID".`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -36,8 +36,8 @@ directory:
   sojourn completion zsh > "${fpath[1]}/_sojourn"
   sojourn completion fish > ~/.config/fish/completions/sojourn.fish
 
-Bash requires the bash-completion package. For completion, Zsh requires the line "autoload
--U compinit; compinit" in ~/.zshrc.`,
+Bash requires the bash-completion package, and Zsh requires the line
+"autoload -U compinit; compinit" in ~/.zshrc.`,
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
 		Args:      command.RequireArgs("SHELL"),
 		RunE: func(cmd *cobra.Command, args []string) error {

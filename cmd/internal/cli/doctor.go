@@ -35,14 +35,14 @@ const doctorCheckTimeout = 5 * time.Second
 func newDoctorCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Diagnose problems with a server's setup",
-		Long: `Diagnose current and upcoming problems with a server's setup. The doctor command reads the
-same flags, environment variables and configuration file as "sojourn serve". The command
-checks the cluster secret, disk, memory, ports and certificates. The command also tests the
-connections to the other members, the SMTP server and the LDAP servers.
+		Long: `Diagnose current and upcoming problems with a server's setup, using the same flags,
+environment variables and configuration file as "sojourn serve". The command checks the
+cluster secret, disk, memory, ports and certificates, and tests the connections to the other
+members, the SMTP server and the LDAP servers.
 
-If the server is running, pass its URL with --server. With --server, the doctor command also
-compares the clocks and releases of all members, and reports outdated built-in journeys and
-duplicate email addresses.
+If the server is running, pass its URL with --server. The command then also compares the
+clocks and releases of all members, and reports outdated built-in journeys and duplicate
+email addresses.
 
 The command changes nothing, sends no email and logs no user in. Each line of the report
 starts with "ok", "warning" or "fault", and each problem comes with a suggested fix. The

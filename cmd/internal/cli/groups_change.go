@@ -66,8 +66,8 @@ func newGroupsSetCommand(env Env, member *command.Member) *cobra.Command {
 func newGroupsRenameCommand(env Env, member *command.Member) *cobra.Command {
 	return member.AddRetryFlag(&cobra.Command{
 		Use: "rename NAME NEW-NAME", Short: "Rename a group, which keeps its ID and members", Args: command.RequireArgs("NAME", "NEW-NAME"),
-		Long: `Rename a group. The group keeps its ID, description and members. Applications receive the
-new name. Update their rules for the old name, and any group mappings of identity providers.
+		Long: `Rename a group, keeping its ID, description and members. Applications receive the new name,
+so update their rules for the old one, and any group mappings of identity providers.
 
 If the group has a role or must use MFA, first add the new name to those realm settings.
 If the command is interrupted, the server finishes the rename.`,

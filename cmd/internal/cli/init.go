@@ -85,9 +85,9 @@ func newInitCommand(env command.Env) *cobra.Command {
 that starts it. The command prompts for each value that you do not pass as a flag. With
 --yes, it uses the defaults instead.
 
-Existing files are never changed. If the configuration file already exists, "sojourn init"
-fails. If the cluster secret file already exists, "sojourn init" reuses it. To add a member
-to a cluster, copy the cluster secret to the new machine first.
+Existing files are never changed: the command fails if the configuration file exists, and
+reuses an existing cluster secret. To add a member to a cluster, copy the secret to the new
+machine first.
 
 The generated configuration enables encryption at rest, unless the data directory already
 exists and is unencrypted.`,

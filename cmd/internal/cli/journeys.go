@@ -31,19 +31,18 @@ func newJourneysCheckCommand(env command.Env, member *command.Member) *cobra.Com
 names, only those journeys are checked.
 
 The command finds unknown node types, dangling connections, unreachable nodes, missing inner
-journeys, invalid attributes and scripts that cannot run. The output ends with one line per
-journey that says whether Sojourn can run that journey. Errors make the exit code 1;
-warnings do not.
+journeys, invalid attributes and scripts that cannot run, and ends with one line per journey
+that says whether Sojourn can run it. Errors make the exit code 1; warnings do not.
 
 The command also reports paths to success that verify no credential, each with an example,
 on standard error. With --compare or --compare-server, it reports paths that verify fewer
 credentials than before. Where a script decides, the result is "unknown". These findings
 change the exit code only with --fail-on.
 
-FILE is a journey file in YAML, or an export from frodo, a command-line tool for PingAM.
-FILE can also be a directory exported by one of the PingAM tools frodo, fr-config-manager
-and Amster. A directory with PingAM's file-based configuration works too. If an exported
-directory contains several realms, select one with --realm.`,
+FILE is a journey file in YAML, or an export from frodo, a command-line tool for PingAM. It
+can also be a directory that holds PingAM's file-based configuration, or an export from
+frodo, fr-config-manager or Amster. If the directory has several realms, select one with
+--realm.`,
 		Args: command.RequireArgs("FILE", "NAME..."),
 	}
 	asJSON, flags := command.JSONFlag(cmd), addCredentialFlags(cmd)

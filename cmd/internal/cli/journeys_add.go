@@ -23,9 +23,8 @@ they need. Existing journeys and templates are not changed. Without NAME, the co
 the built-in journeys:
 
 ` + formatBuiltInJourneyTable() + `
-To customize a journey, print its YAML file with --show and edit the file. Then load the
-file with "sojourn journeys import", or put the file in the directory of "sojourn serve
---realms".`,
+To customize a journey, print its YAML file with --show and edit it. Then load it with
+"sojourn journeys import", or put it in the directory of "sojourn serve --realms".`,
 		Args: command.RequireArgs("NAME..."),
 	}
 	show := cmd.Flags().Bool("show", false, "print the journey's YAML file instead of adding it")

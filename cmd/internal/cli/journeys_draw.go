@@ -23,9 +23,9 @@ import (
 func newJourneysDrawCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "draw NAME", Short: "Draw a journey as an SVG diagram",
-		Long: `Draw the journey NAME as a diagram in SVG format. By default, the journey is read from the
-server. --from and --built-in need no server. --from accepts the same files and directories
-as "sojourn journeys check".
+		Long: `Draw the journey NAME as a diagram in SVG format. The journey is read from the server unless
+you pass --built-in, or --from with any file or directory that "sojourn journeys check"
+accepts.
 
 The diagram shows the names, types and outcomes of the nodes, but not their attributes. The
 SVG file follows the viewer's light or dark mode, and contains no script.`,

@@ -21,22 +21,21 @@ func newJourneysImportCommand(env command.Env, member *command.Member) *cobra.Co
 	cmd := &cobra.Command{
 		Use: "import FILE [NAME...]", Short: "Import journeys with their nodes, scripts and email templates",
 		Long: `Import the journeys in FILE ("-" for standard input) with their nodes, scripts and email
-templates. The import replaces stored journeys, nodes, scripts and templates that have the
-same name or ID. If you pass journey names, only those journeys are imported. Identity
-providers in FILE are added if the realm lacks them.
+templates, replacing stored ones of the same name or ID. If you pass journey names, only
+those journeys are imported. Identity providers in FILE are added if the realm lacks them.
+Logins in progress finish on the version that they started with.
 
-The import first runs the same validation as "sojourn journeys check". An imported journey
-may call other journeys that are already in the realm. Each journey is imported completely
-or not at all. A journey with errors is skipped and makes the exit code 1. With --force, a
-journey with errors is imported anyway, unless it cannot be parsed. Logins in progress
-continue with the version of the journey that they started with.
+Each journey is first validated as by "sojourn journeys check", and may call journeys that
+are already in the realm. It is then imported completely or not at all. A journey with
+errors is skipped and makes the exit code 1, but --force imports it anyway if it can be
+parsed.
 
 The import warns about paths to success that verify no credential, or fewer credentials than
 the stored journey. It also warns about a change that locks administrators out. These
 warnings do not stop the import, but --keep-access refuses such a lockout.
 
-If FILE omits a node's secret, such as an LDAP bind password, the import keeps the stored
-secret. The stored secret is dropped if the imported node connects to a different server.
+If FILE omits a node's secret, such as an LDAP bind password, the stored secret is kept,
+unless the node now connects to a different server.
 
 FILE can also be an exported directory, in any format that "sojourn journeys check" accepts.
 If the directory contains several realms, only the journeys of the realm given with --realm

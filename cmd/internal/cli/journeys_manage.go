@@ -61,13 +61,13 @@ func formatYesNo(b bool) string {
 func newJourneysExportCommand(env command.Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export [NAME...]", Short: "Export journeys as JSON (frodo's format) or YAML",
-		Long: `Export the named journeys, or all journeys, with the inner journeys that they call. Journeys
-are exported in the JSON format of frodo, a command-line tool for PingAM. The same journeys
-always produce the same output, and --indent makes the output easy to compare in git. To
-export each journey to a separate file, use "sojourn realms export --to".
+		Long: `Export the named journeys, or all journeys, with the inner journeys that they call. The
+output is in the JSON format of frodo, a command-line tool for PingAM. It is deterministic,
+and --indent makes it easy to compare in git. For one file per journey, use
+"sojourn realms export --to".
 
-With --format yaml, journeys are exported in the YAML format that you write by hand. YAML
-does not retain node IDs, node positions, script names or identity providers.
+With --format yaml, you get the format that you write by hand, which does not retain node
+IDs, node positions, script names or identity providers.
 
 Secrets in journey nodes, such as an LDAP bind password, are exported as null unless you
 pass --include-secrets.`,

@@ -30,10 +30,9 @@ func newJourneysTestCommand(env command.Env, member *command.Member) *cobra.Comm
 expected prompts and the expected result. See docs/guides/testing-journeys.md for the
 format.
 
-By default, the command runs the test cases itself and needs no server. Without a server, a
-test executes the journey's scripts, but simulates users, HTTP calls and emails. With
---server, the test cases run against any server that implements PingAM's REST API. Tests
-against a server skip assertions about a login's internal state.
+By default, the command needs no server: it runs the journey and its scripts itself, and
+simulates users, HTTP calls and emails. With --server, it tests any server that implements
+PingAM's REST API, and skips assertions about a login's internal state.
 
 With --stored, each argument is the name of a journey. The command downloads the journey and
 its stored tests from a Sojourn server, and runs the tests itself, with simulated users, HTTP

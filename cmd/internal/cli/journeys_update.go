@@ -44,9 +44,9 @@ release. The command examines all realms unless you pass --realm. Nothing is cha
   missing   an inner journey or email template that an update needs; --yes adds it
   edited    changed by you, or your own under the same name; never replaced
 
-A journey counts as edited if its settings, nodes or scripts were changed. Moving a
-journey's nodes in a visual editor does not mark the journey as edited. Logins in progress
-continue with the version of the journey that they started with.
+A journey counts as edited if you changed its settings, nodes or scripts, but not if you
+only moved nodes in a visual editor. Logins in progress finish on the version that they
+started with.
 
 To replace an edited journey and its email templates, first save your version with "sojourn
 journeys export". Then run these commands, with FILE, REALM and NAME from the output of

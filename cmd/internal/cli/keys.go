@@ -22,10 +22,9 @@ func newKeysCommand(env Env) *cobra.Command {
 		Long: `Create or change the cluster secret, and list or rotate the signing and encryption keys.
 All keys are derived from the cluster secret.
 
-Sojourn uses a separate key for each purpose, such as signing sessions. Each rotation
-creates a new version of a key, called a generation. New tokens are signed or encrypted with
-the active generation of a key. Older keys are accepted until their tokens expire, so a key
-rotation does not log users out.`,
+Sojourn uses a separate key for each purpose, such as signing sessions. A rotation creates a
+new version of the key, called a generation, which signs or encrypts new tokens once it is
+active. Older generations are accepted until their tokens expire, so nobody is logged out.`,
 	}
 	return command.Group(cmd, newKeysNewCommand(env), newKeysChangeCommand(env), newKeysListCommand(env), newKeysRotateCommand(env))
 }
@@ -35,21 +34,21 @@ rotation does not log users out.`,
 func newKeysChangeCommand(env Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "change FILE", Short: "Rotate the cluster secret, one step at a time",
-		Long: `Rotate the cluster secret in FILE. Rotating the cluster secret takes three steps, and each
-run of "sojourn keys change" performs the next step. After each step, copy the secret file
-to all members and do a rolling restart.
+		Long: `Rotate the cluster secret in FILE. This takes three steps, and each run of the command
+performs the next one. After each step, copy the file to all members and do a rolling
+restart.
 
 1. Members accept the new secret and still use the old one.
 2. Members use the new secret and still accept the old one.
 3. The old secret stops granting access.
 
-No user is logged out. The cluster stays available during the rotation if every member
-completes each step before you start the next. On a single server, you can run all three
-rotation steps and then restart once.
+No user is logged out, and the cluster stays available if every member completes each step
+before you start the next. On a single server, you can run all three steps and then restart
+once.
 
-The secret file retains the old cluster secret, because existing keys, data directories and
-backups depend on that secret. After you have rotated the cluster secret, create new signing
-and encryption keys with "sojourn keys rotate".`,
+The file retains the old secret, because existing keys, data directories and backups depend
+on it. After the last step, create new signing and encryption keys with
+"sojourn keys rotate".`,
 		Args: command.RequireArgs("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			step, err := command.RotateSecret(args[0])
@@ -84,12 +83,11 @@ func newKeysListCommand(env Env) *cobra.Command {
 func newKeysRotateCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rotate [PURPOSE...]", Short: "Rotate the signing and encryption keys",
-		Long: `Rotate the signing and encryption keys. To rotate only some keys, pass their purposes, such
-as session-signing, from "sojourn keys list". If a key rotation fails, run the command again
-to resume the rotation.
+		Long: `Rotate the signing and encryption keys. To rotate only some, pass their purposes from
+"sojourn keys list", such as session-signing. If the command fails, run it again to resume.
 
-No member uses a new key until all members accept that key. A new ID token key is published
-for an hour before it is used, so that applications can fetch it.
+No member uses a new key until all members accept it. An ID token key is published for an
+hour before its first use, so that applications can fetch it.
 
 After a rotation, old keys stay valid for as long as the longest token lifetime that any
 realm configures. The minimum periods are:
@@ -98,8 +96,8 @@ realm configures. The minimum periods are:
   30 days   sessions, cookies and OAuth tokens
   1 year    ID tokens
 
-Pass --keep to choose how long old keys stay valid. If keys are compromised, pass --keep 0s
-to invalidate everything that the old keys signed or encrypted.`,
+Pass --keep to choose another period. If the old keys are compromised, --keep 0s invalidates
+everything that they signed or encrypted.`,
 	}
 	keep := cmd.Flags().Duration("keep", 0, "`duration` for which older generations are still accepted, such as 12h or 7d")
 	asJSON, member := command.JSONFlag(cmd), command.AddMemberFlags(env, cmd)
@@ -154,9 +152,9 @@ func newKeysNewCommand(env Env) *cobra.Command {
 		Use: "new FILE", Short: "Create a new cluster secret",
 		Long: `Create a new cluster secret in FILE, readable only by its owner. FILE must not exist.
 
-All members of a cluster share one secret, and all keys are derived from it. Anyone who has
-the cluster secret can administer the cluster. Keep a copy of the cluster secret: without
-it, you lose all sessions, backups and encrypted data.`,
+All members of a cluster share one secret, from which all keys are derived, and anyone who
+has it can administer the cluster. Keep a copy: without it, you lose all sessions, backups
+and encrypted data.`,
 		Args: command.RequireArgs("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			err := command.CreateSecretFile(args[0])

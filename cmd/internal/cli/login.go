@@ -25,7 +25,7 @@ Your session token is saved in a file that only you can read. The server and rea
 last login become the defaults for later commands, including "sojourn login".
 
 A cluster secret from --secret, --config, SOJOURN_SECRET or SOJOURN_SECRET_FILE takes
-precedence over your session. Your session takes precedence over SOJOURN_CONFIG.`,
+precedence over your session, but one from SOJOURN_CONFIG does not.`,
 		Args: command.RequireArgs(),
 	}
 	member := command.AddServerFlags(env, cmd)

@@ -44,15 +44,14 @@ any member, not only the leader. A dash marks an unknown value.
 
 The command also reports on standard error how many more failures the cluster tolerates.
 
-A slow processor, a slow network and queued logins all raise the median login time (column
-MEDIAN). The median excludes logins that verify an imported password hash. A slow disk on
-the leader slows down logins on all members. A member that is much slower or more distant
-than the quorum gets no lease, and each of its reads takes one round trip to the leader.
+A slow processor, a slow network and queued logins all raise MEDIAN, which excludes logins
+that verify an imported password hash. A slow disk on the leader slows down logins on all
+members. A member that is much slower or more distant than the quorum gets no lease, so each
+of its reads takes one round trip to the leader.
 
-During a rolling restart, restart the next member only when the previous member is alive and
-the column REPAIRS shows 0 for all members. With --wait, the command waits until the next
-member can be restarted, and then prints the member list. It does not wait for a non-voter
-that has been down for 30 seconds.`,
+During a rolling restart, restart the next member only when the previous one is alive and
+REPAIRS is 0 for all members. With --wait, the command waits for that before it prints the
+list, but ignores a non-voter that has been down for 30 seconds.`,
 	}
 	command.Group(cmd, list, newMembersRemoveCommand(env, member), newMembersPromoteCommand(env, member))
 	command.AddHint(cmd, `to add a member, start it with "sojourn serve --join ADDRESS"`, "add", "create", "join")
@@ -211,9 +210,8 @@ func uniqueIDPrefixLength(members []wire.ClusterMember) int {
 func newMembersRemoveCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove ID", Short: "Permanently remove a member from the cluster",
-		Long: `Permanently remove a member from the cluster. Specify the member by its name, its ID or the
-first characters of its ID. The command fails if the removal would leave the cluster without
-a quorum.`,
+		Long: `Permanently remove a member from the cluster. Specify it by its name, its ID or the first
+characters of its ID. The command fails if the cluster would be left without a quorum.`,
 		Args: command.RequireArgs("ID"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withTargetMember(cmd.Context(), member, args[0], func(ctx context.Context, c *client.Client, m wire.ClusterMember) error {

@@ -113,15 +113,13 @@ func newMFARequireCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "require [--group NAME | --role ROLE | --client ID]", Aliases: []string{"add", "create"},
 		Short: "Require MFA for a realm, a group, a role or an OAuth client",
-		Long: `Require a login with two factors. Without --group, --role or --client, the MFA requirement
-applies to all users of the realm, but not to its sub-realms. The server enforces the MFA
-requirement in every journey, and prompts users who have no second factor to enroll one.
+		Long: `Require a login with two factors. Without --group, --role or --client, this applies to all
+users of the realm, but not to its sub-realms. The server enforces it in every journey, and
+prompts users who have no second factor to enroll one.
 
-Existing sessions stay valid. A user who logged in without a second factor is asked for that
-factor at the next OpenID Connect login. Once MFA is required, refresh tokens that were
-issued without a second factor stop working.
-
-To require MFA, all members must run release 0.4.0 or later.`,
+Existing sessions stay valid, but a user who logged in without a second factor is asked for
+it at the next OpenID Connect login. Refresh tokens that were issued without one stop
+working.`,
 	}
 	return setUpMFATargetCommand(member, cmd, func(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) (err error) {
 		switch {
@@ -155,9 +153,9 @@ To require MFA, all members must run release 0.4.0 or later.`,
 func newMFARemoveCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "remove [--group NAME | --role ROLE | --client ID]", Short: "Remove an MFA requirement",
-		Long: `Remove an MFA requirement. Pass the same flags that you passed to "sojourn mfa require".
-Other requirements stay. Removing an MFA requirement does not delete users' second factors
-or end their sessions.`,
+		Long: `Remove an MFA requirement, selected by the same flags that you passed to
+"sojourn mfa require". Other requirements stay, and users keep their second factors and
+sessions.`,
 	}
 	return setUpMFATargetCommand(member, cmd, func(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) (err error) {
 		switch {

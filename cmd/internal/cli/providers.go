@@ -62,9 +62,8 @@ func newProvidersListCommand(env Env, member *command.Member) *cobra.Command {
 func newProvidersRemoveCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME", Short: "Remove an identity provider", Args: command.RequireArgs("NAME"),
-		Long: "Remove an identity provider. Users' accounts stay linked to the name of the removed\n" +
-			"identity provider. If you later add an identity provider with the same name, accounts that\n" +
-			"were linked to the removed provider can log in through the new provider.",
+		Long: `Remove an identity provider. Users' accounts stay linked to its name, so if you later add
+another identity provider with that name, they can log in through the new one.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 				p, err := providers.Find(ctx, c, realmPath, args[0])

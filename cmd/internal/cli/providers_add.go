@@ -19,16 +19,14 @@ func newProvidersAddCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add NAME --client-id ID", Short: "Add an identity provider and print the redirect URI to register there", Args: command.RequireArgs("NAME"),
 		Long: `Add an external identity provider, and print the redirect URI that you must register with
-it. Choose a NAME that you will not change, because users' accounts are linked to the
-identity provider by that name.
+it. Choose a NAME that you will not change, because users' accounts are linked by that name.
 
-For any OpenID Connect provider, pass --issuer. Without --issuer, NAME or --type selects a
-built-in identity provider: google, microsoft, apple, github or facebook. The server reads
-the discovery document of --issuer. If the issuer is unreachable, the command prints a
-warning and still adds the identity provider.
+For any OpenID Connect provider, pass --issuer, and the server reads its discovery document.
+An unreachable issuer causes a warning but is still added. Without --issuer, NAME or --type
+selects a built-in identity provider: google, microsoft, apple, github or facebook.
 
-Users can sign in with the identity provider once a journey offers it. To add a journey that
-offers the realm's identity providers, run "sojourn journeys add providers".`,
+Users can sign in with the identity provider once a journey offers it. To add such a
+journey, run "sojourn journeys add providers".`,
 	}
 	typ := cmd.Flags().String("type", "", "`type` of the identity provider: "+strings.Join(providers.Presets(), ", "))
 	readOptions := addProviderFlags(env, cmd)
@@ -68,12 +66,10 @@ offers the realm's identity providers, run "sojourn journeys add providers".`,
 func newProvidersSetCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set NAME", Short: "Change an identity provider or its client secret", Args: command.RequireArgs("NAME"),
-		Long: `Change an identity provider. Only the settings that you pass as flags are changed. If you
-change an identity provider's issuer URL to another host, you must pass the client secret
-again.
+		Long: `Change an identity provider. Only the settings that you pass as flags are changed.
 
-Exports never contain an identity provider's client secret, so set the secret with "sojourn
-providers set" after an import.`,
+You must pass the client secret again if you change the issuer URL to another host, and
+after an import, because exports never contain it.`,
 	}
 	readOptions := addProviderFlags(env, cmd)
 	enabled := cmd.Flags().Bool("enabled", true, "allow sign-in with this identity provider; --enabled=false disables it")

@@ -49,13 +49,12 @@ func newRealmsListCommand(env Env, member *command.Member) *cobra.Command {
 func newRealmsCreateCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "create PATH", Short: "Create a realm, such as /alpha or /alpha/eu", Args: command.RequireArgs("PATH"),
-		Long: `Create a realm. A realm has its own users, journeys, clients and settings. Its parent
-realm must exist.
+		Long: `Create a realm, which has its own users, journeys, clients and settings. Its parent realm
+must exist.
 
-The new realm gets the built-in journey Login, so its login page works at once. Importing a
-journey named Login replaces the built-in Login journey. To create a realm without the
-built-in Login journey, pass --empty. Realms that are created through the REST API start
-without any journey.`,
+Unless you pass --empty, the realm gets the built-in journey Login, so its login page works
+at once. You can replace that journey by importing one of the same name. Realms that are
+created through the REST API start without any journey.`,
 	}
 	empty := cmd.Flags().Bool("empty", false, "do not add the built-in journey Login")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -20,10 +20,9 @@ import (
 const exportDirHelp = `
 
 With --to, write all realms to DIR in the layout that "serve --realms DIR" reads. Each realm
-is exported to its own subdirectory, and the subdirectory of the top-level realm is named
-"root". The export has one file for each journey, script, email template and client, and one
-for each realm's settings. The output is deterministic, so you can track it in git. Files of
-deleted objects are removed.
+gets a subdirectory ("root" for the top-level realm), with one file for its settings and one
+for each journey, script, email template and client. Files of deleted objects are removed.
+The output is deterministic, so you can track it in git.
 
 Users, groups and secrets are not exported to DIR. With --include-secrets, the export
 contains the secrets in journey nodes, such as LDAP bind passwords. The secrets of OAuth
@@ -98,10 +97,12 @@ func newRealmsImportCommand(env Env, member *command.Member) *cobra.Command {
 output of "sojourn realms export", or a settings export from frodo, a command-line tool for
 PingAM.
 
-For each service (group of settings) in FILE, the import replaces all stored settings. The
-import skips and lists PingAM services that Sojourn does not implement. The import adds or
-updates the user groups and OAuth clients in FILE, and deletes none. FILE can also be a client
-file from "sojourn realms export --to". To import journeys, use "sojourn journeys import".
+Each service (group of settings) in FILE replaces all stored settings of that service.
+PingAM services that Sojourn does not implement are skipped and listed. User groups and
+OAuth clients are added or updated, but never deleted.
+
+FILE can also be a client file from "sojourn realms export --to". To import journeys, use
+"sojourn journeys import".
 ` + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			realmPath, documentIDs, err := parseRealmArg(args[0])

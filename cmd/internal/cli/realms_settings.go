@@ -122,8 +122,8 @@ depends on the setting:
   object                    '{"name":"value"}'
   null                      resets the setting to its global value or its default
 
-A new list replaces the whole stored list. If a list item contains a comma, write the list
-as a JSON array. An LDAP distinguished name counts as one list item, despite its commas.
+A new list replaces the whole stored one. If an item contains a comma, write the list as a
+JSON array. An LDAP distinguished name counts as one item despite its commas.
 
 Instead of KEY=VALUE pairs, you can pass a JSON file, or "-" for standard input. The JSON
 can be nested, as "sojourn realms get" prints it, or use dotted keys such as
@@ -241,7 +241,7 @@ func warnIfDefaultJourneyMissing(ctx context.Context, env Env, c *client.Client,
 func newRealmsResetCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "reset REALM SERVICE", Short: "Reset all settings of one service", Args: command.RequireArgs("REALM", "SERVICE"),
-		Long: "Reset all settings of one service. After a reset, each setting has its global value,\nor its default if no global value is set.\n" +
+		Long: "Reset all settings of one service to their global values, or else to their defaults.\n" +
 			"To reset a single setting, use \"sojourn realms set REALM SERVICE KEY=null\".\n" + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			realmPath, service, err := parseRealmAndServiceArgs(args)

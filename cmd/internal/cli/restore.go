@@ -22,24 +22,22 @@ func newRestoreCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "restore FILE --yes", Short: "Restore the cluster, a realm or a user from a backup", Args: command.RequireArgs("FILE"),
 		Long: `Replace all users, journeys, settings and sessions of the cluster with those in a backup.
-Run a full restore against the raft leader; any other member responds by naming the leader.
-If the backup is incomplete or was encrypted with another cluster secret, the restore
-changes nothing. If a full restore is interrupted, the cluster is unavailable until you run
-the restore again.
+Run such a full restore against the raft leader; any other member responds by naming it. If
+it is interrupted, the cluster is unavailable until you run it again. The command never
+retries it by itself, because that could discard writes made in between.
 
-To restore a backup that was made with a different cluster secret, pass that secret with
---old-secret. After a restore with --old-secret, all users must log in again, with their
-existing passwords.
+Nothing is changed if the backup is incomplete or was encrypted with another cluster secret.
+In the second case, pass that secret with --old-secret. All users must then log in again,
+with their existing passwords.
 
 With --realm, only that realm and its sub-realms are restored: their settings, journeys,
 scripts, email templates, clients, and users with passwords and devices. Anything that was
-added to the restored realms after the backup is deleted. If the restore deletes a user or
-changes a user's password, that user's sessions end. Add --user to restore only one user.
+added to them after the backup is deleted. Users who are deleted, or whose password changes,
+lose their sessions. Add --user to restore only one user.
 
-You can restore a single realm through any member, and the cluster stays available
-meanwhile. Without --yes, a realm restore is a dry run that shows what would change. If a
-realm restore is interrupted, run it again. The command retries a realm restore from a file
-by itself. It never retries a full restore, which could discard writes made in between.`,
+A realm restore works through any member, and the cluster stays available meanwhile. Without
+--yes, it is a dry run that shows what would change. If it is interrupted, run it again.
+When reading from a file, the command retries by itself.`,
 	}
 	member := command.AddMemberFlags(env, cmd)
 	yes := cmd.Flags().Bool("yes", false, "confirm the restore")

@@ -219,17 +219,17 @@ var untried = map[string]string{
 	"members promote": "a member alone has its vote",
 }
 
-// rights returns the role that each command requires, according to the table in docs/guides/administration.md.
+// rights returns the role that each command requires, according to the table in docs/reference/commands.md.
 // Commands that need no role have the role "none".
 func rights(t *testing.T) map[string]string {
 	t.Helper()
-	raw, err := os.ReadFile("../../../docs/guides/administration.md")
+	raw, err := os.ReadFile("../../../docs/reference/commands.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, table, found := strings.Cut(string(raw), "| Role | Permissions | Commands |\n| --- | --- | --- |\n")
 	if !found {
-		t.Fatal("docs/guides/administration.md has no table of commands")
+		t.Fatal("docs/reference/commands.md has no table of commands")
 	}
 	all := map[string]string{}
 	for line := range strings.Lines(table) {
@@ -280,7 +280,7 @@ func TestCommandsByRole(t *testing.T) {
 	all, documented := commands(newRootCommand(Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard})), rights(t)
 	for name := range documented {
 		if name, _, _ := strings.Cut(name, " --"); all[name] == nil {
-			t.Errorf("docs/guides/administration.md lists a role for the command %q, which does not exist", name)
+			t.Errorf("docs/reference/commands.md lists a role for the command %q, which does not exist", name)
 		}
 	}
 	for _, args := range tried(o) {
@@ -288,7 +288,7 @@ func TestCommandsByRole(t *testing.T) {
 		delete(all, name)
 		takes := documented[name]
 		if takes == "" {
-			t.Errorf("docs/guides/administration.md does not say who may use %q", name)
+			t.Errorf("docs/reference/commands.md does not say who may use %q", name)
 			continue
 		}
 		for _, who := range people {
@@ -310,7 +310,7 @@ func TestCommandsByRole(t *testing.T) {
 	}
 	for name := range all {
 		if _, known := untried[name]; !known && documented[name] != none {
-			t.Errorf("the command %q is not tested with any role, and docs/guides/administration.md does not say that it needs none", name)
+			t.Errorf("the command %q is not tested with any role, and docs/reference/commands.md does not say that it needs none", name)
 		}
 	}
 }

@@ -146,9 +146,8 @@ func newScriptsListCommand(env command.Env, member *command.Member) *cobra.Comma
 func newScriptsCheckCommand(env command.Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "check [FILE]", Short: "Validate the scripts in a file or in a realm",
-		Long: `Validate the scripts in FILE. If you omit FILE, the command validates the scripts that a
-realm stores on the server. FILE is a journey file, or a single script whose name ends in
-".js".
+		Long: `Validate the scripts in FILE or, without FILE, those that a realm stores on the server. FILE
+is a journey file, or a single script whose name ends in ".js".
 
 The command checks the syntax, and that the libraries, Java classes and bindings that a
 script uses are available. Errors make the exit code 1.`,
@@ -193,9 +192,8 @@ script uses are available. Errors make the exit code 1.`,
 func newScriptsRunCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "run FILE SCRIPT", Short: "Run one script from a journey file",
-		Long: `Run one script from the journey file FILE. SCRIPT is the script's name or ID. The command
-prints the script's outcome or callbacks, and the resulting state. The script's log goes to
-standard error.
+		Long: `Run the script with the name or ID SCRIPT from the journey file FILE, and print its outcome
+or callbacks and the resulting state. Its log goes to standard error.
 
 HTTP calls are not made. To simulate their responses, use "sojourn journeys test".`,
 		Args: command.RequireArgs("FILE", "SCRIPT"),

@@ -57,15 +57,15 @@ func newServeCommand(env command.Env) *cobra.Command {
 SIGTERM or SIGINT starts a graceful shutdown, which lets running requests finish. A second
 signal stops the server immediately.
 
-The server prints two JSON lines on standard output. The "listening" line means that the
-server's ports are bound, and the "ready" line means that the server accepts requests:
+The server prints two JSON lines on standard output, one when its ports are bound and one
+when it accepts requests:
 
   {"event":"listening","name":"m1","http":"127.0.0.1:8080"}
   {"event":"ready","name":"m1","http":"127.0.0.1:8080"}
 
-On a cluster member, the "listening" and "ready" lines also have the field "cluster". Until
-a starting member prints "ready", the member looks for the other members and responds to
-requests with 503. A standby member prints "ready" only after its site is promoted.
+In a cluster, both lines also have the field "cluster". Until a member is ready, it looks
+for the other members and responds to requests with 503. A standby member becomes ready only
+after its site is promoted.
 
 To bootstrap a cluster, start its members with --join and --expect. The value of --expect
 must be the same on all initial members, and more than half of the planned cluster size. To

@@ -196,9 +196,9 @@ func newSessionsWatchCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "watch", Short: "Show sessions as they end", Args: command.RequireArgs(),
 		Long: `Print a line whenever a session of the realm ends on any member, until you interrupt the
-command. Each line shows when and why a session ended, and the session's user, realm and
-handle (identifier). Changes to session properties are also shown if the realm's
-notifications.* settings enable them.
+command. The line shows the time, reason, user, realm and session handle (identifier).
+Changes to session properties are also shown if the realm's notifications.* settings enable
+them.
 
 If the connection is lost, the command reconnects and resumes where it stopped.`,
 	}

@@ -18,8 +18,8 @@ import (
 func newStandbyCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "standby", Short: "Promote the standby site for disaster recovery",
-		Long: `Promote the standby site for disaster recovery. A standby site consists of the members that
-run with cluster.standby. "sojourn members" shows them and their replication lag.`,
+		Long: `Promote the standby site for disaster recovery. It consists of the members that run with
+cluster.standby, which "sojourn members" shows with their replication lag.`,
 	}
 	member := command.AddMemberFlags(env, cmd)
 	promote := &cobra.Command{

@@ -220,12 +220,12 @@ func newUsersPasswdCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "passwd NAME --password-stdin", Aliases: []string{"password", "set-password", "reset-password"},
 		Short: "Set a user's password and end the user's sessions", Args: command.RequireArgs("NAME"),
-		Long: `Set a user's password. Setting a password revokes the user's sessions and remember-me
-cookies, unless you pass --keep-sessions.
+		Long: `Set a user's password. This revokes the user's sessions and remember-me cookies, unless you
+pass --keep-sessions.
 
-With --must-change, the password is temporary: the user must choose a new one at the next
-login. A temporary password works only in a journey that checks passwords with the Identity
-Store Decision node. Other journeys reject the user.`,
+With --must-change, the password is temporary, and the user must choose a new one at the
+next login. That works only in journeys that check passwords with the Identity Store
+Decision node. Other journeys reject the user.`,
 	}
 	stdin := addPasswordStdinFlag(cmd)
 	keepSessions := cmd.Flags().Bool("keep-sessions", false, "do not end the user's sessions and remembered logins")

@@ -19,14 +19,13 @@ import (
 func newUsersExportCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export [FILE]", Short: "Export users with their password hashes",
-		Long: `Export the users of a realm to FILE, or to standard output, in the format that "sojourn
-users import" reads: one JSON object per line, sorted by name. The export contains IDs,
-attributes, password hashes, statuses, roles, and devices with their secrets. The export
-does not contain temporary lockouts or failure counters.
+		Long: `Export the users of a realm to FILE, or to standard output, in the format that
+"sojourn users import" reads: one JSON object per line, sorted by name. The export contains
+IDs, attributes, password hashes, statuses, roles, and devices with their secrets, but no
+temporary lockouts or failure counters.
 
-Protect FILE like a backup. The export file is readable only by its owner. You can import
-the exported users into a cluster with a different cluster secret, and the passwords still
-work.
+FILE is readable only by its owner. Protect it like a backup: the passwords work even if you
+import it into a cluster with a different cluster secret.
 
 With --csv, the command writes a CSV table of the attributes that you list, without secrets.
 The CSV columns can include userName, inetUserStatus and entryUUID (the user's ID). You can

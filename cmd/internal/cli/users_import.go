@@ -51,21 +51,20 @@ groups. Its optional field "admin":true makes the user an administrator of the r
 
   {"name":"bob","attributes":{"mail":["bob@example.com"]},"hash":"$2b$10$...","status":"active"}
 
-With --overwrite, the values in FILE replace those of existing users, and attributes that
-FILE omits stay unchanged. Empty values are ignored. If FILE has no password hash for a
-user, the user keeps the current password. Importing the same password hash a second time
-also leaves the current password unchanged. Importing a new password hash revokes the user's
-sessions, remember-me cookies and tokens.
+With --overwrite, the values in FILE replace those of existing users, while omitted
+attributes and empty values change nothing. A user keeps the current password if FILE has no
+hash, or the same hash that was imported before. A new hash revokes the user's sessions,
+remember-me cookies and tokens.
 
 The attribute entryUUID is the user's ID, which applications may receive as the "sub" claim.
-A new user who is imported without an ID gets a random one. The import rejects an entry
-whose ID already belongs to another user. With --overwrite, an entry with an existing
-username but a different entryUUID replaces that account, and the old password and devices
-are deleted. An LDIF or Keycloak import never changes the ID of an existing user.
+A new user without an ID gets a random one, and an entry with another user's ID is rejected.
+With --overwrite, an entry with an existing username but a different ID replaces that
+account, whose password and devices are deleted. An LDIF or Keycloak import never changes
+the ID of an existing user.
 
-Invalid entries are reported and make the exit code 1, but the other entries are still
-imported. If several entries in FILE have the same username, only the first entry is
-imported. An entry may have up to 256 KiB, an LDIF file 2000 MiB, and a YAML file 64 MiB.`
+Invalid entries are reported and make the exit code 1, but the others are still imported. Of
+several entries with the same username, only the first is used. An entry may have up to
+256 KiB, an LDIF file 2000 MiB, and a YAML file 64 MiB.`
 
 func newUsersImportCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "import FILE", Short: "Import users with their password hashes", Long: usersImportHelp, Args: command.RequireArgs("FILE")}

@@ -39,8 +39,8 @@ func setUserRole(user *wire.User, role string) error {
 func newUsersPromoteCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "promote NAME", Short: "Assign an administrative role to a user", Args: command.RequireArgs("NAME"),
-		Long: `Assign a role to a user, replacing any previous role. A user's role applies to the user's
-realm and its sub-realms.
+		Long: `Assign a role to a user, replacing any previous one. It applies to the user's realm and its
+sub-realms.
 
   reader          can view logins, sessions and users
   support         can also help users who cannot log in

@@ -44,8 +44,8 @@ func newUsersShowCommand(env Env, member *command.Member) *cobra.Command {
 		Long: `Show a user's ID, profile, account status, devices and number of sessions. Client-side
 sessions are not counted.
 
-An output line such as "totp locked until" means that repeated wrong codes have locked the
-user's second factor. To unlock the second factor, run "sojourn users enable".`,
+A line such as "totp locked until" means that repeated wrong codes have locked a second
+factor. To unlock it, run "sojourn users enable".`,
 	}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -154,8 +154,7 @@ webhooks:
   # request forgery (SSRF).
   hosts: []
 
-# This section sets which hosts journey scripts and nodes may call, and which
-# variables they can read.
+# Hosts that journey scripts and nodes may call, and variables that they can read.
 scripts:
   # Allowlist of hosts that scripts, nodes and custom identity providers may call.
   # An entry is NAME, NAME:PORT, *.example.com, or * for all hosts. Loopback,
@@ -360,9 +359,8 @@ traces:
   # Sampling rate in percent, for requests that are not already part of a trace.
   share: 100
 
-# This section lists LDAP directories, such as OpenLDAP or Active Directory. Each
-# listed LDAP directory replaces the built-in user store of one realm. You can set the
-# LDAP keys only in the configuration file.
+# LDAP directories, such as OpenLDAP or Active Directory. Each replaces the built-in
+# user store of one realm. You can set these keys only in the configuration file.
 ldap: []
 #  - # Path of the realm, such as / or /alpha. Required. A realm can have one entry.
 #    realm: /alpha

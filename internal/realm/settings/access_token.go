@@ -17,7 +17,7 @@ func providerAccessTokenAttributes(b *builder) []attribute {
 			withDescription("The format of the `scope` claim in JWT access tokens: a list, as in AM, or a space-separated string, as in RFC 9068. " +
 				"`sojourn clients add` selects `string` when it enables OpenID Connect for a realm."),
 		scriptIDAttr("pluginsConfig", "accessTokenModificationScript", &s.Script).
-			withDescription("The ID of the realm's script that adds claims to JWT access tokens. The script does not run for opaque access tokens."),
+			withDescription("The ID of the realm's script that adds claims to JWT access tokens. It does not run for opaque ones."),
 		enumAttr("pluginsConfig", "accessTokenModificationPluginType", &b.accessTokenFromJavaClass, choice[bool]{"SCRIPTED", false}, choice[bool]{"JAVA", true}, choice[bool]{"PROVIDER", false}).
 			withDescription("With `JAVA`, Sojourn skips the access token modification script."),
 	}

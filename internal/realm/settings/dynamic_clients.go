@@ -54,7 +54,7 @@ func dynamicClientAttributes(p *realm.DynamicClientPolicy) []attribute {
 		stringListAttr(groupSojourn, "clientMetadataHosts", &p.MetadataHosts, checkHostName).
 			withDescription("The host names on which client ID metadata documents may be. If the list is empty, every public host is allowed."),
 		nameListAttr(groupSojourn, "dynamicClientScopes", &p.Scopes).
-			withDescription("The scopes that dynamic clients may request. Dynamic clients are those that register themselves or have a metadata document."),
+			withDescription("The scopes that dynamic clients may request. Such clients register themselves or have a metadata document."),
 		stringListAttr(groupSojourn, "dynamicClientAudiences", &p.Audiences, nil).
 			withDescription("The audiences that dynamic clients may request with the `resource` parameter, such as the URLs of MCP servers."),
 		groups,
