@@ -1,5 +1,5 @@
 # Number of cluster members: 3 tolerate one failure, 5 tolerate two. Changing it restarts no pod.
-# See docs/guides/containers.md.
+# See docs/guides/kubernetes.md.
 replicas: 3
 
 image:

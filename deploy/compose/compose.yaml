@@ -1,4 +1,4 @@
-# A cluster of three members on one machine. See docs/guides/containers.md for instructions.
+# A cluster of three members on one machine. See docs/guides/docker.md for instructions.
 # To use separate machines, run one of these services on each, publish port 7946 (TCP and UDP),
 # and use the machines' addresses in SOJOURN_CLUSTER_JOIN and SOJOURN_CLUSTER_ADVERTISE.
 
