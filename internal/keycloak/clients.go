@@ -58,7 +58,7 @@ func (t *translator) translateClient(client object, realmName string) {
 	t.leaveOutAll("protocol mappers of client "+id, client.names("protocolMappers"))
 	t.leaveOutAll("settings of client "+id, slices.Concat(client.unread(), c.attributes.unread()))
 	if len(t.Clients) == 0 {
-		t.warn(`applications need the new issuer URL from "sojourn clients show ID", and APIs must check access tokens by introspection, because they are not JWTs`)
+		t.warn(`applications need the new issuer URL from "sojourn clients show ID", and access tokens are opaque until you run "sojourn clients set ID --jwt"`)
 	}
 	t.Clients = append(t.Clients, Document{id, c.body})
 }

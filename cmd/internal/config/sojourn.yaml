@@ -413,7 +413,7 @@ ldap: []
 #    # userAccountControl. To unlock accounts in Active Directory, list lockoutTime.
 #    # To allow password changes in any directory, list userPassword.
 #    writable: [inetUserStatus]
-#    # Maximum number of open connections.
+#    # Maximum number of connections in each of two pools, for searches and for password checks.
 #    connections: 8
 #    # Timeout for connecting and for each operation.
 #    timeout: 5s
