@@ -3,7 +3,7 @@ openapi: 3.1.0
 
 info:
   title: Sojourn REST API
-  version: 0.4.0
+  version: 0.5.0
   description: |
     The REST API of the Sojourn identity provider. It follows the REST API of PingAM.
     rest-api.md explains realms in paths, authentication, API versions, errors and paging.

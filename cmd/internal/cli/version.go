@@ -12,7 +12,7 @@ import (
 
 // releaseVersion is the semantic version of this source. The package build in deploy/build reads it from
 // this line, and sets it with the linker when it is given another version.
-var releaseVersion = "0.4.0" //nolint:gochecknoglobals // the linker cannot set a constant
+var releaseVersion = "0.5.0" //nolint:gochecknoglobals // the linker cannot set a constant
 
 func newVersionCommand(env command.Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "version", Short: "Print the version", Args: command.RequireArgs()}
