@@ -95,7 +95,7 @@ func accounting(t *testing.T, change func(*Config)) (*testCluster, *accounts) {
 // account.
 func TestCredentialsAreBoundToTheOriginalAccount(t *testing.T) {
 	t.Parallel()
-	sent := &mails{}
+	sent := &linkRecorder{}
 	c, users := accounting(t, func(own *Config) { own.LoginPage, own.Effects.Meter = "https://login.example.com/", sent })
 	press := func(ref journey.Ref) (journey.Reply, error) {
 		return c.members[2].Resume(t.Context(), journey.ResumeRequest{Ref: ref, Answers: []callback.Answer{
@@ -104,11 +104,11 @@ func TestCredentialsAreBoundToTheOriginalAccount(t *testing.T) {
 	}
 	for name, begin := range map[string]func(t *testing.T) (goOn func() (journey.Reply, error)){
 		"a persistent cookie": func(t *testing.T) func() (journey.Reply, error) {
-			done, err := c.members[1].answer(t, c.members[0].with(t, "").Ref, "demo", "secret")
+			done, err := c.members[1].answer(t, c.members[0].startWithCookie(t, "").Ref, "demo", "secret")
 			if err != nil || len(done.Done.Cookies) != 1 {
 				t.Fatalf("no cookie: %+v, %v", done.Done, err)
 			}
-			return func() (journey.Reply, error) { return c.members[2].with(t, done.Done.Cookies[0].Value), nil }
+			return func() (journey.Reply, error) { return c.members[2].startWithCookie(t, done.Done.Cookies[0].Value), nil }
 		},
 		"a journey behind its password": func(t *testing.T) func() (journey.Reply, error) {
 			next, err := c.members[0].answer(t, c.members[0].start(t, "Second").Ref, "demo")
@@ -125,7 +125,7 @@ func TestCredentialsAreBoundToTheOriginalAccount(t *testing.T) {
 				t.Fatalf("not suspended: %+v, %v", next, err)
 			}
 			id := sent.last(t)
-			return func() (journey.Reply, error) { return c.members[2].back(t, id) }
+			return func() (journey.Reply, error) { return c.members[2].resumeSuspended(t, id) }
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -196,7 +196,7 @@ func TestTransactionOfAnotherAccount(t *testing.T) {
 	t.Parallel()
 	users := &accounts{testUsers: &testUsers{password: "secret"}}
 	users.anew(t, time.Now())
-	p := &payments{t: t, store: newTokens(time.Now)}
+	p := &paymentFixture{t: t, store: newTokens(time.Now)}
 	p.all = effect.NewTransactions(p.store, users, rand.Reader, time.Now)
 	p.testCluster = newClusterWith(t, 3, func(own *Config) { own.Effects.Users, own.Effects.Transactions = users, p.all })
 	p.members[0].publishTree(testTree{"Pay", []testNode{

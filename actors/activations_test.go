@@ -216,13 +216,13 @@ func TestRepairOccupiesTheActor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
-		refs := c.middles(t, 1)
-		c.told()
+		refs := c.startPendingLogins(t, 1)
+		c.waitForReplication()
 		leader := c.members[0]
 		failed := leader.replicas.Lookup(refs[0].Journey).Record.Replicas[1]
 		c.net.inject(func(_, _ placement.MemberID) fault { return fault{delay: 400 * time.Millisecond} })
 		c.net.crash(failed)
-		c.see(slices.DeleteFunc(c.ids(), func(id placement.MemberID) bool { return id == failed })...)
+		c.setAllViews(slices.DeleteFunc(c.ids(), func(id placement.MemberID) bool { return id == failed })...)
 		time.Sleep(500 * time.Millisecond)
 		if active, repaired := leader.activations.Active(), leader.Metrics().Repaired; active != 1 || repaired != 0 {
 			t.Errorf("during the repair, %d journeys are active and %d are repaired", active, repaired)

@@ -17,8 +17,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// allowlisted makes new logins use this store, with AM's allowlisting turned on or off.
-func (in where) allowlisted(m *testMember, on bool) {
+// configureAllowlist makes new logins use this store, with AM's allowlisting turned on or off.
+func (in storeCase) configureAllowlist(m *testMember, on bool) {
 	m.docs.Put(realm.KindSettings, realm.DocumentAuthentication, fmt.Sprintf(
 		`{"trees":{"authenticationSessionsStateManagement":%q,"authenticationSessionsWhitelist":%t}}`, in.setting, on))
 	m.catalog.Invalidate(realm.KindSettings, realm.Root)
@@ -27,10 +27,10 @@ func (in where) allowlisted(m *testMember, on bool) {
 // TestAllowlists: each step has a unique allowlist value, which is the same on all members. An identical retry
 // gets the original reply. A request with another value or with different answers is rejected.
 func TestAllowlists(t *testing.T) {
-	bubbles(t, func(t *testing.T, in where) {
+	forEachStoreInBubble(t, func(t *testing.T, in storeCase) {
 		c := newCluster(t, 3)
 		defer c.close()
-		in.allowlisted(c.members[0], true)
+		in.configureAllowlist(c.members[0], true)
 		seen := map[[16]byte]bool{}
 		fresh := func(ref journey.Ref) {
 			t.Helper()
@@ -61,7 +61,7 @@ func TestAllowlists(t *testing.T) {
 				t.Errorf("the allowlist value of %s was accepted", name)
 			}
 		}
-		in.allowlisted(c.members[0], false)
+		in.configureAllowlist(c.members[0], false)
 		third, err := c.members[0].answer(t, second.Ref, "secret")
 		if err != nil {
 			t.Fatal(err)
@@ -81,17 +81,17 @@ func TestAllowlists(t *testing.T) {
 
 // TestAllowlistingSurvivesSuspension: a suspended login keeps its allowlisting setting when it is resumed.
 func TestAllowlistingSurvivesSuspension(t *testing.T) {
-	bubbles(t, func(t *testing.T, in where) {
+	forEachStoreInBubble(t, func(t *testing.T, in storeCase) {
 		for _, on := range []bool{true, false} {
-			c, sent := mailing(t, in, 3)
+			c, sent := newSuspendCluster(t, in, 3)
 			defer c.close()
-			in.allowlisted(c.members[0], on)
+			in.configureAllowlist(c.members[0], on)
 			first := c.members[0].start(t, "Mail")
 			waiting, err := c.members[1].answer(t, first.Ref, "demo")
 			if err != nil || (waiting.Ref.Allowlist != [16]byte{}) != on {
 				t.Fatalf("%+v, %v", waiting.Ref, err)
 			}
-			back, err := c.members[2].back(t, sent.last(t))
+			back, err := c.members[2].resumeSuspended(t, sent.last(t))
 			if err != nil || (back.Ref.Allowlist != [16]byte{}) != on || on && back.Ref.Allowlist == waiting.Ref.Allowlist {
 				t.Fatalf("%+v, %v", back.Ref, err)
 			}
@@ -105,9 +105,9 @@ func TestAllowlistingSurvivesSuspension(t *testing.T) {
 // TestAllowlistLost: a login is gone if the store has lost its allowlist entry, as after restoring a backup.
 func TestAllowlistLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := withClient().member(t, time.Now)
+		m := clientLoginStore().newMember(t, time.Now)
 		defer m.Close()
-		withClient().allowlisted(m, true)
+		clientLoginStore().configureAllowlist(m, true)
 		second, err := m.answer(t, m.start(t, "Steps").Ref, "demo")
 		if err != nil {
 			t.Fatal(err)
@@ -122,9 +122,9 @@ func TestAllowlistLost(t *testing.T) {
 // is valid, and a retry of the last request gets the original reply.
 func TestAllowlistedLoginSurvivesReplacingAllMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, runs := registered(t, 3)
+		c, runs := newClusterWithRegistry(t, 3)
 		defer c.close()
-		withClient().allowlisted(c.members[0], true)
+		clientLoginStore().configureAllowlist(c.members[0], true)
 		page := c.members[0].start(t, "Steps")
 		second, err := c.members[1].answer(t, page.Ref, "demo")
 		if err != nil {
@@ -160,10 +160,10 @@ func TestAllowlistedLoginSurvivesReplacingAllMembers(t *testing.T) {
 // TestAllowlistedLoginFailureIsFinal: a failed login accepts no new answers, even after all its replicas are lost.
 func TestAllowlistedLoginFailureIsFinal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, runs := registered(t, 3)
+		c, runs := newClusterWithRegistry(t, 3)
 		defer c.close()
-		withClient().allowlisted(c.members[0], true)
-		second := c.middles(t, 1)[0]
+		clientLoginStore().configureAllowlist(c.members[0], true)
+		second := c.startPendingLogins(t, 1)[0]
 		third, err := c.members[0].answer(t, second, "wrong")
 		if err != nil {
 			t.Fatal(err)
@@ -182,8 +182,8 @@ func TestAllowlistedLoginFailureIsFinal(t *testing.T) {
 // TestAllowlistedWaitsForTheStore: a step cannot run while the store is unavailable, and a later retry with the
 // same answers succeeds.
 func TestAllowlistedWaitsForTheStore(t *testing.T) {
-	m := withClient().member(t, time.Now)
-	withClient().allowlisted(m, true)
+	m := clientLoginStore().newMember(t, time.Now)
+	clientLoginStore().configureAllowlist(m, true)
 	first := m.start(t, "Steps")
 	m.tokens.inject(func() storeFault { return storeFault{before: true} })
 	_, err := m.answer(t, first.Ref, "demo")
@@ -220,12 +220,12 @@ func TestChainsThroughLosses(t *testing.T) {
 func chainsThroughLosses(t *testing.T, seed uint64) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c, runs := registered(t, 3)
+		c, runs := newClusterWithRegistry(t, 3)
 		defer c.close()
 		c.members[0].publishTree(testTree{"Chain", []testNode{{"chX", "ChainNode", "", "outcome>ok"}}})
-		withClient().allowlisted(c.members[0], true)
-		c.tokens.random(seed, 0.1, 5*time.Millisecond)
-		c.net.random(seed, 0.1, 8*time.Millisecond, refused, loseRequest, loseAnswer, twice)
+		clientLoginStore().configureAllowlist(c.members[0], true)
+		c.tokens.injectRandomFaults(seed, 0.1, 5*time.Millisecond)
+		c.net.injectRandomFaults(seed, 0.1, 8*time.Millisecond, faultRefuse, faultLoseRequest, faultLoseResponse, faultDuplicate)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		random := rand.New(rand.NewPCG(seed, 4)) //nolint:gosec // seeded for reproducibility
@@ -246,7 +246,7 @@ func chainsThroughLosses(t *testing.T, seed uint64) {
 		const journeys = 4
 		results := make(chan error, journeys)
 		for i := range journeys {
-			x := &chain{c: c, random: rand.New(rand.NewPCG(seed, uint64(100+i))), name: fmt.Sprintf("journey %d", i)} //nolint:gosec // seeded for reproducibility
+			x := &chainClient{c: c, random: rand.New(rand.NewPCG(seed, uint64(100+i))), name: fmt.Sprintf("journey %d", i)} //nolint:gosec // seeded for reproducibility
 			go func() { results <- x.run(ctx) }()
 		}
 		for range journeys {

@@ -35,15 +35,15 @@ func BenchmarkStart(b *testing.B) {
 
 // BenchmarkWaitingStep measures a step that ends in another prompt: the login is activated and advanced, and its
 // record is replaced.
-func BenchmarkWaitingStep(b *testing.B) { benchmarkStep(b, inMemory()) }
+func BenchmarkWaitingStep(b *testing.B) { benchmarkStep(b, memoryLoginStore()) }
 
 // BenchmarkCarriedStep is BenchmarkWaitingStep for a client-side login. BenchmarkCarried in http/api/login
 // measures the encryption and decryption of its state.
-func BenchmarkCarriedStep(b *testing.B) { benchmarkStep(b, withClient()) }
+func BenchmarkCarriedStep(b *testing.B) { benchmarkStep(b, clientLoginStore()) }
 
-func benchmarkStep(b *testing.B, in where) {
+func benchmarkStep(b *testing.B, in storeCase) {
 	b.Helper()
-	m := in.member(b, time.Now)
+	m := in.newMember(b, time.Now)
 	b.ReportAllocs()
 	for b.Loop() {
 		first := m.start(b, "Steps")

@@ -62,8 +62,8 @@ func testTypes() *node.Registry {
 	return nodes.Builtin().Extend(chainType(), mailType(), brokenType(), panicType())
 }
 
-// chain is a client that runs a login through chainNode, and its view of the current step.
-type chain struct {
+// chainClient is a client that runs a login through chainNode, and its view of the current step.
+type chainClient struct {
 	c      *testCluster
 	random *rand.Rand
 	name   string
@@ -75,9 +75,9 @@ type chain struct {
 
 // run completes a login. Each request goes to a random member, and some steps are submitted twice concurrently,
 // usually with different answers.
-func (x *chain) run(ctx context.Context) error {
+func (x *chainClient) run(ctx context.Context) error {
 	var reply journey.Reply
-	err := x.persist(ctx, func(ctx context.Context) (err error) {
+	err := x.retryWhileUnavailable(ctx, func(ctx context.Context) (err error) {
 		reply, err = x.member().Start(ctx, journey.StartRequest{Realm: realm.Root, Tree: "Chain"})
 		return err
 	})
@@ -97,15 +97,15 @@ func (x *chain) run(ctx context.Context) error {
 			x.nonce, x.token = nonce, next.Token
 			return nil
 		}
-		if want := link(x.value, nonce); shown(next) != want {
-			return fmt.Errorf("%s, step %d: the value is %s, want %s", x.name, step, shown(next), want)
+		if want := link(x.value, nonce); firstOutput(next) != want {
+			return fmt.Errorf("%s, step %d: the value is %s, want %s", x.name, step, firstOutput(next), want)
 		}
-		x.ref, x.value = next.Ref, shown(next)
+		x.ref, x.value = next.Ref, firstOutput(next)
 	}
 }
 
-// repeats retries the last step on every member, and checks that each reply has the same session token.
-func (x *chain) repeats(ctx context.Context) error {
+// checkRetries retries the last step on every member, and checks that each reply has the same session token.
+func (x *chainClient) checkRetries(ctx context.Context) error {
 	for _, m := range x.c.alive() {
 		r := x.attempt(ctx, m, x.nonce)
 		if r.err == nil && r.reply.Token != x.token {
@@ -115,18 +115,18 @@ func (x *chain) repeats(ctx context.Context) error {
 	return nil
 }
 
-func shown(r journey.Reply) string {
+func firstOutput(r journey.Reply) string {
 	value, _ := r.Ask.Callbacks[0].Output[0].Value.(string)
 	return value
 }
 
-func (x *chain) member() *testMember {
+func (x *chainClient) member() *testMember {
 	alive := x.c.alive()
 	return alive[x.random.IntN(len(alive))]
 }
 
-// persist retries f while it returns an unavailable error.
-func (x *chain) persist(ctx context.Context, f func(ctx context.Context) error) error {
+// retryWhileUnavailable retries f while it returns an unavailable error.
+func (x *chainClient) retryWhileUnavailable(ctx context.Context, f func(ctx context.Context) error) error {
 	for try := 0; ; try++ {
 		limited, cancel := context.WithTimeout(ctx, 10*time.Second)
 		err := f(limited)
@@ -146,7 +146,7 @@ type attemptResult struct {
 
 // step submits the current step until it gets a reply. New answers may be rejected because an earlier attempt with
 // an unknown outcome was committed. In that case, step finds that attempt.
-func (x *chain) step(ctx context.Context) (journey.Reply, string, error) {
+func (x *chainClient) step(ctx context.Context) (journey.Reply, string, error) {
 	var tried []string
 	for try := range 200 {
 		n := 1 + x.random.IntN(10)/7 // sometimes two concurrent requests
@@ -178,21 +178,21 @@ func (x *chain) step(ctx context.Context) (journey.Reply, string, error) {
 			}
 		}
 		if got != nil {
-			if err := x.neither(ctx, tried, got.nonce); err != nil {
+			if err := x.checkOtherAnswersRejected(ctx, tried, got.nonce); err != nil {
 				return got.reply, "", err
 			}
 			return got.reply, got.nonce, nil
 		}
 		if gone > 0 { // an earlier attempt was committed
-			return x.find(ctx, tried)
+			return x.findCommittedAnswer(ctx, tried)
 		}
 		time.Sleep(time.Duration(x.random.IntN(50)+1) * time.Millisecond)
 	}
 	return journey.Reply{}, "", errors.New("never answered")
 }
 
-// neither submits every answer other than the accepted one again, and checks that none advances the login.
-func (x *chain) neither(ctx context.Context, tried []string, but string) error {
+// checkOtherAnswersRejected submits every answer other than the accepted one again, and checks that none advances the login.
+func (x *chainClient) checkOtherAnswersRejected(ctx context.Context, tried []string, but string) error {
 	for _, nonce := range tried {
 		if nonce == but {
 			continue
@@ -205,8 +205,8 @@ func (x *chain) neither(ctx context.Context, tried []string, but string) error {
 	return nil
 }
 
-// find submits every attempted answer again until it finds the one that was committed.
-func (x *chain) find(ctx context.Context, tried []string) (journey.Reply, string, error) {
+// findCommittedAnswer submits every attempted answer again until it finds the one that was committed.
+func (x *chainClient) findCommittedAnswer(ctx context.Context, tried []string) (journey.Reply, string, error) {
 	for range 50 {
 		unsure := false
 		for _, nonce := range tried {
@@ -226,19 +226,19 @@ func (x *chain) find(ctx context.Context, tried []string) (journey.Reply, string
 	return journey.Reply{}, "", errors.New("never found")
 }
 
-func (x *chain) attempt(ctx context.Context, m *testMember, nonce string) attemptResult {
+func (x *chainClient) attempt(ctx context.Context, m *testMember, nonce string) attemptResult {
 	limited, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	reply, err := m.Resume(limited, journey.ResumeRequest{Ref: x.ref, Answers: []callback.Answer{say(callback.HiddenValue, nonce)}})
+	reply, err := m.Resume(limited, journey.ResumeRequest{Ref: x.ref, Answers: []callback.Answer{newAnswer(callback.HiddenValue, nonce)}})
 	return attemptResult{nonce, reply, err}
 }
 
-// weather injects random network faults, and finally heals the network.
-func (c *testCluster) weather(ctx context.Context, random *rand.Rand, crashes bool) {
+// injectRandomFaults injects random network faults, and finally heals the network.
+func (c *testCluster) injectRandomFaults(ctx context.Context, random *rand.Rand, crashes bool) {
 	for turn := 0; ctx.Err() == nil && turn < 12; turn++ {
 		ids := c.ids()
 		victim := ids[random.IntN(len(ids))]
-		p, kinds := random.Float64()*0.3, []faultKind{refused, loseRequest, loseAnswer, twice, frozen}
+		p, kinds := random.Float64()*0.3, []faultKind{faultRefuse, faultLoseRequest, faultLoseResponse, faultDuplicate, faultHang}
 		kind := random.IntN(6)
 		var mu sync.Mutex
 		dice := rand.New(rand.NewPCG(random.Uint64(), 7)) //nolint:gosec // seeded for reproducibility
@@ -249,9 +249,9 @@ func (c *testCluster) weather(ctx context.Context, random *rand.Rand, crashes bo
 			cut := kind == 0 && (from == victim || to == victim) || kind == 1 && to == victim || kind == 2 && from == victim
 			switch {
 			case cut && kind != 1:
-				f.kind = refused
+				f.kind = faultRefuse
 			case cut:
-				f.kind = frozen
+				f.kind = faultHang
 			case dice.Float64() < p:
 				f.kind = kinds[dice.IntN(len(kinds))]
 			}
@@ -261,18 +261,18 @@ func (c *testCluster) weather(ctx context.Context, random *rand.Rand, crashes bo
 			c.kill(victim)
 		}
 		if kind == 3 && !crashes { // a temporarily smaller view, in which new logins get fewer replicas
-			c.sees(random.IntN(len(c.members)), ids[0], ids[len(ids)-1])
+			c.setView(random.IntN(len(c.members)), ids[0], ids[len(ids)-1])
 		}
 		shutdown.Sleep(ctx, time.Duration(random.Int64N(int64(700*time.Millisecond))))
-		c.see(c.ids()...)
+		c.setAllViews(c.ids()...)
 	}
 	c.net.inject(nil)
 }
 
 // TestChains: despite network faults and the crash of one member, no step is lost or has two outcomes.
-func TestChains(t *testing.T) { overStores(t, testChains) }
+func TestChains(t *testing.T) { forEachStore(t, testChains) }
 
-func testChains(t *testing.T, in where) {
+func testChains(t *testing.T, in storeCase) {
 	t.Helper()
 	seeds := uint64(150)
 	if !testenv.Long() {
@@ -282,12 +282,12 @@ func testChains(t *testing.T, in where) {
 		if t.Failed() {
 			break
 		}
-		if in != inMemory() && seed > seeds/3 {
+		if in != memoryLoginStore() && seed > seeds/3 {
 			break
 		}
 		chains(t, seed, func(c *testCluster) {
-			in.choose(c.members[0])
-			c.tokens.random(seed, 0.3, 8*time.Millisecond)
+			in.configure(c.members[0])
+			c.tokens.injectRandomFaults(seed, 0.3, 8*time.Millisecond)
 		})
 	}
 }
@@ -305,7 +305,7 @@ func TestChainsOfHolders(t *testing.T) {
 		}
 		chains(t, seed, func(c *testCluster) {
 			c.docs.Put(realm.KindSettings, "authentication", `{"general":{"statelessSessionsEnabled":true}}`)
-			c.sessions.held.Store(true)
+			c.sessions.clientSide.Store(true)
 		})
 	}
 }
@@ -323,12 +323,12 @@ func chains(t *testing.T, seed uint64, change func(c *testCluster)) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		var weather sync.WaitGroup
-		weather.Go(func() { c.weather(ctx, rand.New(rand.NewPCG(seed, 4)), random.IntN(2) == 0) }) //nolint:gosec // seeded for reproducibility
+		weather.Go(func() { c.injectRandomFaults(ctx, rand.New(rand.NewPCG(seed, 4)), random.IntN(2) == 0) }) //nolint:gosec // seeded for reproducibility
 		const journeys = 4
 		results := make(chan error, journeys)
-		all := make([]*chain, journeys)
+		all := make([]*chainClient, journeys)
 		for i := range journeys {
-			x := &chain{c: c, random: rand.New(rand.NewPCG(seed, uint64(100+i))), name: fmt.Sprintf("journey %d", i)} //nolint:gosec // seeded for reproducibility
+			x := &chainClient{c: c, random: rand.New(rand.NewPCG(seed, uint64(100+i))), name: fmt.Sprintf("journey %d", i)} //nolint:gosec // seeded for reproducibility
 			all[i] = x
 			go func() { results <- x.run(ctx) }()
 		}
@@ -340,12 +340,12 @@ func chains(t *testing.T, seed uint64, change func(c *testCluster)) {
 		cancel()
 		weather.Wait()
 		for _, x := range all {
-			if err := x.repeats(t.Context()); err != nil {
+			if err := x.checkRetries(t.Context()); err != nil {
 				t.Errorf("seed %d: %v", seed, err)
 			}
 		}
-		if (c.sessions.made.Load() > 0) != c.sessions.held.Load() {
-			t.Errorf("seed %d: %d client-side sessions", seed, c.sessions.made.Load())
+		if (c.sessions.tokensIssued.Load() > 0) != c.sessions.clientSide.Load() {
+			t.Errorf("seed %d: %d client-side sessions", seed, c.sessions.tokensIssued.Load())
 		}
 		if n := len(c.sessions.byJourney); n > journeys {
 			t.Errorf("seed %d: %d sessions for %d logins", seed, n, journeys)

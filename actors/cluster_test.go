@@ -29,14 +29,14 @@ type testCluster struct {
 	members []*testMember
 	views   []*atomic.Pointer[placement.View]
 
-	docs     *catalogtest.Store
-	users    *testUsers
-	sessions *memorySessions
-	tokens   *memoryTokens
-	quorum   atomic.Pointer[unavailable.Error] // the result of CheckQuorum; nil means that there is a quorum
-	version  atomic.Uint64
-	change   func(*Config)           // adjusts each member's configuration; may be nil
-	describe func(*placement.Member) // adds to each member of a new view; may be nil
+	docs       *catalogtest.Store
+	users      *testUsers
+	sessions   *memorySessions
+	tokens     *memoryTokens
+	quorum     atomic.Pointer[unavailable.Error] // the result of CheckQuorum; nil means that there is a quorum
+	version    atomic.Uint64
+	editConfig func(*Config)           // adjusts each member's configuration; may be nil
+	editMember func(*placement.Member) // adds to each member of a new view; may be nil
 
 	mu sync.Mutex // guards members and their dead fields while a test's clients run
 }
@@ -49,7 +49,7 @@ func newCluster(t testing.TB, n int) *testCluster {
 func newClusterWith(t testing.TB, n int, change func(*Config)) *testCluster {
 	t.Helper()
 	c := &testCluster{
-		t: t, now: time.Now, net: newTestNet(), change: change,
+		t: t, now: time.Now, net: newTestNet(), editConfig: change,
 		docs:     &catalogtest.Store{},
 		users:    &testUsers{password: "secret"},
 		sessions: &memorySessions{byJourney: map[[16]byte]session.Session{}},
@@ -63,7 +63,7 @@ func newClusterWith(t testing.TB, n int, change func(*Config)) *testCluster {
 	for _, tree := range testTrees() {
 		c.members[0].publishTree(tree)
 	}
-	c.see(c.ids()...)
+	c.setAllViews(c.ids()...)
 	return c
 }
 
@@ -82,8 +82,8 @@ func (c *testCluster) add() *testMember {
 			}
 			return nil
 		}
-		if c.change != nil {
-			c.change(own)
+		if c.editConfig != nil {
+			c.editConfig(own)
 		}
 	})
 	c.mu.Lock()
@@ -126,16 +126,16 @@ func (c *testCluster) alive() []*testMember {
 	return alive
 }
 
-// see gives every member the same view. The suffix "-" on an ID marks a draining member, and "+" a starting
+// setAllViews gives every member the same view. The suffix "-" on an ID marks a draining member, and "+" a starting
 // member.
-func (c *testCluster) see(ids ...placement.MemberID) {
+func (c *testCluster) setAllViews(ids ...placement.MemberID) {
 	for i := range c.members {
-		c.sees(i, ids...)
+		c.setView(i, ids...)
 	}
 }
 
-// sees gives one member a view.
-func (c *testCluster) sees(i int, ids ...placement.MemberID) {
+// setView gives one member a view.
+func (c *testCluster) setView(i int, ids ...placement.MemberID) {
 	list := make([]placement.Member, len(ids))
 	for k, id := range ids {
 		name, draining := strings.CutSuffix(string(id), "-")
@@ -143,16 +143,16 @@ func (c *testCluster) sees(i int, ids ...placement.MemberID) {
 		list[k] = placement.Member{
 			ID: placement.MemberID(name), Draining: draining, Starting: starting, Protocol: placement.Protocol,
 		}
-		if c.describe != nil {
-			c.describe(&list[k])
+		if c.editMember != nil {
+			c.editMember(&list[k])
 		}
 	}
 	view := placement.NewView(c.version.Add(1), list...)
 	c.views[i].Store(&view)
 }
 
-// at returns the index of the member that owns a login, according to the first member's view.
-func (c *testCluster) at(id journey.ID) int {
+// ownerIndex returns the index of the member that owns a login, according to the first member's view.
+func (c *testCluster) ownerIndex(id journey.ID) int {
 	owner, _ := c.views[0].Load().Owner(id)
 	for i, m := range c.members {
 		if m.config.Self == owner.ID {
@@ -170,9 +170,9 @@ func (c *testCluster) close() {
 	c.net.work.Wait()
 }
 
-// accepts sends the member an accept request for r. If the member itself is the record's leader, it first promises
+// sendAccept sends the member an accept request for r. If the member itself is the record's leader, it first promises
 // the record's epoch.
-func (m *testMember) accepts(t testing.TB, id journey.ID, r *register.Record) record.AcceptResult {
+func (m *testMember) sendAccept(t testing.TB, id journey.ID, r *register.Record) record.AcceptResult {
 	t.Helper()
 	if r.Epoch.Member == m.config.Self {
 		if said, err := m.replicas.HandlePrepare(&record.PrepareRequest{ID: id, Epoch: r.Epoch, Expires: r.Expires}); err != nil || !said.OK {
@@ -193,12 +193,12 @@ func (m *testMember) accepts(t testing.TB, id journey.ID, r *register.Record) re
 
 // testNet delivers calls between members, and injects faults.
 type testNet struct {
-	silent  register.ReplicaSet // the members that Silent reports; guarded by mu
-	mu      sync.Mutex
-	members map[placement.MemberID]*Journeys
-	faults  func(from, to placement.MemberID) fault
-	calls   map[placement.MemberID]int // the number of forwarded requests, by caller
-	work    sync.WaitGroup
+	unresponsive register.ReplicaSet // the members that Silent reports; guarded by mu
+	mu           sync.Mutex
+	members      map[placement.MemberID]*Journeys
+	faults       func(from, to placement.MemberID) fault
+	calls        map[placement.MemberID]int // the number of forwarded requests, by caller
+	work         sync.WaitGroup
 }
 
 // fault describes what happens to one call.
@@ -210,12 +210,12 @@ type fault struct {
 type faultKind int
 
 const (
-	none        faultKind = iota
-	refused               // certainly not delivered
-	loseRequest           // not delivered, and the caller cannot know
-	loseAnswer            // delivered and processed, but the response is lost
-	twice                 // delivered twice concurrently
-	frozen                // not delivered, and the call hangs until the connection's pings time out
+	faultNone         faultKind = iota
+	faultRefuse                 // certainly not delivered
+	faultLoseRequest            // not delivered, and the caller cannot know
+	faultLoseResponse           // delivered and processed, but the response is lost
+	faultDuplicate              // delivered twice concurrently
+	faultHang                   // not delivered, and the call hangs until the connection's pings time out
 )
 
 // linkPings is how long a connection takes to detect an unresponsive peer.
@@ -249,15 +249,15 @@ func (n *testNet) inject(faults func(from, to placement.MemberID) fault) {
 	n.faults = faults
 }
 
-// quiet sets the members that the transport reports as unresponsive.
-func (n *testNet) quiet(all ...placement.MemberID) {
+// setUnresponsive sets the members that the transport reports as unresponsive.
+func (n *testNet) setUnresponsive(all ...placement.MemberID) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.silent = all
+	n.unresponsive = all
 }
 
-// only injects a fault into the next count calls to one member, or into all of them if count is negative.
-func (n *testNet) only(to placement.MemberID, kind faultKind, count int) {
+// injectForMember injects a fault into the next count calls to one member, or into all of them if count is negative.
+func (n *testNet) injectForMember(to placement.MemberID, kind faultKind, count int) {
 	n.inject(func(_, callee placement.MemberID) fault {
 		if callee != to || count == 0 {
 			return fault{}
@@ -277,8 +277,8 @@ func (n *testNet) total() int {
 	return sum
 }
 
-// random injects seeded faults: each call is delayed by up to delay, and with probability p gets one of kinds.
-func (n *testNet) random(seed uint64, p float64, delay time.Duration, kinds ...faultKind) {
+// injectRandomFaults injects seeded faults: each call is delayed by up to delay, and with probability p gets one of kinds.
+func (n *testNet) injectRandomFaults(seed uint64, p float64, delay time.Duration, kinds ...faultKind) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	n.inject(func(_, _ placement.MemberID) fault {
 		f := fault{delay: time.Duration(random.Int64N(int64(delay)))}
@@ -302,7 +302,7 @@ func (testPeers) Allowance(placement.Member) time.Duration { return 0 }
 func (p testPeers) Silent(m placement.Member) bool {
 	p.net.mu.Lock()
 	defer p.net.mu.Unlock()
-	return p.net.silent.Has(m.ID)
+	return p.net.unresponsive.Has(m.ID)
 }
 
 func (p testPeers) Send(until time.Time, m placement.Member, body []byte, then func([]byte, error)) {
@@ -324,10 +324,10 @@ func (p testPeers) Call(ctx context.Context, m placement.Member, body []byte) ([
 		f = p.net.faults(p.from, m.ID)
 	}
 	p.net.mu.Unlock()
-	if !up || f.kind == refused {
+	if !up || f.kind == faultRefuse {
 		return nil, errDown
 	}
-	if f.kind == frozen {
+	if f.kind == faultHang {
 		select {
 		case <-time.After(linkPings):
 			return nil, errBroken
@@ -338,11 +338,11 @@ func (p testPeers) Call(ctx context.Context, m placement.Member, body []byte) ([
 	if f.delay > 0 {
 		time.Sleep(f.delay) // virtual time in a synctest bubble
 	}
-	if f.kind == loseRequest {
+	if f.kind == faultLoseRequest {
 		return nil, errBroken
 	}
 	answers := make(chan []byte, 2)
-	for range 1 + oneIf(f.kind == twice) {
+	for range 1 + oneIf(f.kind == faultDuplicate) {
 		p.net.work.Go(func() {
 			// The receiver gets the caller's deadline, but not its cancellation.
 			own := context.Background()
@@ -364,7 +364,7 @@ func (p testPeers) Call(ctx context.Context, m placement.Member, body []byte) ([
 	}
 	select {
 	case answer := <-answers:
-		if f.kind == loseAnswer {
+		if f.kind == faultLoseResponse {
 			return nil, errBroken
 		}
 		return answer, nil
@@ -387,9 +387,9 @@ type testNode struct {
 func testNodeID(key string) string {
 	switch key {
 	case "ok":
-		return ok
+		return successNodeID
 	case "bad":
-		return bad
+		return failureNodeID
 	}
 	return fmt.Sprintf("00000000-0000-4000-8000-%012x", []byte(key))
 }

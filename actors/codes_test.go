@@ -160,7 +160,7 @@ func TestTOTPEnrollmentAndLogin(t *testing.T) {
 	address, _ := reply.Ask.Callbacks[2].Out("value").(string)
 	step(nil, nil, "mfaDeviceRegistration", 0.0)
 	step("000000", 0.0)
-	step(codeOf(address, now), 0.0)
+	step(totpCode(address, now), 0.0)
 	if reply.Ask == nil || reply.Ask.Callbacks[0].Type != callback.TextOutput {
 		t.Fatalf("no recovery codes: %+v", reply)
 	}
@@ -169,11 +169,11 @@ func TestTOTPEnrollmentAndLogin(t *testing.T) {
 	ends(true)
 
 	begin()
-	step(codeOf(address, now), 0.0) // used before
+	step(totpCode(address, now), 0.0) // used before
 	ends(false)
 	now = now.Add(30 * time.Second)
 	begin()
-	step(codeOf(address, now), 0.0)
+	step(totpCode(address, now), 0.0)
 	ends(true)
 	begin()
 	step("", 1.0)
@@ -195,7 +195,7 @@ func TestTOTPEnrollmentAndLogin(t *testing.T) {
 			shown, _ = reply.Ask.Callbacks[2].Out("value").(string)
 			step(nil, nil, "mfaDeviceRegistration", 0.0)
 		}
-		step(codeOf(shown, now), 0.0)
+		step(totpCode(shown, now), 0.0)
 		ends(true)
 		if age := now.Sub(reply.Done.Session.AuthTime()); (age < time.Minute) != proves {
 			t.Errorf("%s: the last authentication was %v ago; only the tree Again should renew it", tree, age)

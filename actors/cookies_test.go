@@ -47,12 +47,12 @@ func (m *testMember) publishRemember(name string) {
 		%q:{"nodeType":"PageNode","connections":{"outcome":%q}},
 		%q:{"nodeType":"DataStoreDecisionNode","connections":{"true":%q,"false":%q}},
 		%q:{"nodeType":"SetPersistentCookieNode","connections":{"outcome":%q}}}}`,
-		decideID, decideID, ok, pageID, pageID, checkID, checkID, rememberID, bad, rememberID, ok))
+		decideID, decideID, successNodeID, pageID, pageID, checkID, checkID, rememberID, failureNodeID, rememberID, successNodeID))
 	m.catalog.Invalidate(realm.KindTree, realm.Root)
 }
 
-// with starts the tree with a cookie in the request.
-func (m *testMember) with(t *testing.T, cookie string) journey.Reply {
+// startWithCookie starts the tree with a cookie in the request.
+func (m *testMember) startWithCookie(t *testing.T, cookie string) journey.Reply {
 	t.Helper()
 	r := journey.StartRequest{Realm: realm.Root, Tree: "Remember"}
 	r.Request.Headers = map[string][]string{"Cookie": {"other=x; session-jwt=" + cookie}}
@@ -73,7 +73,7 @@ func TestPersistentCookie(t *testing.T) {
 		own.Effects.Cookies, own.Now = testCookies(t, 1), func() time.Time { return start.Add(time.Duration(passed.Load())) }
 	})
 	c.members[0].publishRemember("Remember")
-	first := c.members[0].with(t, "")
+	first := c.members[0].startWithCookie(t, "")
 	if first.Ask == nil {
 		t.Fatalf("the login finished without a cookie or a prompt: %+v", first.Done)
 	}
@@ -81,7 +81,7 @@ func TestPersistentCookie(t *testing.T) {
 	if err != nil || failed.Done.Success || len(failed.Done.Cookies) > 0 {
 		t.Fatalf("a failed login: %+v, %v", failed.Done, err)
 	}
-	first = c.members[0].with(t, "")
+	first = c.members[0].startWithCookie(t, "")
 	done, err := c.members[1].answer(t, first.Ref, "demo", "secret")
 	if err != nil || !done.Done.Success || len(done.Done.Cookies) != 1 {
 		t.Fatalf("the login: %+v, %v", done.Done, err)
@@ -96,7 +96,7 @@ func TestPersistentCookie(t *testing.T) {
 	}
 
 	pass(50 * time.Minute)
-	used := c.members[2].with(t, made.Value)
+	used := c.members[2].startWithCookie(t, made.Value)
 	if used.Done == nil || !used.Done.Success || used.Done.Session.Principal.Username != "demo" {
 		t.Fatalf("with the cookie: got %+v, want a successful login as demo", used)
 	}
@@ -105,10 +105,10 @@ func TestPersistentCookie(t *testing.T) {
 		t.Errorf("the renewed cookie is %+v, want a new value that lasts an hour", renewed)
 	}
 	pass(50 * time.Minute)
-	if reply := c.members[0].with(t, made.Value); reply.Done != nil {
+	if reply := c.members[0].startWithCookie(t, made.Value); reply.Done != nil {
 		t.Error("the first cookie was accepted after its idle timeout")
 	}
-	last := c.members[0].with(t, renewed.Value)
+	last := c.members[0].startWithCookie(t, renewed.Value)
 	if last.Done == nil || last.Done.Cookies[0].MaxAge != 20*time.Minute {
 		t.Fatalf("renewed again: %+v", last)
 	}
@@ -118,7 +118,7 @@ func TestPersistentCookie(t *testing.T) {
 		"nothing":                 "",
 		"another text":            "a.b.c",
 	} {
-		if reply := c.members[0].with(t, text); reply.Done != nil {
+		if reply := c.members[0].startWithCookie(t, text); reply.Done != nil {
 			t.Errorf("%s: the cookie was accepted: %+v", name, reply.Done)
 		}
 	}
@@ -148,7 +148,7 @@ func TestForgedCookies(t *testing.T) {
 	}
 	ours, asIs := testCookies(t, 1), func(*clientside.Content) {}
 	good := seal(ours, clientside.PersistentCookie, asIs)
-	if reply := m.with(t, good); reply.Done == nil || !reply.Done.Success {
+	if reply := m.startWithCookie(t, good); reply.Done == nil || !reply.Done.Success {
 		t.Fatalf("with the valid cookie: got %+v, want success", reply)
 	}
 	for name, text := range map[string]string{
@@ -163,11 +163,11 @@ func TestForgedCookies(t *testing.T) {
 		"cut":            good[:len(good)-1],
 		"longer":         good + "A",
 	} {
-		if reply := m.with(t, text); reply.Done != nil {
+		if reply := m.startWithCookie(t, text); reply.Done != nil {
 			t.Errorf("%s: the cookie was accepted: %+v", name, reply.Done)
 		}
 		// A browser sends the older of two cookies first.
-		if reply := m.with(t, text+"; Session-JWT="+good); reply.Done == nil || !reply.Done.Success {
+		if reply := m.startWithCookie(t, text+"; Session-JWT="+good); reply.Done == nil || !reply.Done.Success {
 			t.Errorf("%s: the invalid cookie prevented a login with the valid one: %+v", name, reply)
 		}
 	}

@@ -47,8 +47,8 @@ func (d *stuckDocuments) Document(ctx context.Context, k realm.DocumentKind, r r
 // TestStepsKeepTheirDeadline: a request returns by its own deadline, even if the store hangs and other requests
 // for the same login wait longer.
 func TestStepsKeepTheirDeadline(t *testing.T) {
-	bubbles(t, func(t *testing.T, in where) {
-		m := in.member(t, time.Now)
+	forEachStoreInBubble(t, func(t *testing.T, in storeCase) {
+		m := in.newMember(t, time.Now)
 		m.Close()
 		docs := &stuckDocuments{Store: m.docs}
 		m.open(t, time.Now, func(c *Config) {

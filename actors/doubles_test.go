@@ -27,7 +27,7 @@ type testUsers struct {
 	permits  atomic.Int32 // permits of correct passwords that were not released
 	gate     chan struct{}
 	entered  chan struct{} // if not nil, each check sends on it before waiting at the gate
-	newcomer atomic.Bool   // whether the last check was marked as part of a new login
+	newLogin atomic.Bool   // whether the last check was marked as part of a new login
 }
 
 func (u *testUsers) identity(r realm.Name, name string) (identity.Identity, error) {
@@ -47,7 +47,7 @@ func (u *testUsers) Search(_ context.Context, r realm.Name, _, value string) (id
 
 func (u *testUsers) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, guess identity.Guess) (identity.Verdict, identity.Identity, error) {
 	u.checks.Add(1)
-	u.newcomer.Store(userstore.IsNewLogin(ctx))
+	u.newLogin.Store(userstore.IsNewLogin(ctx))
 	if u.panics.Load() {
 		panic("a store that breaks")
 	}
@@ -100,18 +100,18 @@ func testKeys() session.TokenKeys {
 
 // memorySessions stores one session for each login, as the token store does.
 type memorySessions struct {
-	mu        sync.Mutex
-	byJourney map[[16]byte]session.Session
-	calls     atomic.Int32
-	err       atomic.Pointer[unavailable.Error]
-	replaced  atomic.Pointer[session.ID]
-	ended     atomic.Bool // makes Create report that the login's session was already revoked
-	refuse    atomic.Pointer[error]
-	made      atomic.Int32 // the number of client-side session tokens created
-	held      atomic.Bool  // whether the test expects client-side sessions
-	stuck     atomic.Bool  // makes revoking sessions fail
-	full      atomic.Int32 // if n, the quota rejects the nth next session
-	over      []session.Handle
+	mu              sync.Mutex
+	byJourney       map[[16]byte]session.Session
+	calls           atomic.Int32
+	err             atomic.Pointer[unavailable.Error]
+	replaced        atomic.Pointer[session.ID]
+	alreadyRevoked  atomic.Bool // makes Create report that the login's session was already revoked
+	refuse          atomic.Pointer[error]
+	tokensIssued    atomic.Int32 // the number of client-side session tokens created
+	clientSide      atomic.Bool  // whether the test expects client-side sessions
+	failRevoke      atomic.Bool  // makes revoking sessions fail
+	quotaRejectsNth atomic.Int32 // if n, the quota rejects the nth next session
+	revoked         []session.Handle
 }
 
 // End records the revoked sessions.
@@ -124,7 +124,7 @@ func (s *memorySessions) End(ctx context.Context, why session.Cause, all ...sess
 }
 
 func (s *memorySessions) EndByHandle(_ context.Context, why session.Cause, handles ...session.Handle) ([]bool, error) {
-	if s.stuck.Load() {
+	if s.failRevoke.Load() {
 		return nil, &unavailable.Error{Reason: "stuck"}
 	}
 	s.mu.Lock()
@@ -141,34 +141,34 @@ func (s *memorySessions) EndByHandle(_ context.Context, why session.Cause, handl
 	default:
 		panic("a session ends for " + why.Reason.String())
 	}
-	s.over = append(s.over, handles...)
+	s.revoked = append(s.revoked, handles...)
 	return make([]bool, len(handles)), nil
 }
 
-func (s *memorySessions) gone() []session.Handle {
+func (s *memorySessions) revokedHandles() []session.Handle {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.over)
+	return slices.Clone(s.revoked)
 }
 
 func (s *memorySessions) Create(_ context.Context, c session.CreateRequest) (session.CreateResult, error) {
 	if err := s.err.Load(); err != nil {
 		return session.CreateResult{}, err
 	}
-	if s.ended.Load() {
+	if s.alreadyRevoked.Load() {
 		return session.CreateResult{}, session.ErrNotFound
 	}
 	if err := s.refuse.Load(); err != nil {
 		return session.CreateResult{}, *err
 	}
-	if s.full.Add(-1) == 0 {
+	if s.quotaRejectsNth.Add(-1) == 0 {
 		return session.CreateResult{}, session.ErrQuotaExceeded
 	}
 	s.calls.Add(1)
 	x := c.Session
 	if c.ClientSide {
 		// Each call returns a different token, even for the same session.
-		token := fmt.Sprintf("%s %d for %s", x.ID, s.made.Add(1), x.Principal.Username)
+		token := fmt.Sprintf("%s %d for %s", x.ID, s.tokensIssued.Add(1), x.Principal.Username)
 		return session.CreateResult{Session: x.AsClientSide(), Token: session.TokenID(token)}, nil
 	}
 	s.replaced.Store(nil)

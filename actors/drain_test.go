@@ -21,9 +21,9 @@ func TestDrain(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newClusterWith(t, 3, func(own *Config) { own.DefaultReplicas = replicas })
 				defer c.close()
-				refs := c.middles(t, 300)
+				refs := c.startPendingLogins(t, 300)
 				page := c.members[0].start(t, "Steps")
-				c.see("member-0-", "member-1", "member-2")
+				c.setAllViews("member-0-", "member-1", "member-2")
 				if err := c.members[0].Drain(t.Context()); err != nil {
 					t.Fatal(err)
 				}
@@ -41,7 +41,7 @@ func TestDrain(t *testing.T) {
 					t.Errorf("submitting a first page to a drained member: %v", err)
 				}
 				c.net.crash("member-0")
-				c.see("member-1", "member-2")
+				c.setAllViews("member-1", "member-2")
 				c.finish(t, append(refs, next.Ref), 1, 2)
 			})
 		})
@@ -53,8 +53,8 @@ func TestDrainUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()
-		c.net.random(1, 0, 5*time.Millisecond, none)
-		refs := c.middles(t, 120)
+		c.net.injectRandomFaults(1, 0, 5*time.Millisecond, faultNone)
+		refs := c.startPendingLogins(t, 120)
 		var work sync.WaitGroup
 		for i := range 6 {
 			work.Go(func() {
@@ -72,7 +72,7 @@ func TestDrainUnderLoad(t *testing.T) {
 			})
 		}
 		time.Sleep(30 * time.Millisecond)
-		c.see("member-0-", "member-1", "member-2")
+		c.setAllViews("member-0-", "member-1", "member-2")
 		if err := c.members[0].Drain(t.Context()); err != nil {
 			t.Error(err)
 		}
@@ -86,8 +86,8 @@ func TestDrainAmidSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()
-		c.net.random(1, 0, 5*time.Millisecond, none)
-		refs := c.middles(t, 60)
+		c.net.injectRandomFaults(1, 0, 5*time.Millisecond, faultNone)
+		refs := c.startPendingLogins(t, 60)
 		for i, ref := range refs {
 			next, err := c.members[i%3].answer(t, ref, "secret")
 			if err != nil {
@@ -95,7 +95,7 @@ func TestDrainAmidSessions(t *testing.T) {
 			}
 			refs[i] = next.Ref
 		}
-		c.see("member-0-", "member-1", "member-2")
+		c.setAllViews("member-0-", "member-1", "member-2")
 		var work sync.WaitGroup
 		for i, ref := range refs {
 			work.Go(func() {
@@ -109,7 +109,7 @@ func TestDrainAmidSessions(t *testing.T) {
 		if err := c.members[0].Drain(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if took := time.Since(begun); took >= drainTurn {
+		if took := time.Since(begun); took >= drainFallbackDelay {
 			t.Errorf("the drain took %v, so it waited for the fallback delay", took)
 		}
 	})
@@ -121,13 +121,13 @@ func TestDrainEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()
-		c.middles(t, 30)
-		c.see("member-0-", "member-1-", "member-2+")
+		c.startPendingLogins(t, 30)
+		c.setAllViews("member-0-", "member-1-", "member-2+")
 		if err := c.members[0].Drain(t.Context()); !errors.Is(err, ErrNoDrainTarget) {
 			t.Errorf("with no other active member: got %v, want ErrNoDrainTarget", err)
 		}
-		c.see("member-0-", "member-1", "member-2")
-		c.net.inject(func(_, _ placement.MemberID) fault { return fault{kind: frozen} })
+		c.setAllViews("member-0-", "member-1", "member-2")
+		c.net.inject(func(_, _ placement.MemberID) fault { return fault{kind: faultHang} })
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		begun := time.Now()
@@ -149,12 +149,12 @@ func TestDrainEnds(t *testing.T) {
 // must get the same session from the one remaining replica.
 func TestFinishedLoginOutlivesItsReplicas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := newTestRuns()
+		runs := newFakeRegistry()
 		c := newClusterWith(t, 3, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 		defer c.close()
-		runs.begin(c.ids()...)
+		runs.markStarted(c.ids()...)
 		survivor := c.members[0]
-		last, err := survivor.answer(t, c.middles(t, 1)[0], "secret")
+		last, err := survivor.answer(t, c.startPendingLogins(t, 1)[0], "secret")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -170,10 +170,10 @@ func TestFinishedLoginOutlivesItsReplicas(t *testing.T) {
 		for _, id := range c.ids() {
 			if id != survivor.config.Self {
 				c.kill(id)
-				runs.end(id)
+				runs.markExited(id)
 			}
 		}
-		c.see(survivor.config.Self)
+		c.setAllViews(survivor.config.Self)
 		again, err := survivor.answer(t, last.Ref, "yes")
 		if err != nil || again.Done == nil || again.Token != done.Token {
 			t.Errorf("the retry got %+v, %v; want the same session", again.Done, err)

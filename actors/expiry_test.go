@@ -12,8 +12,8 @@ import (
 )
 
 func TestMaxDuration(t *testing.T) {
-	bubbles(t, func(t *testing.T, in where) {
-		m := in.member(t, time.Now)
+	forEachStoreInBubble(t, func(t *testing.T, in storeCase) {
+		m := in.newMember(t, time.Now)
 		traceless, kept := m.start(t, "Login"), m.start(t, "Steps")
 		waiting, err := m.answer(t, kept.Ref, "demo")
 		if err != nil {
@@ -30,7 +30,7 @@ func TestMaxDuration(t *testing.T) {
 			}
 		}
 		time.Sleep(replica.ExpiryGrace + 2*time.Second)
-		if got := m.Metrics(); got.Waiting != 0 || got.Active != 0 || got.Stored != 0 || m.tokens.live(token.Journey) != 0 {
+		if got := m.Metrics(); got.Waiting != 0 || got.Active != 0 || got.Stored != 0 || m.tokens.countLive(token.Journey) != 0 {
 			t.Errorf("expired logins are still retained: %+v", got)
 		}
 		m.Close()
@@ -38,8 +38,8 @@ func TestMaxDuration(t *testing.T) {
 }
 
 func TestEndedJourneysAreForgotten(t *testing.T) {
-	bubbles(t, func(t *testing.T, in where) {
-		m := in.member(t, time.Now)
+	forEachStoreInBubble(t, func(t *testing.T, in storeCase) {
+		m := in.newMember(t, time.Now)
 		first := m.start(t, "Login")
 		if _, err := m.answer(t, first.Ref, "demo", "secret"); err != nil {
 			t.Fatal(err)
@@ -64,8 +64,8 @@ func TestEndedJourneysAreForgotten(t *testing.T) {
 func TestLastReplyIsKeptAMinute(t *testing.T) {
 	for _, tree := range []string{"Steps", "Late"} {
 		t.Run(tree, func(t *testing.T) {
-			bubbles(t, func(t *testing.T, in where) {
-				c, _ := mailing(t, in, 1)
+			forEachStoreInBubble(t, func(t *testing.T, in storeCase) {
+				c, _ := newSuspendCluster(t, in, 1)
 				defer c.close()
 				m := c.members[0]
 				m.publishTree(testTree{"Late", []testNode{ // ends in a suspension

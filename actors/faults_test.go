@@ -17,28 +17,28 @@ import (
 )
 
 // TestFaults: despite network and store faults, no login is lost or creates two sessions.
-func TestFaults(t *testing.T) { overStores(t, testFaults) }
+func TestFaults(t *testing.T) { forEachStore(t, testFaults) }
 
-func testFaults(t *testing.T, in where) {
+func testFaults(t *testing.T, in storeCase) {
 	t.Helper()
 	seeds := uint64(60)
 	if !testenv.Long() {
 		seeds = 20
 	}
 	for name, kinds := range map[string][]faultKind{
-		"answers are lost":     {loseRequest, loseAnswer, twice},
-		"connections are lost": {refused, loseRequest, loseAnswer, twice, frozen},
+		"answers are lost":     {faultLoseRequest, faultLoseResponse, faultDuplicate},
+		"connections are lost": {faultRefuse, faultLoseRequest, faultLoseResponse, faultDuplicate, faultHang},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range seeds {
-				if in != inMemory() && seed > seeds/3 {
+				if in != memoryLoginStore() && seed > seeds/3 {
 					break
 				}
 				synctest.Test(t, func(t *testing.T) {
-					c := in.cluster(t, 3)
+					c := in.newCluster(t, 3)
 					defer c.close()
-					c.net.random(seed, 0.4, 50*time.Millisecond, kinds...)
-					c.tokens.random(seed, 0.4, 50*time.Millisecond)
+					c.net.injectRandomFaults(seed, 0.4, 50*time.Millisecond, kinds...)
+					c.tokens.injectRandomFaults(seed, 0.4, 50*time.Millisecond)
 					const journeys = 6
 					runAll(t, c, journeys)
 					synctest.Wait()
@@ -63,8 +63,8 @@ func TestComingAndLeaving(t *testing.T) {
 			c := newCluster(t, 3)
 			defer c.close()
 			c.add()
-			c.sees(3, c.ids()...) // the new member sees the others before they see it
-			c.net.random(seed, 0.2, 50*time.Millisecond, loseRequest, loseAnswer)
+			c.setView(3, c.ids()...) // the new member sees the others before they see it
+			c.net.injectRandomFaults(seed, 0.2, 50*time.Millisecond, faultLoseRequest, faultLoseResponse)
 			random := rand.New(rand.NewPCG(seed, 2))
 			var lags [8]time.Duration // two for each member
 			for i := range lags {
@@ -74,9 +74,9 @@ func TestComingAndLeaving(t *testing.T) {
 			for i := range c.members {
 				churn.Go(func() {
 					time.Sleep(lags[2*i])
-					c.sees(i, c.ids()...)
+					c.setView(i, c.ids()...)
 					time.Sleep(lags[2*i+1])
-					c.sees(i, "member-0", "member-1-", "member-2", "member-3")
+					c.setView(i, "member-0", "member-1-", "member-2", "member-3")
 				})
 			}
 			const journeys = 8

@@ -93,14 +93,14 @@ func (m *testMember) sealer(t testing.TB) *record.Sealer {
 }
 
 const (
-	pageID  = "00000000-0000-4000-8000-000000000001"
-	userID  = "00000000-0000-4000-8000-000000000002"
-	passID  = "00000000-0000-4000-8000-000000000003"
-	checkID = "00000000-0000-4000-8000-000000000004"
-	firstID = "00000000-0000-4000-8000-000000000005"
-	msgID   = "00000000-0000-4000-8000-000000000006"
-	ok      = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
-	bad     = "e301438c-0bd0-429c-ab0c-66126501069a"
+	pageID        = "00000000-0000-4000-8000-000000000001"
+	userID        = "00000000-0000-4000-8000-000000000002"
+	passID        = "00000000-0000-4000-8000-000000000003"
+	checkID       = "00000000-0000-4000-8000-000000000004"
+	firstID       = "00000000-0000-4000-8000-000000000005"
+	msgID         = "00000000-0000-4000-8000-000000000006"
+	successNodeID = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
+	failureNodeID = "e301438c-0bd0-429c-ab0c-66126501069a"
 )
 
 // publishLogin stores a tree with one page and a password check.
@@ -112,7 +112,7 @@ func (m *testMember) publishLogin(name, header string) {
 	m.docs.Put(realm.KindNode, checkID, `{"_type":{"_id":"DataStoreDecisionNode"}}`)
 	m.docs.Put(realm.KindTree, name, fmt.Sprintf(`{"entryNodeId":%q,"nodes":{
 		%q:{"nodeType":"PageNode","connections":{"outcome":%q}},
-		%q:{"nodeType":"DataStoreDecisionNode","connections":{"true":%q,"false":%q}}}}`, pageID, pageID, checkID, checkID, ok, bad))
+		%q:{"nodeType":"DataStoreDecisionNode","connections":{"true":%q,"false":%q}}}}`, pageID, pageID, checkID, checkID, successNodeID, failureNodeID))
 	m.catalog.Invalidate(realm.KindTree, realm.Root)
 }
 
@@ -125,7 +125,7 @@ func (m *testMember) publishSteps(name string) {
 		%q:{"nodeType":"PasswordCollectorNode","connections":{"outcome":%q}},
 		%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}},
 		%q:{"nodeType":"DataStoreDecisionNode","connections":{"true":%q,"false":%q}}}}`,
-		firstID, firstID, passID, passID, msgID, msgID, checkID, bad, checkID, ok, bad))
+		firstID, firstID, passID, passID, msgID, msgID, checkID, failureNodeID, checkID, successNodeID, failureNodeID))
 	m.catalog.Invalidate(realm.KindTree, realm.Root)
 }
 
@@ -146,8 +146,8 @@ func (m *testMember) answer(t testing.TB, ref journey.Ref, values ...string) (jo
 	return m.Resume(t.Context(), resumeWith(ref, values...))
 }
 
-// acts runs a step on this member, without forwarding it to the member that ranks first.
-func (m *testMember) acts(t testing.TB, ref journey.Ref, values ...string) (journey.Reply, error) {
+// runStepLocally runs a step on this member, without forwarding it to the member that ranks first.
+func (m *testMember) runStepLocally(t testing.TB, ref journey.Ref, values ...string) (journey.Reply, error) {
 	t.Helper()
 	request := resumeWith(ref, values...)
 	d, err := newDigester(digestKey()).HashAnswers(request.Answers)
@@ -176,11 +176,13 @@ func resumeWith(ref journey.Ref, values ...string) journey.ResumeRequest {
 	return journey.ResumeRequest{Ref: ref, Answers: answers}
 }
 
-func TestUnansweredStartStoresNothing(t *testing.T) { overStores(t, testUnansweredStartLeavesNoTrace) }
+func TestUnansweredStartStoresNothing(t *testing.T) {
+	forEachStore(t, testUnansweredStartLeavesNoTrace)
+}
 
-func testUnansweredStartLeavesNoTrace(t *testing.T, in where) {
+func testUnansweredStartLeavesNoTrace(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	for range 1000 {
 		reply := m.start(t, "Login")
 		if len(reply.Ref.Trace) == 0 {
@@ -192,11 +194,11 @@ func testUnansweredStartLeavesNoTrace(t *testing.T, in where) {
 	}
 }
 
-func TestLogin(t *testing.T) { overStores(t, testLogin) }
+func TestLogin(t *testing.T) { forEachStore(t, testLogin) }
 
-func testLogin(t *testing.T, in where) {
+func testLogin(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	first := m.start(t, "Login")
 	reply, err := m.answer(t, first.Ref, "demo", "secret")
 	if err != nil {
@@ -222,11 +224,11 @@ func testLogin(t *testing.T, in where) {
 	}
 }
 
-func TestWrongPasswordEndsTheJourney(t *testing.T) { overStores(t, testWrongPasswordEndsTheJourney) }
+func TestWrongPasswordEndsTheJourney(t *testing.T) { forEachStore(t, testWrongPasswordEndsTheJourney) }
 
-func testWrongPasswordEndsTheJourney(t *testing.T, in where) {
+func testWrongPasswordEndsTheJourney(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	first := m.start(t, "Login")
 	reply, err := m.answer(t, first.Ref, "demo", "guess")
 	if err != nil || reply.Done == nil || reply.Done.Success {
@@ -240,11 +242,11 @@ func testWrongPasswordEndsTheJourney(t *testing.T, in where) {
 	}
 }
 
-func TestStepsAreRetrySafe(t *testing.T) { overStores(t, testStepsAreRetrySafe) }
+func TestStepsAreRetrySafe(t *testing.T) { forEachStore(t, testStepsAreRetrySafe) }
 
-func testStepsAreRetrySafe(t *testing.T, in where) {
+func testStepsAreRetrySafe(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	first := m.start(t, "Steps")
 	second, err := m.answer(t, first.Ref, "demo")
 	if err != nil {
@@ -268,16 +270,16 @@ func testStepsAreRetrySafe(t *testing.T, in where) {
 	if err != nil || !done.Done.Success {
 		t.Fatalf("end: %+v %v", done, err)
 	}
-	if got := m.Metrics(); got.Waiting != 0 || got.Active != 0 || got.Ended != int64(oneIf(in != inStore())) {
+	if got := m.Metrics(); got.Waiting != 0 || got.Active != 0 || got.Ended != int64(oneIf(in != ctsLoginStore())) {
 		t.Errorf("after the end: %+v", got)
 	}
 }
 
-func TestConcurrentRepeatsRunOnce(t *testing.T) { overStores(t, testConcurrentRepeatsRunOnce) }
+func TestConcurrentRepeatsRunOnce(t *testing.T) { forEachStore(t, testConcurrentRepeatsRunOnce) }
 
-func testConcurrentRepeatsRunOnce(t *testing.T, in where) {
+func testConcurrentRepeatsRunOnce(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	m.users.gate = make(chan struct{})
 	first := m.start(t, "Login")
 	const many = 50
@@ -339,18 +341,18 @@ func TestConcurrentGuessesOnOneStep(t *testing.T) {
 	}
 }
 
-func TestPinnedTree(t *testing.T) { overStores(t, testPinnedTree) }
+func TestPinnedTree(t *testing.T) { forEachStore(t, testPinnedTree) }
 
-func testPinnedTree(t *testing.T, in where) {
+func testPinnedTree(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	traceless, kept := m.start(t, "Login"), m.start(t, "Steps")
 	second, err := m.answer(t, kept.Ref, "demo")
 	if err != nil {
 		t.Fatal(err)
 	}
 	m.docs.Put(realm.KindNode, checkID, `{"_type":{"_id":"NoSuchNode"}}`)
-	m.docs.Put(realm.KindTree, "Steps", fmt.Sprintf(`{"entryNodeId":%q,"nodes":{%q:{"nodeType":"UsernameCollectorNode","connections":{"outcome":%q}}}}`, firstID, firstID, bad))
+	m.docs.Put(realm.KindTree, "Steps", fmt.Sprintf(`{"entryNodeId":%q,"nodes":{%q:{"nodeType":"UsernameCollectorNode","connections":{"outcome":%q}}}}`, firstID, firstID, failureNodeID))
 	m.publishLogin("Login", "Changed")
 	m.catalog.Invalidate(realm.KindTree, realm.Root)
 
@@ -369,11 +371,11 @@ func testPinnedTree(t *testing.T, in where) {
 	}
 }
 
-func TestZeroPage(t *testing.T) { overStores(t, testZeroPage) }
+func TestZeroPage(t *testing.T) { forEachStore(t, testZeroPage) }
 
-func testZeroPage(t *testing.T, in where) {
+func testZeroPage(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	name, password := "demo", identity.Secret("secret")
 	for _, tree := range []string{"Login"} {
 		reply, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: tree, Username: &name, Password: &password})
@@ -391,11 +393,11 @@ func testZeroPage(t *testing.T, in where) {
 	}
 }
 
-func TestExistingSession(t *testing.T) { overStores(t, testExistingSession) }
+func TestExistingSession(t *testing.T) { forEachStore(t, testExistingSession) }
 
-func testExistingSession(t *testing.T, in where) {
+func testExistingSession(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	login := func(session *session.Session, force bool) (journey.Reply, error) {
 		reply, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Login", Session: session, ForceAuth: force})
 		if err != nil || reply.Done != nil {
@@ -427,11 +429,11 @@ func testExistingSession(t *testing.T, in where) {
 	}
 }
 
-func TestMalformedAnswersKeepTheStep(t *testing.T) { overStores(t, testMalformedAnswersKeepTheStep) }
+func TestMalformedAnswersKeepTheStep(t *testing.T) { forEachStore(t, testMalformedAnswersKeepTheStep) }
 
-func testMalformedAnswersKeepTheStep(t *testing.T, in where) {
+func testMalformedAnswersKeepTheStep(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	first := m.start(t, "Login")
 	if _, err := m.answer(t, first.Ref, "demo"); !errors.Is(err, callback.ErrCount) {
 		t.Fatalf("one answer for two callbacks: got %v, want ErrCount", err)
@@ -471,11 +473,11 @@ func TestLimitOnWaitingJourneys(t *testing.T) {
 	}
 }
 
-func TestCloseFailsWaitingRequests(t *testing.T) { overStores(t, testCloseAnswersThoseWhoWait) }
+func TestCloseFailsWaitingRequests(t *testing.T) { forEachStore(t, testCloseAnswersThoseWhoWait) }
 
-func testCloseAnswersThoseWhoWait(t *testing.T, in where) {
+func testCloseAnswersThoseWhoWait(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	m.users.gate, m.users.entered = make(chan struct{}), make(chan struct{})
 	first := m.start(t, "Login")
 	result := make(chan error, 1)

@@ -16,7 +16,7 @@ import (
 // must not depend on a Raft leader.
 func TestMinorityRefusesToStartLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := newTestRuns()
+		runs := newFakeRegistry()
 		var c *testCluster
 		c = newClusterWith(t, 3, func(own *Config) {
 			own.Registry = runs
@@ -32,8 +32,8 @@ func TestMinorityRefusesToStartLogins(t *testing.T) {
 			}
 			return errs
 		}
-		runs.begin("member-0", "member-1", "member-2")
-		c.sees(1, "member-1", "member-2")
+		runs.markStarted("member-0", "member-1", "member-2")
+		c.setView(1, "member-1", "member-2")
 		for _, err := range starts() {
 			if err != nil {
 				t.Errorf("starting with two of three members in the view: %v", err)
@@ -42,7 +42,7 @@ func TestMinorityRefusesToStartLogins(t *testing.T) {
 		cutOff := c.members[1].start(t, "Login") // its view has only one other member, which may be partitioned too
 		c.net.inject(func(from, to placement.MemberID) fault {
 			if from != to && (from == "member-1" || to == "member-1") {
-				return fault{kind: refused}
+				return fault{kind: faultRefuse}
 			}
 			return fault{}
 		})
@@ -50,7 +50,7 @@ func TestMinorityRefusesToStartLogins(t *testing.T) {
 			t.Errorf("submitting a partitioned member's first page to the majority: %v", err)
 		}
 		c.net.inject(nil)
-		c.sees(1, "member-1")
+		c.setView(1, "member-1")
 		began := time.Now()
 		for _, err := range starts() {
 			wantUnavailable(t, err)
@@ -58,8 +58,8 @@ func TestMinorityRefusesToStartLogins(t *testing.T) {
 		if time.Since(began) > 0 {
 			t.Error("the member did not refuse immediately")
 		}
-		runs.end("member-0")
-		runs.end("member-2")
+		runs.markExited("member-0")
+		runs.markExited("member-2")
 		for _, err := range starts() {
 			if err != nil {
 				t.Errorf("starting on the last running member: %v", err)
@@ -73,10 +73,10 @@ func TestMinorityRefusesToStartLogins(t *testing.T) {
 // majority would reject its client.
 func TestStoredStartNeedsQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := newTestRuns()
+		runs := newFakeRegistry()
 		c := newClusterWith(t, 5, func(own *Config) { own.Registry, own.DefaultReplicas = runs, 5 })
 		defer c.close()
-		runs.begin(c.ids()...)
+		runs.markStarted(c.ids()...)
 		begin := func() (journey.Reply, error) {
 			return c.members[0].Start(t.Context(), journey.StartRequest{Realm: "/", Tree: "Wait"})
 		}
@@ -86,12 +86,12 @@ func TestStoredStartNeedsQuorum(t *testing.T) {
 		few := register.ReplicaSet{"member-0", "member-1"}
 		c.net.inject(func(from, to placement.MemberID) fault {
 			if few.Has(from) != few.Has(to) {
-				return fault{kind: refused}
+				return fault{kind: faultRefuse}
 			}
 			return fault{}
 		})
-		c.sees(0, "member-0", "member-1", "member-4")
-		c.sees(1, "member-0", "member-1", "member-4")
+		c.setView(0, "member-0", "member-1", "member-4")
+		c.setView(1, "member-0", "member-1", "member-4")
 		_, err := begin()
 		wantUnavailable(t, err)
 	})

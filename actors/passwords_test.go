@@ -91,14 +91,14 @@ func TestPasswordCheckIsMarkedAsNewLogin(t *testing.T) {
 	if _, err := m.Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Login", Username: &name, Password: &password}); err != nil {
 		t.Fatal(err)
 	}
-	if !m.users.newcomer.Load() {
+	if !m.users.newLogin.Load() {
 		t.Error("a password in the first request was not marked as a new login")
 	}
 	first := m.start(t, "Login")
 	if _, err := m.answer(t, first.Ref, "demo", "secret"); err != nil {
 		t.Fatal(err)
 	}
-	if m.users.newcomer.Load() {
+	if m.users.newLogin.Load() {
 		t.Error("a password from a submitted page was marked as a new login")
 	}
 }

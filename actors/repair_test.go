@@ -15,91 +15,91 @@ import (
 	"sojourn/cluster/placement"
 )
 
-// testRuns is a fake of the replicated store's process registry and of its reassigned replica sets.
-type testRuns struct {
-	mu      sync.Mutex
-	over    map[placement.MemberID]bool
-	current []placement.MemberID
-	heirs   map[placement.MemberID]placement.MemberID // may be nil
-	founded map[journey.ID][]placement.MemberID
-	asked   int // calls of ChooseReplicas
+// fakeRegistry is a fake of the replicated store's process registry and of its reassigned replica sets.
+type fakeRegistry struct {
+	mu              sync.Mutex
+	exited          map[placement.MemberID]bool
+	current         []placement.MemberID
+	successors      map[placement.MemberID]placement.MemberID // may be nil
+	initialReplicas map[journey.ID][]placement.MemberID
+	chooseCalls     int // calls of ChooseReplicas
 }
 
-func newTestRuns() *testRuns {
-	return &testRuns{over: map[placement.MemberID]bool{}, founded: map[journey.ID][]placement.MemberID{}}
+func newFakeRegistry() *fakeRegistry {
+	return &fakeRegistry{exited: map[placement.MemberID]bool{}, initialReplicas: map[journey.ID][]placement.MemberID{}}
 }
 
-func (r *testRuns) IsRetired(m placement.MemberID) bool {
+func (r *fakeRegistry) IsRetired(m placement.MemberID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.over[m]
+	return r.exited[m]
 }
 
-func (r *testRuns) Successor(m placement.MemberID) placement.MemberID {
+func (r *fakeRegistry) Successor(m placement.MemberID) placement.MemberID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.heirs[m]
+	return r.successors[m]
 }
 
-func (r *testRuns) ReadLive(context.Context) ([]placement.MemberID, error) {
+func (r *fakeRegistry) ReadLive(context.Context) ([]placement.MemberID, error) {
 	return r.CachedLive(), nil
 }
 
-func (r *testRuns) CachedLive() []placement.MemberID {
+func (r *fakeRegistry) CachedLive() []placement.MemberID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.current)
 }
 
-func (r *testRuns) ChooseReplicas(_ context.Context, id journey.ID, before, set []placement.MemberID, _ time.Time) ([]placement.MemberID, error) {
+func (r *fakeRegistry) ChooseReplicas(_ context.Context, id journey.ID, before, set []placement.MemberID, _ time.Time) ([]placement.MemberID, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.asked++
-	if slices.Equal(r.founded[id], before) {
-		r.founded[id] = slices.Clone(set)
+	r.chooseCalls++
+	if slices.Equal(r.initialReplicas[id], before) {
+		r.initialReplicas[id] = slices.Clone(set)
 	}
-	return r.founded[id], nil
+	return r.initialReplicas[id], nil
 }
 
-func (r *testRuns) ChosenReplicas(_ context.Context, id journey.ID) ([]placement.MemberID, error) {
+func (r *fakeRegistry) ChosenReplicas(_ context.Context, id journey.ID) ([]placement.MemberID, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.founded[id], nil
+	return r.initialReplicas[id], nil
 }
 
-// begin records that processes have started, as the daemon does. The method end records an exit.
-func (r *testRuns) begin(ids ...placement.MemberID) {
+// markStarted records that processes have started, as the daemon does. The method end records an exit.
+func (r *fakeRegistry) markStarted(ids ...placement.MemberID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.current = append(r.current, ids...)
 }
 
-func (r *testRuns) end(id placement.MemberID) {
+func (r *fakeRegistry) markExited(id placement.MemberID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.over[id] = true
+	r.exited[id] = true
 	r.current = slices.DeleteFunc(r.current, func(m placement.MemberID) bool { return m == id })
 }
 
-// follow records that heir has started with the data directory of old, as the daemon does.
-func (r *testRuns) follow(old, heir placement.MemberID) {
-	r.begin(heir)
-	r.end(old)
+// setSuccessor records that heir has started with the data directory of old, as the daemon does.
+func (r *fakeRegistry) setSuccessor(old, heir placement.MemberID) {
+	r.markStarted(heir)
+	r.markExited(old)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.heirs == nil {
-		r.heirs = map[placement.MemberID]placement.MemberID{}
+	if r.successors == nil {
+		r.successors = map[placement.MemberID]placement.MemberID{}
 	}
-	for over, was := range r.heirs {
+	for over, was := range r.successors {
 		if was == old {
-			r.heirs[over] = heir
+			r.successors[over] = heir
 		}
 	}
-	r.heirs[old] = heir
+	r.successors[old] = heir
 }
 
-// middles starts n logins, spread over all members, and submits the first page of each.
-func (c *testCluster) middles(t *testing.T, n int) []journey.Ref {
+// startPendingLogins starts n logins, spread over all members, and submits the first page of each.
+func (c *testCluster) startPendingLogins(t *testing.T, n int) []journey.Ref {
 	t.Helper()
 	refs := make([]journey.Ref, n)
 	for i := range refs {
@@ -135,15 +135,15 @@ func (c *testCluster) finish(t *testing.T, refs []journey.Ref, at ...int) {
 	}
 }
 
-// repaired waits until the members listed in at have no pending repairs. It then checks that the newest record of
+// waitForRepair waits until the members listed in at have no pending repairs. It then checks that the newest record of
 // each login has the given number of replicas, all of them in the view, and no previous replica set.
-func (c *testCluster) repaired(t *testing.T, refs []journey.Ref, members int, at ...int) {
+func (c *testCluster) waitForRepair(t *testing.T, refs []journey.Ref, members int, at ...int) {
 	t.Helper()
-	c.repairedBy(t, time.Now().Add(10*time.Second), refs, members, at...)
+	c.waitForRepairWithin(t, time.Now().Add(10*time.Second), refs, members, at...)
 }
 
-// repairedBy is like repaired, but with an explicit deadline.
-func (c *testCluster) repairedBy(t *testing.T, limit time.Time, refs []journey.Ref, members int, at ...int) {
+// waitForRepairWithin is like waitForRepair, but with an explicit deadline.
+func (c *testCluster) waitForRepairWithin(t *testing.T, limit time.Time, refs []journey.Ref, members int, at ...int) {
 	t.Helper()
 	for {
 		left := int64(0)
@@ -184,19 +184,19 @@ func TestRepair(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			deaths := 2 + int(oneIf(known))
 			synctest.Test(t, func(t *testing.T) {
-				runs := newTestRuns()
+				runs := newFakeRegistry()
 				c := newClusterWith(t, 5, func(own *Config) { own.Registry = runs })
 				defer c.close()
-				runs.begin(c.ids()...)
-				refs := c.middles(t, 400)
+				runs.markStarted(c.ids()...)
+				refs := c.startPendingLogins(t, 400)
 				for dead := range deaths {
 					c.net.crash(c.ids()[dead])
 					if known {
-						runs.end(c.ids()[dead])
+						runs.markExited(c.ids()[dead])
 					}
-					c.see(c.ids()[dead+1:]...)
+					c.setAllViews(c.ids()[dead+1:]...)
 					at := []int{0, 1, 2, 3, 4}[dead+1:]
-					c.repaired(t, refs, min(3, len(at)), at...)
+					c.waitForRepair(t, refs, min(3, len(at)), at...)
 				}
 				c.finish(t, refs, 3, 4)
 			})
@@ -209,13 +209,13 @@ func TestRepairUnderFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 5)
 		defer c.close()
-		refs := c.middles(t, 300)
-		c.net.random(1, 0.1, 3*time.Millisecond, refused, loseRequest, loseAnswer, twice)
+		refs := c.startPendingLogins(t, 300)
+		c.net.injectRandomFaults(1, 0.1, 3*time.Millisecond, faultRefuse, faultLoseRequest, faultLoseResponse, faultDuplicate)
 		for dead := range 2 {
 			c.net.crash(c.ids()[dead])
-			c.see(c.ids()[dead+1:]...)
+			c.setAllViews(c.ids()[dead+1:]...)
 			// Each attempt to copy a login may fail, and the next one comes up to 2 s later.
-			c.repairedBy(t, time.Now().Add(30*time.Second), refs, 3, []int{0, 1, 2, 3, 4}[dead+1:]...)
+			c.waitForRepairWithin(t, time.Now().Add(30*time.Second), refs, 3, []int{0, 1, 2, 3, 4}[dead+1:]...)
 		}
 		c.net.inject(nil)
 		c.finish(t, refs, 2, 3, 4)
@@ -228,17 +228,17 @@ func TestRepairSendsAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 5)
 		defer c.close()
-		refs := c.middles(t, 200)
+		refs := c.startPendingLogins(t, 200)
 		c.net.crash("member-0")
 		healed, calls := time.Now().Add(time.Second), map[placement.MemberID]int{}
 		c.net.inject(func(from, _ placement.MemberID) fault { // a replica set change arrives, but its second write is lost
 			if calls[from]++; calls[from]%2 == 0 && time.Now().Before(healed) {
-				return fault{kind: loseRequest}
+				return fault{kind: faultLoseRequest}
 			}
 			return fault{}
 		})
-		c.see(c.ids()[1:]...)
-		c.repairedBy(t, time.Now().Add(repairTurn-100*time.Millisecond), refs, 3, 1, 2, 3, 4)
+		c.setAllViews(c.ids()[1:]...)
+		c.waitForRepairWithin(t, time.Now().Add(repairFallbackDelay-100*time.Millisecond), refs, 3, 1, 2, 3, 4)
 	})
 }
 
@@ -255,7 +255,7 @@ func TestFailedRepairOfOnlyReplicaIsRetriedEarly(t *testing.T) {
 			Replicas: register.ReplicaSet{"member-0", "member-2", "member-3"},
 		}
 		m := c.members[2]
-		if said := m.accepts(t, journey.ID{1}, r); !said.OK {
+		if said := m.sendAccept(t, journey.ID{1}, r); !said.OK {
 			t.Fatalf("%+v", said)
 		}
 		tried := make(chan struct{})
@@ -263,15 +263,15 @@ func TestFailedRepairOfOnlyReplicaIsRetriedEarly(t *testing.T) {
 		c.net.inject(func(from, _ placement.MemberID) fault {
 			if from == "member-2" {
 				once.Do(func() { close(tried) })
-				return fault{kind: loseRequest}
+				return fault{kind: faultLoseRequest}
 			}
 			return fault{}
 		})
-		c.see("member-0-", "member-1", "member-2", "member-3")
+		c.setAllViews("member-0-", "member-1", "member-2", "member-3")
 		<-tried
-		time.Sleep(repairPatience)
+		time.Sleep(repairBatchTimeout)
 		c.net.inject(nil)
-		c.repairedBy(t, time.Now().Add(maxRepairRetry), nil, 0, 2)
+		c.waitForRepairWithin(t, time.Now().Add(maxScanIntervalBusy), nil, 0, 2)
 	})
 }
 
@@ -290,12 +290,12 @@ func TestDeposedLeaderDetectsTakeover(t *testing.T) {
 		moved := *moving
 		moved.Epoch, moved.Replicas, moved.PrevReplicas = register.Epoch{Counter: 3, Member: "member-1"}, register.ReplicaSet{"member-2", "member-3", "member-4"}, nil
 		for i, r := range []*register.Record{moving, moved.WithoutBody(), &moved, &moved, &moved} {
-			if said := c.members[i].accepts(t, journey.ID{1}, r); !said.OK {
+			if said := c.members[i].sendAccept(t, journey.ID{1}, r); !said.OK {
 				t.Fatalf("member %d: %+v", i, said)
 			}
 		}
-		c.see("member-0", "member-1-", "member-2", "member-3", "member-4")
-		ctx, cancel := context.WithTimeout(t.Context(), repairTurn)
+		c.setAllViews("member-0", "member-1-", "member-2", "member-3", "member-4")
+		ctx, cancel := context.WithTimeout(t.Context(), repairFallbackDelay)
 		defer cancel()
 		if err := c.members[1].Drain(ctx); err != nil {
 			t.Error(err)
@@ -310,7 +310,7 @@ func TestRepairIsBounded(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
 		const n = 2000
-		refs := c.middles(t, n)
+		refs := c.startPendingLogins(t, n)
 		var mu sync.Mutex
 		calls := 0
 		c.net.inject(func(_, _ placement.MemberID) fault {
@@ -320,8 +320,8 @@ func TestRepairIsBounded(t *testing.T) {
 			return fault{delay: time.Millisecond}
 		})
 		c.net.crash(c.ids()[0])
-		c.see(c.ids()[1:]...)
-		c.repaired(t, refs, 3, 1, 2, 3)
+		c.setAllViews(c.ids()[1:]...)
+		c.waitForRepair(t, refs, 3, 1, 2, 3)
 		mu.Lock()
 		defer mu.Unlock()
 		// member-0 led a quarter of the logins. Each of those is taken over separately, with two prepare requests,
@@ -336,18 +336,18 @@ func TestRepairIsBounded(t *testing.T) {
 // other replicas have all exited.
 func TestRepairDropsStaleAndLostLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := newTestRuns()
+		runs := newFakeRegistry()
 		c := newClusterWith(t, 4, func(own *Config) { own.Registry = runs })
 		defer c.close()
-		refs := c.middles(t, 200)
+		refs := c.startPendingLogins(t, 200)
 		c.net.inject(func(from, to placement.MemberID) fault {
 			if from == "member-3" || to == "member-3" {
-				return fault{kind: refused}
+				return fault{kind: faultRefuse}
 			}
 			return fault{}
 		})
 		for i := range 3 {
-			c.sees(i, c.ids()[:3]...)
+			c.setView(i, c.ids()[:3]...)
 		}
 		ended := refs[:100]
 		c.finish(t, ended, 0)            // member-3 misses the end of these logins
@@ -364,20 +364,20 @@ func TestRepairDropsStaleAndLostLogins(t *testing.T) {
 		}
 		c.net.inject(nil)
 		c.net.crash("member-0")
-		c.see(c.ids()[1:]...)
-		c.repaired(t, nil, 0, 1, 2, 3)
+		c.setAllViews(c.ids()[1:]...)
+		c.waitForRepair(t, nil, 0, 1, 2, 3)
 
 		more := c.members[1].start(t, "Steps")
 		if _, err := c.members[1].answer(t, more.Ref, "demo"); err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range c.ids()[:3] {
-			runs.end(id)
+			runs.markExited(id)
 		}
 		c.net.crash("member-1")
 		c.net.crash("member-2")
-		c.see("member-3")
-		c.repaired(t, nil, 0, 3)
+		c.setAllViews("member-3")
+		c.waitForRepair(t, nil, 0, 3)
 	})
 }
 
@@ -387,20 +387,20 @@ func TestTemporarilyUnreachableReplicaStaysValid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
-		refs := c.middles(t, 200)
+		refs := c.startPendingLogins(t, 200)
 		for i := range 3 {
-			c.sees(i, c.ids()[:3]...) // member-3 sees all
+			c.setView(i, c.ids()[:3]...) // member-3 sees all
 		}
 		c.net.inject(func(from, to placement.MemberID) fault {
 			if from == "member-3" || to == "member-3" {
-				return fault{kind: refused}
+				return fault{kind: faultRefuse}
 			}
 			return fault{}
 		})
 		time.Sleep(5 * time.Second)
 		c.net.inject(nil)
-		c.see(c.ids()...)
-		c.repaired(t, refs, 3, 0, 1, 2, 3)
+		c.setAllViews(c.ids()...)
+		c.waitForRepair(t, refs, 3, 0, 1, 2, 3)
 		c.finish(t, refs, 0, 1, 2, 3)
 	})
 }
@@ -411,7 +411,7 @@ func TestReplicaMovesLoginUnknownToDrainingLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
-		c.see("member-0-", "member-1", "member-2", "member-3")
+		c.setAllViews("member-0-", "member-1", "member-2", "member-3")
 		m := c.members[2]
 		expires := time.Now().Add(time.Minute)
 		for i := range 8 {
@@ -420,7 +420,7 @@ func TestReplicaMovesLoginUnknownToDrainingLeader(t *testing.T) {
 				Epoch: register.Epoch{Counter: 2, Member: "member-0"}, Seq: 4, Expires: expires.Unix() + 1, Body: b.Encode(),
 				Replicas: register.ReplicaSet{"member-0", "member-2", "member-3"},
 			}
-			if said := m.accepts(t, journey.ID{byte(i + 1)}, r); !said.OK {
+			if said := m.sendAccept(t, journey.ID{byte(i + 1)}, r); !said.OK {
 				t.Fatalf("copy %d: %+v", i, said)
 			}
 			time.Sleep(time.Second)
@@ -435,7 +435,7 @@ func TestReplicaMovesLoginUnknownToDrainingLeader(t *testing.T) {
 // its process as retired.
 func TestClosedMembersPromiseNothing(t *testing.T) {
 	c := newCluster(t, 3)
-	refs := c.middles(t, 3)
+	refs := c.startPendingLogins(t, 3)
 	m := c.members[0]
 	m.Close()
 	before := m.replicas.Lookup(refs[0].Journey)

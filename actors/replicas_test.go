@@ -24,11 +24,13 @@ func TestMain(m *testing.M) {
 
 // TestExistingSessionIsNotGivenToAnotherUser: if a login has already created a session, answers that authenticate a different user do
 // not get that session.
-func TestExistingSessionIsNotGivenToAnotherUser(t *testing.T) { overStores(t, testWelcomeIsForOneUser) }
+func TestExistingSessionIsNotGivenToAnotherUser(t *testing.T) {
+	forEachStore(t, testWelcomeIsForOneUser)
+}
 
-func testWelcomeIsForOneUser(t *testing.T, in where) {
+func testWelcomeIsForOneUser(t *testing.T, in storeCase) {
 	t.Helper()
-	m := in.member(t, time.Now)
+	m := in.newMember(t, time.Now)
 	theirs := func(id journey.ID, name, universal string) {
 		m.sessions.byJourney[id] = session.Session{Journey: id, Principal: session.Principal{Realm: "/", Username: name, UniversalID: universal}}
 	}
@@ -53,7 +55,7 @@ func TestMessageCountPerStep(t *testing.T) {
 		c := newCluster(t, 5)
 		defer c.close()
 		sum := func() (m Metrics) {
-			c.told()
+			c.waitForReplication()
 			for _, member := range c.members {
 				one := member.Metrics()
 				m.Forwarded += one.Forwarded
@@ -98,7 +100,7 @@ func TestMessageCountPerStep(t *testing.T) {
 func (c *testCluster) wrongPassword() journey.Ref {
 	c.t.Helper()
 	reply := c.members[0].start(c.t, "Choose")
-	for _, answer := range []callback.Answer{say(callback.Choice, 0.0), say(callback.Name, "demo")} {
+	for _, answer := range []callback.Answer{newAnswer(callback.Choice, 0.0), newAnswer(callback.Name, "demo")} {
 		next, err := c.members[0].Resume(c.t.Context(), journey.ResumeRequest{Ref: reply.Ref, Answers: []callback.Answer{answer}})
 		if err != nil {
 			c.t.Fatal(err)
@@ -139,7 +141,7 @@ func TestOwnerDiesWithinAStep(t *testing.T) {
 			ref := c.wrongPassword()
 			c.net.inject(func(from, _ placement.MemberID) fault {
 				if from == "member-0" {
-					return fault{kind: refused}
+					return fault{kind: faultRefuse}
 				}
 				return fault{}
 			})
@@ -203,14 +205,14 @@ func TestNoSessionFromAnotherAnswer(t *testing.T) {
 		ref := c.wrongPassword()
 		c.net.inject(func(_, to placement.MemberID) fault {
 			if to == "member-0" {
-				return fault{kind: refused}
+				return fault{kind: faultRefuse}
 			}
 			return fault{}
 		})
-		if reply, err := c.members[1].acts(t, ref, "guess"); err != nil || reply.Ask == nil {
+		if reply, err := c.members[1].runStepLocally(t, ref, "guess"); err != nil || reply.Ask == nil {
 			t.Fatalf("the takeover: got %+v, %v; want the next prompt", reply, err)
 		}
-		if reply, err := c.members[0].acts(t, ref, "secret"); err == nil {
+		if reply, err := c.members[0].runStepLocally(t, ref, "secret"); err == nil {
 			t.Errorf("the deposed leader replied %+v, want an error", reply.Done)
 		}
 		if n := len(c.sessions.byJourney); n != 0 {
@@ -239,7 +241,7 @@ func TestNoSessionFromAnotherAnswer(t *testing.T) {
 			ref := c.wrongPassword()
 			c.net.inject(func(from, _ placement.MemberID) fault {
 				if from == "member-0" { // member-0 responds to requests, but cannot call other members
-					return fault{kind: refused}
+					return fault{kind: faultRefuse}
 				}
 				return fault{}
 			})
@@ -282,7 +284,7 @@ func TestOwnerCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		defer c.close()
-		second := c.kept()
+		second := c.startReplicatedLogin()
 		third, err := c.members[0].answer(t, second.Ref, "secret")
 		if err != nil {
 			t.Fatal(err)
@@ -290,7 +292,7 @@ func TestOwnerCutOff(t *testing.T) {
 		fresh := c.members[0].start(t, "Steps")
 		c.net.inject(func(from, to placement.MemberID) fault {
 			if from == "member-0" || to == "member-0" {
-				return fault{kind: refused}
+				return fault{kind: faultRefuse}
 			}
 			return fault{}
 		})
@@ -340,7 +342,7 @@ func TestFalseSuspicion(t *testing.T) {
 		defer c.close()
 		c.net.inject(func(from, to placement.MemberID) fault {
 			if from == "member-1" && to == "member-0" || from == "member-0" && to == "member-1" {
-				return fault{kind: refused}
+				return fault{kind: faultRefuse}
 			}
 			return fault{}
 		})
@@ -374,10 +376,10 @@ func TestTwoMembersAtOnce(t *testing.T) {
 			results := make(chan error, 2)
 			for i, value := range values {
 				go func() { // each member runs the step itself, as when their views differ
-					_, err := c.members[i].acts(t, ref, value)
+					_, err := c.members[i].runStepLocally(t, ref, value)
 					for err != nil && !errors.Is(err, journey.ErrGone) {
 						time.Sleep(time.Duration(3*i+1) * time.Millisecond)
-						_, err = c.members[i].acts(t, ref, value)
+						_, err = c.members[i].runStepLocally(t, ref, value)
 					}
 					results <- err
 				}()
@@ -404,7 +406,7 @@ func TestFiveReplicasSurviveTwoCrashes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWith(t, 5, func(own *Config) { own.DefaultReplicas = 5 })
 		defer c.close()
-		one, two := c.kept(), c.kept()
+		one, two := c.startReplicatedLogin(), c.startReplicatedLogin()
 		c.kill("member-0")
 		c.kill("member-3")
 		if _, err := c.members[1].answer(t, one.Ref, "secret"); err != nil {
@@ -421,15 +423,15 @@ func TestFiveReplicasSurviveTwoCrashes(t *testing.T) {
 // TestSurvivorOfTwoReplicasNeedsKnownExit: the survivor of two replicas continues a login only once the other is known to have exited.
 func TestSurvivorOfTwoReplicasNeedsKnownExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := newTestRuns()
+		runs := newFakeRegistry()
 		c := newClusterWith(t, 2, func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 		defer c.close()
-		runs.begin(c.ids()...)
-		second, page := c.kept(), c.members[0].start(t, "Login")
+		runs.markStarted(c.ids()...)
+		second, page := c.startReplicatedLogin(), c.members[0].start(t, "Login")
 		c.kill("member-0")
 		_, err := c.members[1].answer(t, second.Ref, "secret")
 		wantUnavailable(t, err)
-		runs.end("member-0")
+		runs.markExited("member-0")
 		third, err := c.members[1].answer(t, second.Ref, "secret")
 		if err != nil {
 			t.Fatalf("after the other replica exited: %v", err)
@@ -446,15 +448,15 @@ func TestSurvivorOfTwoReplicasNeedsKnownExit(t *testing.T) {
 // TestUnseenMember: a login is not reported as gone while a running member is missing from the view.
 func TestUnseenMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := newTestRuns()
+		runs := newFakeRegistry()
 		c := newClusterWith(t, 3, func(own *Config) { own.Registry = runs })
 		defer c.close()
 		ref := journey.Ref{Journey: journey.ID{1}, Step: 2, Realm: "/", Expires: time.Now().Add(time.Minute)}
-		c.see("member-1")
-		runs.begin("member-1", "member-2")
+		c.setAllViews("member-1")
+		runs.markStarted("member-1", "member-2")
 		_, err := c.members[1].answer(t, ref, "secret")
 		wantUnavailable(t, err)
-		runs.end("member-2")
+		runs.markExited("member-2")
 		_, err = c.members[1].answer(t, ref, "secret")
 		wantGone(t, err)
 	})
@@ -466,11 +468,11 @@ func TestSetsFollowTheView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
-		c.see("member-0", "member-1", "member-2")
-		second := c.kept()
+		c.setAllViews("member-0", "member-1", "member-2")
+		second := c.startReplicatedLogin()
 		id := second.Ref.Journey
 		synctest.Wait()
-		c.see("member-0", "member-1-", "member-2", "member-3")
+		c.setAllViews("member-0", "member-1-", "member-2", "member-3")
 		third, err := c.members[0].answer(t, second.Ref, "secret")
 		if err != nil {
 			t.Fatal(err)
@@ -483,7 +485,7 @@ func TestSetsFollowTheView(t *testing.T) {
 			}
 		}
 		c.kill("member-0")
-		if done, err := c.members[1].acts(t, third.Ref, "yes"); err != nil || !done.Done.Success {
+		if done, err := c.members[1].runStepLocally(t, third.Ref, "yes"); err != nil || !done.Done.Success {
 			t.Errorf("on the member that has only a stub: got %+v, %v; want success", done.Done, err)
 		}
 	})

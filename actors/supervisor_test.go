@@ -66,8 +66,8 @@ func checkPanicError(t *testing.T, err error) {
 // protoactor allows by default. The request queued behind them continues from the last record, and
 // no password permit leaks.
 func TestPanicFailsOneRequest(t *testing.T) {
-	bubbles(t, func(t *testing.T, in where) {
-		m := in.member(t, time.Now)
+	forEachStoreInBubble(t, func(t *testing.T, in storeCase) {
+		m := in.newMember(t, time.Now)
 		defer m.Close()
 		ref := m.startPanicJourney(t)
 		m.users.gate = make(chan struct{})

@@ -11,8 +11,8 @@ import (
 
 // A login that extends its timeout for an emailed link occupies memory no longer than any other login.
 func TestSuspendedLoginLeavesMemory(t *testing.T) {
-	bubbles(t, func(t *testing.T, in where) {
-		c, _ := mailing(t, in, 1)
+	forEachStoreInBubble(t, func(t *testing.T, in storeCase) {
+		c, _ := newSuspendCluster(t, in, 1)
 		defer c.close()
 		m := c.members[0]
 		m.publishTree(testTree{"Patient", []testNode{
@@ -46,8 +46,8 @@ func TestLongLivedLinksLeaveRoomForLogins(t *testing.T) {
 
 // Only the reference of a resumed login's current step returns its prompt again.
 func TestRepeatPrompt(t *testing.T) {
-	bubbles(t, func(t *testing.T, in where) {
-		c, sent := mailing(t, in, 3)
+	forEachStoreInBubble(t, func(t *testing.T, in storeCase) {
+		c, sent := newSuspendCluster(t, in, 3)
 		defer c.close()
 		repeat := func(ref journey.Ref) (journey.Reply, error) {
 			return c.members[1].Resume(t.Context(), journey.ResumeRequest{Ref: ref, RepeatPrompt: true})
@@ -57,7 +57,7 @@ func TestRepeatPrompt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		resumed, err := c.members[2].back(t, sent.last(t))
+		resumed, err := c.members[2].resumeSuspended(t, sent.last(t))
 		if err != nil {
 			t.Fatal(err)
 		}

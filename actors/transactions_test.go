@@ -22,12 +22,12 @@ import (
 func (m *testMember) publishPay(name string) {
 	m.docs.Put(realm.KindNode, msgID, `{"_type":{"_id":"MessageNode"}}`)
 	m.docs.Put(realm.KindTree, name, fmt.Sprintf(`{"entryNodeId":%q,"transactionalOnly":true,"nodes":{
-		%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}}}}`, msgID, msgID, ok, bad))
+		%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}}}}`, msgID, msgID, successNodeID, failureNodeID))
 	m.catalog.Invalidate(realm.KindTree, realm.Root)
 }
 
-// payments is a cluster that authorizes payments as transactions, with a session for the user demo.
-type payments struct {
+// paymentFixture is a cluster that authorizes payments as transactions, with a session for the user demo.
+type paymentFixture struct {
 	*testCluster
 	t     *testing.T
 	all   *effect.Transactions
@@ -35,9 +35,9 @@ type payments struct {
 	demo  session.Session
 }
 
-func newPayments(t *testing.T) *payments {
+func newPayments(t *testing.T) *paymentFixture {
 	t.Helper()
-	p := &payments{t: t, store: newTokens(time.Now)}
+	p := &paymentFixture{t: t, store: newTokens(time.Now)}
 	p.all = effect.NewTransactions(p.store, &testUsers{}, rand.Reader, time.Now)
 	p.testCluster = newClusterWith(t, 3, func(own *Config) { own.Effects.Transactions = p.all })
 	p.members[0].publishPay("Pay")
@@ -49,7 +49,7 @@ func newPayments(t *testing.T) *payments {
 	return p
 }
 
-func (p *payments) initiate(q transaction.Request) transaction.ID {
+func (p *paymentFixture) initiate(q transaction.Request) transaction.ID {
 	p.t.Helper()
 	q.Tree = "Pay"
 	id, err := p.all.Initiate(p.t.Context(), realm.Root, q)
@@ -60,7 +60,7 @@ func (p *payments) initiate(q transaction.Request) transaction.ID {
 }
 
 // begin starts the login for a transaction on the member with index at.
-func (p *payments) begin(at int, id transaction.ID, x *session.Session) (journey.Reply, error) {
+func (p *paymentFixture) begin(at int, id transaction.ID, x *session.Session) (journey.Reply, error) {
 	p.t.Helper()
 	tree, j, err := p.all.Begin(p.t.Context(), realm.Root, id, x)
 	if err != nil {
@@ -70,14 +70,14 @@ func (p *payments) begin(at int, id transaction.ID, x *session.Session) (journey
 }
 
 // press presses a button on the confirmation page: 0 approves and 1 denies.
-func (p *payments) press(at int, ref journey.Ref, button int, x *session.Session) (journey.Reply, error) {
+func (p *paymentFixture) press(at int, ref journey.Ref, button int, x *session.Session) (journey.Reply, error) {
 	p.t.Helper()
 	return p.members[at].Resume(p.t.Context(), journey.ResumeRequest{Ref: ref, Session: x, Answers: []callback.Answer{
 		{Type: callback.TextOutput}, {Type: callback.Confirmation, Values: []any{float64(button)}},
 	}})
 }
 
-func (p *payments) expect(id transaction.ID, state transaction.State, result transaction.Result) {
+func (p *paymentFixture) expect(id transaction.ID, state transaction.State, result transaction.Result) {
 	p.t.Helper()
 	found, err := p.all.Get(p.t.Context(), realm.Root, id)
 	if err != nil || found.State != state || found.Result != result {
@@ -153,7 +153,7 @@ func TestAnyFailedLoginDeniesTransaction(t *testing.T) {
 	const faulty = "0f3e0000-0000-4000-8000-000000000001"
 	p.members[0].docs.Put(realm.KindTree, "Faulty", fmt.Sprintf(`{"entryNodeId":%q,"nodes":{
 		%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}},
-		%q:{"nodeType":"NobodyKnowsThisNode","connections":{"true":%q}}}}`, msgID, msgID, faulty, bad, faulty, ok))
+		%q:{"nodeType":"NobodyKnowsThisNode","connections":{"true":%q}}}}`, msgID, msgID, faulty, failureNodeID, faulty, successNodeID))
 	p.members[0].catalog.Invalidate(realm.KindTree, realm.Root)
 	for name, c := range map[string]struct {
 		tree string

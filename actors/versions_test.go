@@ -35,8 +35,8 @@ func TestVersionsOutliveMembers(t *testing.T) {
 		t.Fatalf("a new journey shows %q", got)
 	}
 	fresh := c.add()
-	c.see(c.ids()...)
-	done, err := fresh.acts(t, before.Ref, "demo", "secret")
+	c.setAllViews(c.ids()...)
+	done, err := fresh.runStepLocally(t, before.Ref, "demo", "secret")
 	if err != nil || done.Done == nil || !done.Done.Success {
 		t.Fatalf("at a member that never saw the version: %+v, %v", done.Done, err)
 	}
@@ -52,7 +52,9 @@ func TestTreeChangesDoNotAffectLoginsInProgress(t *testing.T) {
 		change func(m *testMember)
 	}{
 		{"tree deleted", func(m *testMember) { m.docs.Remove(realm.KindTree, "Login") }},
-		{"tree disabled", func(m *testMember) { m.docs.Put(realm.KindTree, "Login", `{"enabled":false,"entryNodeId":"`+ok+`"}`) }},
+		{"tree disabled", func(m *testMember) {
+			m.docs.Put(realm.KindTree, "Login", `{"enabled":false,"entryNodeId":"`+successNodeID+`"}`)
+		}},
 		{"tree unreadable", func(m *testMember) { m.docs.Put(realm.KindTree, "Login", `[]`) }},
 		{"node deleted", func(m *testMember) { m.docs.Remove(realm.KindNode, checkID) }},
 		{"page deleted", func(m *testMember) { m.docs.Remove(realm.KindNode, pageID) }},
@@ -64,8 +66,8 @@ func TestTreeChangesDoNotAffectLoginsInProgress(t *testing.T) {
 			before := c.members[0].start(t, "Login")
 			tt.change(c.members[0])
 			fresh := c.add()
-			c.see(c.ids()...)
-			if done, err := fresh.acts(t, before.Ref, "demo", "secret"); err != nil || done.Done == nil || !done.Done.Success {
+			c.setAllViews(c.ids()...)
+			if done, err := fresh.runStepLocally(t, before.Ref, "demo", "secret"); err != nil || done.Done == nil || !done.Done.Success {
 				t.Errorf("got %+v, %v", done.Done, err)
 			}
 		})
@@ -75,13 +77,13 @@ func TestTreeChangesDoNotAffectLoginsInProgress(t *testing.T) {
 		const callID = "00000000-0000-4000-8000-000000000009"
 		c.docs.Put(realm.KindNode, callID, `{"_type":{"_id":"InnerTreeEvaluatorNode"},"tree":"Login"}`)
 		c.docs.Put(realm.KindTree, "Outer", fmt.Sprintf(`{"entryNodeId":%q,"nodes":{%q:{"nodeType":"InnerTreeEvaluatorNode","connections":{"true":%q,"false":%q}}}}`,
-			callID, callID, ok, bad))
+			callID, callID, successNodeID, failureNodeID))
 		c.invalidate()
 		before := c.members[0].start(t, "Outer")
 		c.docs.Remove(realm.KindTree, "Login")
 		fresh := c.add()
-		c.see(c.ids()...)
-		if done, err := fresh.acts(t, before.Ref, "demo", "secret"); err != nil || done.Done == nil || !done.Done.Success {
+		c.setAllViews(c.ids()...)
+		if done, err := fresh.runStepLocally(t, before.Ref, "demo", "secret"); err != nil || done.Done == nil || !done.Done.Success {
 			t.Errorf("got %+v, %v", done.Done, err)
 		}
 	})
@@ -120,7 +122,7 @@ func TestPublishingUnderLoad(t *testing.T) {
 		}
 		c.docs.Put(realm.KindTree, "Twice", fmt.Sprintf(`{"entryNodeId":%q,"nodes":{
 			%q:{"nodeType":"PageNode","connections":{"outcome":%q}},
-			%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}}}}`, pageID, pageID, msgID, msgID, ok, bad))
+			%q:{"nodeType":"MessageNode","connections":{"true":%q,"false":%q}}}}`, pageID, pageID, msgID, msgID, successNodeID, failureNodeID))
 		publish("a")
 
 		var work sync.WaitGroup
@@ -146,7 +148,7 @@ func TestPublishingUnderLoad(t *testing.T) {
 						return
 					default:
 					}
-					if err := c.twice(t, random); err != nil {
+					if err := c.checkTreeVersion(t, random); err != nil {
 						t.Errorf("journey %d: %v", n, err)
 						return
 					}
@@ -163,9 +165,9 @@ func TestPublishingUnderLoad(t *testing.T) {
 	})
 }
 
-// twice runs a login of the tree Twice, and checks that its message belongs to the version that it started with.
+// checkTreeVersion runs a login of the tree Twice, and checks that its message belongs to the version that it started with.
 // The page and the message may have different texts, because the two nodes are not written atomically.
-func (c *testCluster) twice(t *testing.T, random *rand.Rand) error {
+func (c *testCluster) checkTreeVersion(t *testing.T, random *rand.Rand) error {
 	at := func() *testMember { return c.members[random.IntN(len(c.members))] }
 	first, err := at().Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Twice"})
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 func newZonedCluster(t *testing.T, zones string, change func(*Config)) *testCluster {
 	t.Helper()
 	c := newClusterWith(t, len(zones), change)
-	c.describe = func(m *placement.Member) { m.Zone = string(zones[slices.Index(c.ids(), m.ID)]) }
-	c.see(c.ids()...)
+	c.editMember = func(m *placement.Member) { m.Zone = string(zones[slices.Index(c.ids(), m.ID)]) }
+	c.setAllViews(c.ids()...)
 	return c
 }
 
@@ -27,7 +27,7 @@ func newZonedCluster(t *testing.T, zones string, change func(*Config)) *testClus
 func (c *testCluster) splitByZone(zone string) (inside, outside []placement.MemberID, outsideIndexes []int) {
 	for i, id := range c.ids() {
 		m := placement.Member{ID: id}
-		if c.describe(&m); m.Zone == zone {
+		if c.editMember(&m); m.Zone == zone {
 			inside = append(inside, id)
 		} else {
 			outside, outsideIndexes = append(outside, id), append(outsideIndexes, i)
@@ -53,7 +53,7 @@ func TestLoginsSurviveZoneLoss(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					c := newZonedCluster(t, zones, func(own *Config) { own.DefaultReplicas = replicas })
 					defer c.close()
-					refs := c.middles(t, 20)
+					refs := c.startPendingLogins(t, 20)
 					var firstPages []journey.Ref
 					for i := range 20 {
 						firstPages = append(firstPages, c.members[i%len(zones)].start(t, "Steps").Ref)
@@ -76,12 +76,12 @@ func TestRepairRebalancesAfterZoneReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newZonedCluster(t, "abcabc", nil)
 		defer c.close()
-		refs := c.middles(t, 60)
+		refs := c.startPendingLogins(t, 60)
 		_, others, indexes := c.splitByZone("c")
-		c.see(others...)
-		c.repaired(t, refs, 3, indexes...)
-		c.see(c.ids()...)
-		c.repaired(t, refs, 3, 0, 1, 2, 3, 4, 5)
+		c.setAllViews(others...)
+		c.waitForRepair(t, refs, 3, indexes...)
+		c.setAllViews(c.ids()...)
+		c.waitForRepair(t, refs, 3, 0, 1, 2, 3, 4, 5)
 		c.finishWithoutZone(t, "a", refs)
 	})
 }
@@ -89,20 +89,20 @@ func TestRepairRebalancesAfterZoneReturns(t *testing.T) {
 // A login whose original replicas have all terminated gets a new set that spans the zones.
 func TestReassignedReplicasSpanZones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := newTestRuns()
+		runs := newFakeRegistry()
 		c := newZonedCluster(t, "abcabcabc", func(own *Config) { own.Registry, own.ReplicaChoices = runs, runs })
 		defer c.close()
-		runs.begin(c.ids()...)
-		c.see(c.ids()[:3]...)
+		runs.markStarted(c.ids()...)
+		c.setAllViews(c.ids()[:3]...)
 		var pages []journey.Ref
 		for range 20 {
 			pages = append(pages, c.members[0].start(t, "Steps").Ref)
 		}
 		for _, id := range c.ids()[:3] {
 			c.kill(id)
-			runs.end(id)
+			runs.markExited(id)
 		}
-		c.see(c.ids()[3:]...)
+		c.setAllViews(c.ids()[3:]...)
 		for _, ref := range pages {
 			if _, err := c.members[3].answer(t, ref, "demo"); err != nil {
 				t.Fatal(err)
@@ -124,11 +124,11 @@ func TestSilentZoneDelaysRequestOnce(t *testing.T) {
 			own.IsLeaseOverdue = func() bool { return false }
 		})
 		defer c.close()
-		ref := c.middles(t, 1)[0]
+		ref := c.startPendingLogins(t, 1)[0]
 		silent, _, _ := c.splitByZone("a")
 		c.net.inject(func(_, to placement.MemberID) fault {
 			if slices.Contains(silent, to) {
-				return fault{kind: frozen}
+				return fault{kind: faultHang}
 			}
 			return fault{}
 		})
@@ -147,15 +147,15 @@ func TestSilentZoneDelaysRequestOnce(t *testing.T) {
 // name a replica set whose majority is in the partitioned zone.
 func TestPartitionedZoneStartsNoLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := newTestRuns()
+		runs := newFakeRegistry()
 		c := newZonedCluster(t, "abcabc", func(own *Config) {
 			own.Registry, own.IsLeaseOverdue = runs, func() bool { return true }
 		})
 		defer c.close()
-		runs.begin(c.ids()...)
+		runs.markStarted(c.ids()...)
 		c.members[0].start(t, "Steps") // An overdue lease is no reason to refuse while the majority responds.
-		c.sees(0, "member-0", "member-3", "member-1", "member-4")
-		c.net.quiet("member-1", "member-4")
+		c.setView(0, "member-0", "member-3", "member-1", "member-4")
+		c.net.setUnresponsive("member-1", "member-4")
 		if _, err := c.members[0].Start(t.Context(), journey.StartRequest{Realm: realm.Root, Tree: "Steps"}); !errors.Is(err, errInMinority) {
 			t.Errorf("got %v, want %v", err, errInMinority)
 		}
@@ -168,12 +168,12 @@ func TestSkewedAndStandbyMembersHoldNoLogins(t *testing.T) {
 		c := newCluster(t, 5)
 		defer c.close()
 		skewed, standby := c.ids()[0], c.ids()[4]
-		c.see(c.ids()[:4]...)
-		refs := c.middles(t, 4)
-		c.describe = func(m *placement.Member) { m.ClockSkewed, m.Standby = m.ID == skewed, m.ID == standby }
-		c.see(c.ids()...)
-		refs = append(refs, c.middles(t, 20)...)
-		c.repaired(t, refs, 3, 1, 2, 3)
+		c.setAllViews(c.ids()[:4]...)
+		refs := c.startPendingLogins(t, 4)
+		c.editMember = func(m *placement.Member) { m.ClockSkewed, m.Standby = m.ID == skewed, m.ID == standby }
+		c.setAllViews(c.ids()...)
+		refs = append(refs, c.startPendingLogins(t, 20)...)
+		c.waitForRepair(t, refs, 3, 1, 2, 3)
 		for _, ref := range refs {
 			if set := c.members[1].replicas.Lookup(ref.Journey).Record.Replicas; set.Has(skewed) || set.Has(standby) {
 				t.Errorf("the replicas are %v", set)
@@ -189,12 +189,12 @@ func TestRepairMovesIdleLoginsOffSkewedMember(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
 		skewed := c.ids()[0]
-		c.see(c.ids()[:3]...) // every login gets a replica on the member whose clock will be skewed
-		refs := c.middles(t, 3)
+		c.setAllViews(c.ids()[:3]...) // every login gets a replica on the member whose clock will be skewed
+		refs := c.startPendingLogins(t, 3)
 		time.Sleep(time.Second) // a step returns before its last replica has the record
-		c.describe = func(m *placement.Member) { m.ClockSkewed = m.ID == skewed }
-		c.see(c.ids()...)
-		c.repaired(t, refs, 3, 1, 2, 3)
+		c.editMember = func(m *placement.Member) { m.ClockSkewed = m.ID == skewed }
+		c.setAllViews(c.ids()...)
+		c.waitForRepair(t, refs, 3, 1, 2, 3)
 		for _, ref := range refs {
 			if set := c.members[1].replicas.Lookup(ref.Journey).Record.Replicas; set.Has(skewed) {
 				t.Errorf("the replicas are still %v", set)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func cpu(tb testing.TB) time.Duration {
+func cpuTime(tb testing.TB) time.Duration {
 	tb.Helper()
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

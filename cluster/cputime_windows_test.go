@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func cpu(tb testing.TB) time.Duration {
+func cpuTime(tb testing.TB) time.Duration {
 	tb.Helper()
 	tb.Skip("measuring CPU time needs getrusage, which Windows lacks")
 	return 0

@@ -32,19 +32,19 @@ func TestCrashIsDetected(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			var took []time.Duration
 			for range deaths {
-				inBubble(t, func(w *world) {
-					runs := w.form(c.members)
+				inBubble(t, func(w *testCluster) {
+					runs := w.startMembers(c.members)
 					dead, rest := runs[c.members-1], runs[:c.members-1]
 					if c.calm == 0 {
 						w.kill(dead)
 						time.Sleep(5 * time.Second)
 						dead = w.start(c.members)
 						runs = append(slices.Clone(rest), dead)
-						w.until(3*time.Second, "formed again", agree(runs...))
+						w.waitFor(3*time.Second, "formed again", viewsAgree(runs...))
 					}
 					time.Sleep(c.calm + time.Duration(len(took))*50*time.Millisecond)
 					w.kill(dead)
-					took = append(took, w.until(c.within, "dead", agree(rest...)))
+					took = append(took, w.waitFor(c.within, "dead", viewsAgree(rest...)))
 					time.Sleep(time.Second)
 					for _, r := range rest {
 						if r.log.count("member dead", string(dead.id)) != 1 || r.log.count("member left") != 0 {
@@ -63,20 +63,20 @@ func TestCrashIsDetected(t *testing.T) {
 }
 
 func TestGracefulLeaveIsDistinguishedFromCrash(t *testing.T) {
-	inBubble(t, func(w *world) {
-		runs := w.form(3)
+	inBubble(t, func(w *testCluster) {
+		runs := w.startMembers(3)
 		leaver, rest := runs[2], runs[:2]
 		var draining [2]bool
 		began := time.Now()
 		done := make(chan error, 1)
 		go func() { done <- leaver.Leave(w.t.Context()) }()
-		w.until(time.Second, "gone", func() bool {
+		w.waitFor(time.Second, "gone", func() bool {
 			for i, r := range rest {
 				for _, m := range r.View().Members() {
 					draining[i] = draining[i] || m.ID == leaver.id && m.Draining
 				}
 			}
-			return agree(rest...)()
+			return viewsAgree(rest...)()
 		})
 		if draining != [2]bool{true, true} {
 			t.Errorf("the other members saw the member as draining before it left: %v, want both true", draining)
@@ -85,7 +85,7 @@ func TestGracefulLeaveIsDistinguishedFromCrash(t *testing.T) {
 			t.Error(err)
 		}
 		t.Logf("left after %v", time.Since(began))
-		closeRun(t, leaver)
+		closeMember(t, leaver)
 		time.Sleep(10 * time.Second)
 		for _, r := range rest {
 			if r.log.count("member left", string(leaver.id)) != 1 || r.log.count("member dead") != 0 {
@@ -102,12 +102,12 @@ func TestGracefulLeaveIsDistinguishedFromCrash(t *testing.T) {
 func TestPartitionHeals(t *testing.T) {
 	for _, lasts := range []time.Duration{10 * time.Second, 2 * time.Minute} {
 		t.Run(lasts.String(), func(t *testing.T) {
-			inBubble(t, func(w *world) {
+			inBubble(t, func(w *testCluster) {
 				// The seed's name no longer resolves when the partition heals, so the members must reconnect with
 				// the addresses that they remember.
 				var mu sync.Mutex
 				found := []string{"10.0.0.1"}
-				var runs []*run
+				var runs []*testMember
 				for n := 1; n <= 4; n++ {
 					runs = append(runs, w.start(n, func(c *cluster.Config) {
 						c.Seeds = []string{fmt.Sprintf("first.test:%d", port)}
@@ -118,7 +118,7 @@ func TestPartitionHeals(t *testing.T) {
 						}
 					}))
 				}
-				w.until(3*time.Second, "formed", agree(runs...))
+				w.waitFor(3*time.Second, "formed", viewsAgree(runs...))
 				mu.Lock()
 				found = nil
 				mu.Unlock()
@@ -130,10 +130,10 @@ func TestPartitionHeals(t *testing.T) {
 					}
 				}
 				cut(w.net.Cut)
-				w.until(15*time.Second, "split", func() bool { return agree(runs[:2]...)() && agree(runs[2:]...)() })
+				w.waitFor(15*time.Second, "split", func() bool { return viewsAgree(runs[:2]...)() && viewsAgree(runs[2:]...)() })
 				time.Sleep(lasts)
 				w.net.Heal()
-				took := w.until(8*time.Second, "healed", agree(runs...))
+				took := w.waitFor(8*time.Second, "healed", viewsAgree(runs...))
 				t.Logf("healed after %v", took)
 			})
 		})
@@ -143,14 +143,14 @@ func TestPartitionHeals(t *testing.T) {
 // TestAddressChange checks that a member that restarts at a new address with the same data directory replaces its
 // old process in the view.
 func TestAddressChange(t *testing.T) {
-	inBubble(t, func(w *world) {
-		runs := w.form(3)
+	inBubble(t, func(w *testCluster) {
+		runs := w.startMembers(3)
 		w.kill(runs[2])
 		again := w.start(9, func(c *cluster.Config) { c.Self.Store = "store-3" })
 		// The view must change immediately, before gossip declares the old process dead.
-		w.until(time.Second, "the new one in place of the old", agree(runs[0], runs[1], again))
+		w.waitFor(time.Second, "the new one in place of the old", viewsAgree(runs[0], runs[1], again))
 		time.Sleep(20 * time.Second)
-		if !agree(runs[0], runs[1], again)() {
+		if !viewsAgree(runs[0], runs[1], again)() {
 			t.Error("the view changed again")
 		}
 		if n := runs[0].log.count("member superseded", string(runs[2].id)); n != 1 {
@@ -162,14 +162,14 @@ func TestAddressChange(t *testing.T) {
 // TestReturnAtSameAddress checks that a new process replaces the old one at the same address, before gossip has
 // declared the old one dead.
 func TestReturnAtSameAddress(t *testing.T) {
-	inBubble(t, func(w *world) {
-		runs := w.form(3)
+	inBubble(t, func(w *testCluster) {
+		runs := w.startMembers(3)
 		for range 3 {
 			w.kill(runs[2])
 			runs[2] = w.start(3, func(c *cluster.Config) { c.Self.Store = "" })
-			w.until(time.Second, "the new one in place of the old", agree(runs...))
+			w.waitFor(time.Second, "the new one in place of the old", viewsAgree(runs...))
 			time.Sleep(2 * time.Second)
-			if !agree(runs...)() {
+			if !viewsAgree(runs...)() {
 				t.Error("the view changed again")
 			}
 		}
@@ -179,8 +179,8 @@ func TestReturnAtSameAddress(t *testing.T) {
 // With its clock set back, the new process looks older than the one that it replaces, until a peer hears from it.
 func TestRestartWithClockSetBack(t *testing.T) {
 	for name, limit := range map[string]time.Duration{"probe": 1500 * time.Millisecond, "request": 0} {
-		inBubble(t, func(w *world) {
-			runs := w.form(3)
+		inBubble(t, func(w *testCluster) {
+			runs := w.startMembers(3)
 			w.kill(runs[2])
 			var id placement.MemberID
 			runs[2] = w.start(3, func(c *cluster.Config) {
@@ -191,7 +191,7 @@ func TestRestartWithClockSetBack(t *testing.T) {
 				runs[0].NotifyHeard(id)
 				runs[1].NotifyHeard(id)
 			}
-			w.until(limit, "the new process after a "+name, agree(runs...))
+			w.waitFor(limit, "the new process after a "+name, viewsAgree(runs...))
 		})
 	}
 }
@@ -199,12 +199,12 @@ func TestRestartWithClockSetBack(t *testing.T) {
 // TestFind checks that Find immediately discovers a new process at a member's address, even if no other member
 // knows it.
 func TestFind(t *testing.T) {
-	inBubble(t, func(w *world) {
-		runs := w.form(2)
+	inBubble(t, func(w *testCluster) {
+		runs := w.startMembers(2)
 		w.kill(runs[1])
 		runs[1] = w.start(2, func(c *cluster.Config) { c.Seeds = nil })
 		runs[0].Find(runs[1].host.Addr(port))
-		if took := w.until(time.Second, "the new one in place of the old", agree(runs...)); took > 50*time.Millisecond {
+		if took := w.waitFor(time.Second, "the new one in place of the old", viewsAgree(runs...)); took > 50*time.Millisecond {
 			t.Errorf("the new process was found after %v, want at most 50ms", took)
 		}
 	})
@@ -213,17 +213,17 @@ func TestFind(t *testing.T) {
 // TestDiscoveryThroughFormerPeers checks that two processes without a reachable seed find each other through the former
 // peers that one of them remembers.
 func TestDiscoveryThroughFormerPeers(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *testCluster) {
 		alone := func(c *cluster.Config) { c.Seeds = nil }
 		first := w.start(1, alone)
 		second := w.start(2, alone, func(c *cluster.Config) { c.FormerPeers = map[string]string{"store-1": first.host.Addr(port)} })
-		w.until(3*time.Second, "together", agree(first, second))
+		w.waitFor(3*time.Second, "together", viewsAgree(first, second))
 	})
 }
 
 // TestCloseDoesNotWaitForAPeer checks that Close returns promptly while a peer is silent during a state exchange.
 func TestCloseDoesNotWaitForAPeer(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *testCluster) {
 		silent, err := w.net.Host(host(2)).Listen(port)
 		if err != nil {
 			t.Fatal(err)
@@ -236,7 +236,7 @@ func TestCloseDoesNotWaitForAPeer(t *testing.T) {
 		}
 		defer conn.Close() //nolint:errcheck // the stream is in memory
 		began := time.Now()
-		closeRun(t, r)
+		closeMember(t, r)
 		if took := time.Since(began); took > 100*time.Millisecond {
 			t.Errorf("Close took %v, want at most 100ms", took)
 		}

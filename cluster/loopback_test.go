@@ -128,11 +128,11 @@ func BenchmarkIdle(b *testing.B) {
 			second := time.NewTicker(time.Second)
 			defer second.Stop()
 			<-second.C
-			before := cpu(b)
+			before := cpuTime(b)
 			for b.Loop() {
 				<-second.C
 			}
-			b.ReportMetric(float64((cpu(b)-before).Microseconds())/1000/float64(b.N)/float64(n), "cpu-ms/s/member")
+			b.ReportMetric(float64((cpuTime(b)-before).Microseconds())/1000/float64(b.N)/float64(n), "cpu-ms/s/member")
 			for i := range members {
 				_ = members[i].Close()
 				_ = links[i].Close()

@@ -16,7 +16,7 @@ import (
 // tableOf returns a member table without gossip, and a function that adds node n to it.
 func tableOf(t *testing.T) (*memberTable, func(n int) error) {
 	t.Helper()
-	self := sample()
+	self := sampleMetadata()
 	self.member.Store, self.leaving, self.member.Draining = "", false, false
 	tab := newMemberTable(self, "10.9.9.9:1", newLogQueue(slog.New(slog.DiscardHandler)))
 	return tab, func(n int) error {

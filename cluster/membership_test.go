@@ -17,8 +17,8 @@ import (
 func TestMembersFormCluster(t *testing.T) {
 	for _, n := range []int{1, 3, 5} {
 		t.Run(fmt.Sprintf("%d members", n), func(t *testing.T) {
-			inBubble(t, func(w *world) {
-				runs := w.form(n)
+			inBubble(t, func(w *testCluster) {
+				runs := w.startMembers(n)
 				for _, m := range runs[0].View().Members() {
 					if m.Name == "" || m.Address == "" || m.Store == "" || m.Protocol != 1 {
 						t.Errorf("a member arrived without its fields: %+v", m)
@@ -30,8 +30,8 @@ func TestMembersFormCluster(t *testing.T) {
 }
 
 func TestAnnounce(t *testing.T) {
-	inBubble(t, func(w *world) {
-		runs := w.form(3)
+	inBubble(t, func(w *testCluster) {
+		runs := w.startMembers(3)
 		err := runs[0].Announce(func(m *placement.Member) {
 			m.ID, m.Address = "x", "y:1"
 			m.Cluster, m.Draining = [16]byte{7}, true
@@ -39,8 +39,8 @@ func TestAnnounce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.until(time.Second, "told", func() bool {
-			return !slices.ContainsFunc(runs, func(r *run) bool {
+		w.waitFor(time.Second, "told", func() bool {
+			return !slices.ContainsFunc(runs, func(r *testMember) bool {
 				return !slices.ContainsFunc(r.View().Members(), func(m placement.Member) bool {
 					return m.ID == runs[0].id && m.Address == seeds(1)[0] && m.Cluster == [16]byte{7} && m.Draining
 				})
@@ -59,8 +59,8 @@ func TestAnnounce(t *testing.T) {
 // TestSyncReachesEveryMember checks that all members have an announcement long before gossip could
 // deliver it.
 func TestSyncReachesEveryMember(t *testing.T) {
-	inBubble(t, func(w *world) {
-		runs := w.form(9)
+	inBubble(t, func(w *testCluster) {
+		runs := w.startMembers(9)
 		if err := runs[0].Announce(func(m *placement.Member) { m.Draining = true }); err != nil {
 			t.Fatal(err)
 		}
@@ -76,8 +76,8 @@ func TestSyncReachesEveryMember(t *testing.T) {
 
 // TestAnnounceDuringLeave checks that Announce and a concurrent Leave both succeed.
 func TestAnnounceDuringLeave(t *testing.T) {
-	inBubble(t, func(w *world) {
-		runs := w.form(3)
+	inBubble(t, func(w *testCluster) {
+		runs := w.startMembers(3)
 		left := make(chan error, 1)
 		go func() { left <- runs[0].Leave(w.t.Context()) }()
 		time.Sleep(50 * time.Millisecond)
@@ -91,7 +91,7 @@ func TestAnnounceDuringLeave(t *testing.T) {
 }
 
 func TestWatchDeliversLatestView(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *testCluster) {
 		first := w.start(1)
 		ctx, cancel := context.WithCancel(w.t.Context())
 		defer cancel()
@@ -123,7 +123,7 @@ func TestWatchDeliversLatestView(t *testing.T) {
 }
 
 func TestWatchEndsWithClose(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *testCluster) {
 		r := w.start(1)
 		ended := make(chan struct{})
 		go func() {
@@ -132,7 +132,7 @@ func TestWatchEndsWithClose(t *testing.T) {
 			}
 		}()
 		synctest.Wait()
-		closeRun(t, r)
+		closeMember(t, r)
 		<-ended
 		if err := r.Announce(func(*placement.Member) {}); err == nil {
 			t.Error("Announce succeeded after Close")
@@ -143,7 +143,7 @@ func TestWatchEndsWithClose(t *testing.T) {
 // TestSeedNamesAreResolvedAgain checks that a seed's name is resolved again after it first resolved to an unused
 // address.
 func TestSeedNamesAreResolvedAgain(t *testing.T) {
-	inBubble(t, func(w *world) {
+	inBubble(t, func(w *testCluster) {
 		var mu sync.Mutex
 		found := []string{"10.0.0.77"}
 		var lookups int
@@ -158,7 +158,7 @@ func TestSeedNamesAreResolvedAgain(t *testing.T) {
 			}
 		})
 		time.Sleep(5 * time.Second)
-		if !b.sees(b) {
+		if !b.hasView(b) {
 			t.Fatal("b sees another member, although its seed resolves to an unused address")
 		}
 		mu.Lock()
@@ -167,6 +167,6 @@ func TestSeedNamesAreResolvedAgain(t *testing.T) {
 			t.Errorf("%d lookups in 5 s, want at least 4", lookups)
 		}
 		mu.Unlock()
-		w.until(5*time.Second, "met", agree(a, b))
+		w.waitFor(5*time.Second, "met", viewsAgree(a, b))
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"sojourn/cluster/placement"
 )
 
-func sample() metadata {
+func sampleMetadata() metadata {
 	return metadata{
 		oldestProtocol: 1,
 		started:        time.UnixMicro(1_790_000_000_000_000),
@@ -28,7 +28,7 @@ func sample() metadata {
 }
 
 func TestMetadataRoundTrip(t *testing.T) {
-	want := sample()
+	want := sampleMetadata()
 	want.member.Zone, want.member.Standby, want.member.ClockSkewed = "northamerica-northeast1-a", true, true
 	b, err := want.encode()
 	if err != nil {
@@ -47,7 +47,7 @@ func TestMetadataRoundTrip(t *testing.T) {
 
 func TestEpochIsGossipedWithAndWithoutZone(t *testing.T) {
 	for _, zone := range []string{"", "a"} {
-		want := sample()
+		want := sampleMetadata()
 		want.member.Zone, want.member.Epoch = zone, 1<<37+5
 		b, err := want.encode()
 		if err != nil || len(b) != want.encodedSize() {
@@ -68,7 +68,7 @@ func TestMetadataFitsMemberlistLimit(t *testing.T) {
 		text := func(name string, upTo int) string {
 			return strings.Repeat("x", rapid.IntRange(0, upTo).Draw(t, name))
 		}
-		r := sample()
+		r := sampleMetadata()
 		r.member.ID = placement.MemberID(text("id", 80))
 		r.member.Name, r.member.Store = text("name", 80), text("store", 80)
 		r.member.Zone = text("zone", 80)
@@ -90,7 +90,7 @@ func TestMetadataFitsMemberlistLimit(t *testing.T) {
 // starting.
 func TestStandbyOrSkewedLooksStartingToOldReleases(t *testing.T) {
 	for _, standby := range []bool{false, true} {
-		want := sample()
+		want := sampleMetadata()
 		want.member.Starting, want.member.Standby, want.member.ClockSkewed = false, standby, !standby
 		b, err := want.encode()
 		if err != nil || b[1]&flagStarting == 0 {
@@ -104,7 +104,7 @@ func TestStandbyOrSkewedLooksStartingToOldReleases(t *testing.T) {
 
 // A server with the longest name, address and zone that the configuration allows can gossip.
 func TestLongestServerMetadataFits(t *testing.T) {
-	md := sample()
+	md := sampleMetadata()
 	md.member.Name, md.member.Zone = strings.Repeat("n", maxName), strings.Repeat("z", maxZone)
 	md.member.Address = strings.Repeat("a", maxAddress-2) + ":1"
 	md.member.HTTP = "[fe80:1111:2222:3333:4444:5555:6666:7777%interface-name0]:65535"
@@ -136,7 +136,7 @@ func TestInvalidMetadataIsRejected(t *testing.T) {
 		{"started long ago", func(r *metadata) { r.started = time.UnixMicro(-1) }, "before 1970"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := sample()
+			r := sampleMetadata()
 			c.spoil(&r)
 			if _, err := r.encode(); err == nil || !errors.Is(err, errMetadata) || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v, want errMetadata with %q", err, c.want)
@@ -146,7 +146,7 @@ func TestInvalidMetadataIsRejected(t *testing.T) {
 }
 
 func TestTruncatedMetadata(t *testing.T) {
-	b, err := sample().encode()
+	b, err := sampleMetadata().encode()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestTruncatedMetadata(t *testing.T) {
 }
 
 func FuzzRecord(f *testing.F) {
-	whole, err := sample().encode()
+	whole, err := sampleMetadata().encode()
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func stocked(t *testing.T, c Config) *Store {
 			t.Fatal(err)
 		}
 	}
-	if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(1, time.Now())}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: sampleSession(1, time.Now())}); err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -57,7 +57,7 @@ func TestCheckBackupCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := aSession(1, began).Principal.Realm
+	in := sampleSession(1, began).Principal.Realm
 	want := map[realm.Name]RealmSummary{"/alpha": {Realm: "/alpha", Users: 2, Journeys: 1, Clients: 1, Others: 1}, realm.Root: {Realm: realm.Root}}
 	counted := want[in]
 	counted.Realm, counted.Sessions = in, 1

@@ -19,11 +19,11 @@ import (
 func TestOfflineBackupAfterQuorumLoss(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		key, backupKey := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
-		c.change = func(config *Config) { config.Key, config.BackupKey = key, backupKey }
+		c.editConfig = func(config *Config) { config.Key, config.BackupKey = key, backupKey }
 		for _, name := range []string{"a", "b", "c"} {
 			c.start(name)
 		}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		last := c.others(name)[0]
 		dir := filepath.Join(c.dir, last)
@@ -85,13 +85,13 @@ func TestOfflineBackupAfterQuorumLoss(t *testing.T) {
 // A member that has lost the quorum reports that as the reason for failed readiness checks, reads and writes.
 func TestQuorumLossIsReported(t *testing.T) {
 	inCluster(t, 2, "ab", func(t *testing.T, c *cluster) {
-		c.formed(2)
+		c.waitUntilFormed(2)
 		x, _ := login(t, c.member("a"), 1)
 		c.kill("b")
 		time.Sleep(10 * time.Second)
 		left := c.member("a")
 		_, reading := left.Session(t.Context(), x.ID, 0)
-		_, writing := left.Create(t.Context(), session.CreateRequest{Session: aSession(2, time.Now())})
+		_, writing := left.Create(t.Context(), session.CreateRequest{Session: sampleSession(2, time.Now())})
 		for what, err := range map[string]error{"ready": left.Ready(), "a read": reading, "a write": writing} {
 			if !strings.HasPrefix(unavailableReason(err), "no quorum: 1 of 2 voting members are reachable, and 2 are required.") {
 				t.Errorf("%s: got %v, want a no-quorum error", what, err)

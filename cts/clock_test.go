@@ -24,7 +24,7 @@ func TestLeaderWithWrongClockChangesNothing(t *testing.T) {
 		return nil
 	}
 	s := openStore(t, c)
-	sess := aSession(1, clock.now())
+	sess := sampleSession(1, clock.now())
 	if _, err := s.Create(t.Context(), session.CreateRequest{Session: sess}); err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +37,7 @@ func TestLeaderWithWrongClockChangesNothing(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if _, err := s.Create(ctx, session.CreateRequest{Session: aSession(2, clock.now())}); err == nil {
+	if _, err := s.Create(ctx, session.CreateRequest{Session: sampleSession(2, clock.now())}); err == nil {
 		t.Error("a session was created although the clock is wrong")
 	}
 
@@ -55,7 +55,7 @@ func TestRevocationOutlastsClockSkew(t *testing.T) {
 	leaderClock, c := clockAt(expiry.Add(-time.Minute)), testConfig(t, t.TempDir())
 	c.Now, c.SweepInterval = leaderClock.now, time.Hour
 	s := openStore(t, c)
-	single, byUser, late := aSession(1, leaderClock.now()), aSession(2, leaderClock.now()), aSession(3, leaderClock.now())
+	single, byUser, late := sampleSession(1, leaderClock.now()), sampleSession(2, leaderClock.now()), sampleSession(3, leaderClock.now())
 	byUser.Principal.Username = "logged out everywhere"
 	if err := errors.Join(
 		s.Revoke(t.Context(), session.Logout, session.Revocation{ID: single.ID, Until: expiry}),

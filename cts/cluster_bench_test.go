@@ -13,7 +13,7 @@ import (
 func BenchmarkCluster(b *testing.B) {
 	c := newCluster(b, 0, 3, "abc")
 	defer c.closeAll()
-	c.formed(3)
+	c.waitUntilFormed(3)
 	name, leader := c.leader()
 	follower := c.member(c.others(name)[0])
 	if err := leader.PutIdentity(b.Context(), identity.Identity{Realm: "/", Name: "u"}, true); err != nil {
@@ -22,7 +22,7 @@ func BenchmarkCluster(b *testing.B) {
 	n := uint64(0)
 	create := func(m *member) (session.ID, error) {
 		n++
-		made, err := m.Create(b.Context(), session.CreateRequest{Session: aSession(n, time.Now())})
+		made, err := m.Create(b.Context(), session.CreateRequest{Session: sampleSession(n, time.Now())})
 		return made.Session.ID, err
 	}
 	for who, m := range map[string]*member{"leader": leader, "follower": follower} {

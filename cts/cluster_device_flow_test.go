@@ -38,12 +38,14 @@ func TestDeviceFlowUnderFaults(t *testing.T) {
 	for seed := range testenv.ChooseSize[uint64](4, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {
-				apps := &applications{cluster: c, T: t, keys: keys}
+				apps := &oauthLoad{cluster: c, T: t, keys: keys}
 				var devices sync.WaitGroup
 				var connected atomic.Int32
 				for device := range uint64(3) {
 					r := mathrand.New(mathrand.NewPCG(seed, device))
-					devices.Go(func() { c.each(r, stop, func(m *member, _ uint64) { connected.Add(apps.connectDevice(m, r)) }) })
+					devices.Go(func() {
+						c.repeatOnRandomMember(r, stop, func(m *member, _ uint64) { connected.Add(apps.connectDevice(m, r)) })
+					})
 				}
 				return func() {
 					devices.Wait()
@@ -58,15 +60,15 @@ func TestDeviceFlowUnderFaults(t *testing.T) {
 
 // connectDevice starts a request at m, approves it at a random member, and polls every member twice
 // at once. It returns how many polls got tokens.
-func (a *applications) connectDevice(m *member, r *mathrand.Rand) int32 {
-	ctx, cancel := context.WithTimeout(a.Context(), 5*time.Second)
+func (l *oauthLoad) connectDevice(m *member, r *mathrand.Rand) int32 {
+	ctx, cancel := context.WithTimeout(l.Context(), 5*time.Second)
 	defer cancel()
-	deviceCode, userCode, err := m.grants(a.keys).StartDeviceRequest(ctx, newDeviceStart())
-	if m = a.member([]string{"a", "b", "c"}[r.IntN(3)]); err == nil && m != nil {
-		err = approveDevice(ctx, m.grants(a.keys), userCode)
+	deviceCode, userCode, err := m.grants(l.keys).StartDeviceRequest(ctx, newDeviceStart())
+	if m = l.member([]string{"a", "b", "c"}[r.IntN(3)]); err == nil && m != nil {
+		err = approveDevice(ctx, m.grants(l.keys), userCode)
 	}
 	if err != nil {
-		a.refused(err)
+		l.requireUnavailable(err)
 	}
 	if err != nil || m == nil {
 		return 0
@@ -74,19 +76,19 @@ func (a *applications) connectDevice(m *member, r *mathrand.Rand) int32 {
 	var polls sync.WaitGroup
 	var redeemed atomic.Int32
 	for _, name := range []string{"a", "b", "c", "a", "b", "c"} {
-		if m := a.member(name); m != nil {
+		if m := l.member(name); m != nil {
 			polls.Go(func() {
-				if err := pollDevice(ctx, m.grants(a.keys), deviceCode); err == nil {
+				if err := pollDevice(ctx, m.grants(l.keys), deviceCode); err == nil {
 					redeemed.Add(1)
 				} else if !errors.Is(err, grant.ErrDeviceCodeUsed) {
-					a.refused(err)
+					l.requireUnavailable(err)
 				}
 			})
 		}
 	}
 	polls.Wait()
 	if redeemed.Load() > 1 {
-		a.Errorf("%d polls got tokens for one device code", redeemed.Load())
+		l.Errorf("%d polls got tokens for one device code", redeemed.Load())
 	}
 	return redeemed.Load()
 }
@@ -123,9 +125,9 @@ func pollDevice(ctx context.Context, s *grant.Service, deviceCode string) error 
 func TestDeviceFlowWaitsForTheUpgrade(t *testing.T) {
 	keys := newGrantKeys(t)
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		c.mu.Lock()
-		c.old = map[string]int{"c": placement.ProtocolDeviceFlow - 1}
+		c.oldProtocols = map[string]int{"c": placement.ProtocolDeviceFlow - 1}
 		c.mu.Unlock()
 		time.Sleep(time.Second) // simulated time
 		if _, _, err := c.member("a").grants(keys).StartDeviceRequest(t.Context(), newDeviceStart()); unavailableReason(err) == "" {

@@ -18,12 +18,12 @@ func TestLeaderLowOnDisk(t *testing.T) {
 			room := new(atomic.Uint64)
 			room.Store(1 << 40)
 			free[name] = room
-			c.change = func(config *Config) {
+			c.editConfig = func(config *Config) {
 				config.DiskFree = func(string) (uint64, error) { return room.Load(), nil }
 			}
 			c.start(name)
 		}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		const low = 40 << 20
 		logins := uint64(0)
 		var lean []string
@@ -50,13 +50,13 @@ func TestLeaderLowOnDisk(t *testing.T) {
 
 		last, _ := c.leader()
 		c.isolate(last) // cut off the only member with free space
-		c.until("one of the others leads", func() bool {
+		c.waitFor("one of the others leads", func() bool {
 			return c.member(lean[0]).Metrics().Leader || c.member(lean[1]).Metrics().Leader
 		})
 		time.Sleep(time.Second)
 		logins++
 		for _, at := range lean {
-			_, err := c.member(at).Create(t.Context(), session.CreateRequest{Session: aSession(logins, time.Now())})
+			_, err := c.member(at).Create(t.Context(), session.CreateRequest{Session: sampleSession(logins, time.Now())})
 			for _, err := range []error{err, c.member(at).CheckDiskSpace()} {
 				if reason := unavailableReason(err); !strings.HasPrefix(reason, "the disk of ") || !strings.HasSuffix(reason, " is nearly full: new data is rejected") {
 					t.Errorf("on %s, with all members low on disk space: got %v, want a nearly-full error", at, err)
@@ -64,6 +64,6 @@ func TestLeaderLowOnDisk(t *testing.T) {
 			}
 		}
 		c.heal()
-		c.until("who has room leads", func() bool { return c.member(last).Metrics().Leader })
+		c.waitFor("who has room leads", func() bool { return c.member(last).Metrics().Leader })
 	})
 }

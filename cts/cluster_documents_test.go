@@ -25,8 +25,8 @@ func generation(n int) []realm.DocumentWrite {
 	return writes
 }
 
-// numbers returns the distinct bodies of the documents in one consistent view. A missing document counts as "".
-func numbers(t *testing.T, s *Store) map[string]bool {
+// distinctBodies returns the distinct bodies of the documents in one consistent view. A missing document counts as "".
+func distinctBodies(t *testing.T, s *Store) map[string]bool {
 	found := map[string]bool{}
 	err := s.ViewDocuments(t.Context(), func(get realm.DocumentGetter) error {
 		for _, w := range generation(0) {
@@ -47,7 +47,7 @@ func numbers(t *testing.T, s *Store) map[string]bool {
 // A batch of document writes is atomic: on every member, a concurrent reader sees all of it or none of it.
 func TestDocumentBatchIsAtomic(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, _ := c.leader()
 		asked := c.member(c.others(name)[0])
 		var writing atomic.Bool
@@ -57,7 +57,7 @@ func TestDocumentBatchIsAtomic(t *testing.T) {
 			s := c.member(other).Store
 			readers.Go(func() {
 				for writing.Load() {
-					if found := numbers(t, s); len(found) != 1 {
+					if found := distinctBodies(t, s); len(found) != 1 {
 						t.Errorf("one view contains documents of different batches: %v", found)
 						return
 					}
@@ -70,7 +70,7 @@ func TestDocumentBatchIsAtomic(t *testing.T) {
 				t.Error(err)
 			}
 			for _, other := range c.others(name) {
-				if found := numbers(t, c.member(other).Store); !found[fmt.Sprint(n)] {
+				if found := distinctBodies(t, c.member(other).Store); !found[fmt.Sprint(n)] {
 					t.Errorf("after write %d, %s does not have the new documents: %v", n, other, found)
 				}
 			}
@@ -84,7 +84,7 @@ func TestDocumentBatchIsAtomic(t *testing.T) {
 // They are therefore recorded only after all members have been upgraded.
 func TestKnownClientIPsWaitForTheUpgrade(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, _ := c.leader()
 		users := c.member(name).Directory
 		if err := users.PutIdentity(t.Context(), identity.Identity{Realm: realm.Root, Name: "demo"}, true); err != nil {
@@ -92,7 +92,7 @@ func TestKnownClientIPsWaitForTheUpgrade(t *testing.T) {
 		}
 		for i, old := range []map[string]int{{c.others(name)[0]: placement.OldestProtocol}, nil} {
 			c.mu.Lock()
-			c.old = old
+			c.oldProtocols = old
 			c.mu.Unlock()
 			time.Sleep(time.Second)
 			guess := identity.Digest{byte(i + 1)}

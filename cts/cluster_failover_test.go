@@ -18,8 +18,8 @@ import (
 	"sojourn/cts/session"
 )
 
-// terms returns the highest raft term of any member.
-func (c *cluster) terms() (term uint64) {
+// highestTerm returns the highest raft term of any member.
+func (c *cluster) highestTerm() (term uint64) {
 	for _, name := range c.names() {
 		term = max(term, c.member(name).raft.CurrentTerm())
 	}
@@ -32,12 +32,12 @@ func TestLeaderDies(t *testing.T) {
 	for _, members := range []string{"abc", "abcde"} {
 		t.Run(fmt.Sprintf("%d members", len(members)), func(t *testing.T) {
 			inCluster(t, 3, members, func(t *testing.T, c *cluster) {
-				c.formed(len(members))
+				c.waitUntilFormed(len(members))
 				name, _ := c.leader()
 				asked := c.member(c.others(name)[0])
 				x, _ := login(t, asked, 1)
 				time.Sleep(2 * time.Second)
-				before, died := c.terms(), time.Now()
+				before, died := c.highestTerm(), time.Now()
 				c.crash(name)
 				login(t, asked, 2)
 				if took := time.Since(died); took > 60*time.Millisecond {
@@ -49,7 +49,7 @@ func TestLeaderDies(t *testing.T) {
 				if took := time.Since(died); took > 150*time.Millisecond {
 					t.Errorf("the first logout took %v, want at most 150ms", took)
 				}
-				if after := c.terms(); after != before+1 {
+				if after := c.highestTerm(); after != before+1 {
 					t.Errorf("got %d elections, want 1", after-before)
 				}
 			})
@@ -61,7 +61,7 @@ func TestLeaderDies(t *testing.T) {
 // election long before raft's election timeout.
 func TestElectionThatNobodyWins(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		behind := c.others(name)[0]
 		c.isolate(behind)
@@ -69,10 +69,10 @@ func TestElectionThatNobodyWins(t *testing.T) {
 		if err := c.member(behind).raft.StartElection(); err != nil {
 			t.Fatal(err)
 		}
-		c.until("candidate", func() bool { return c.member(behind).raft.State() == raft.Candidate })
+		c.waitFor("candidate", func() bool { return c.member(behind).raft.State() == raft.Candidate })
 		c.heal()
 		lost := time.Now()
-		c.until("a step down", func() bool { return leader.actor.LeaderTerm() == 0 })
+		c.waitFor("a step down", func() bool { return leader.actor.LeaderTerm() == 0 })
 		login(t, leader, 2)
 		if took := time.Since(lost); took > replication.ElectionTimeout {
 			t.Errorf("the next login took %v, want at most the election timeout", took)
@@ -83,10 +83,10 @@ func TestElectionThatNobodyWins(t *testing.T) {
 // A frozen or partitioned leader closes no connections, so the followers detect its failure by its silence.
 func TestLeaderIsSilent(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, _ := c.leader()
 		asked := c.member(c.others(name)[0])
-		before, silent := c.terms(), time.Now()
+		before, silent := c.highestTerm(), time.Now()
 		c.isolate(name)
 		login(t, asked, 1)
 		if took := time.Since(silent); took < membership.SilenceTimeout/2 || took > membership.SilenceTimeout+60*time.Millisecond {
@@ -109,7 +109,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 			close(mended)
 		})
 		c := newCluster(t, time.Millisecond, 3, "")
-		c.change = func(config *Config) {
+		c.editConfig = func(config *Config) {
 			name := config.Name
 			config.BeforeLogFlush = func() {
 				if stuck.Load() == name {
@@ -122,7 +122,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 		for _, name := range []string{"a", "b", "c"} {
 			c.start(name)
 		}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, was := c.leader()
 		x, index := login(t, was, 1)
 		stuck.Store(name)
@@ -130,7 +130,7 @@ func TestLeadersDiskHangs(t *testing.T) {
 		ctx, end := context.WithTimeout(t.Context(), 10*time.Second)
 		defer end()
 		for n := uint64(2); n < 5; n++ {
-			if _, err := c.member(c.others(name)[n%2]).Create(ctx, session.CreateRequest{Session: aSession(n, time.Now())}); err != nil {
+			if _, err := c.member(c.others(name)[n%2]).Create(ctx, session.CreateRequest{Session: sampleSession(n, time.Now())}); err != nil {
 				t.Fatalf("login %d: %v", n, err)
 			}
 		}
@@ -156,22 +156,22 @@ func TestLeadersDiskHangs(t *testing.T) {
 // its current read lease.
 func TestOneFirewalledFollowerCausesNoElection(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		x, index := login(t, leader, 0)
 		time.Sleep(100 * time.Millisecond) // until all members have applied the login
 		cut := c.member(c.others(name)[0])
-		before, lease := c.terms(), cut.leases.Remaining()
+		before, lease := c.highestTerm(), cut.leases.Remaining()
 		c.refuse(cut.config.Name, name)
 		for n := range uint64(20) {
 			login(t, leader, n+1)
-			if _, err := cut.Session(brief(t), x.ID, index); err != nil && lease > 0 {
+			if _, err := cut.Session(canceledContext(t), x.ID, index); err != nil && lease > 0 {
 				t.Errorf("a read failed %v before the lease expires: %v", lease, err)
 			}
 			time.Sleep(30 * time.Millisecond)
 			lease -= 40 * time.Millisecond // more than the sleep, as a margin
 		}
-		if after := c.terms(); after != before {
+		if after := c.highestTerm(); after != before {
 			t.Errorf("got %d elections, want none", after-before)
 		}
 	})
@@ -184,7 +184,7 @@ func TestFirewalledLeaderIsReplaced(t *testing.T) {
 	for _, fresh := range []bool{false, true} {
 		t.Run(fmt.Sprintf("just elected %t", fresh), func(t *testing.T) {
 			inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-				c.formed(3)
+				c.waitUntilFormed(3)
 				name, old := c.leader()
 				x, index := login(t, old, 1)
 				time.Sleep(200 * time.Millisecond)
@@ -194,7 +194,7 @@ func TestFirewalledLeaderIsReplaced(t *testing.T) {
 				}
 				var ended atomic.Bool
 				read := make(chan int)
-				go func() { read <- old.readsOn(t, x, index, &ended) }()
+				go func() { read <- old.pollSession(t, x, index, &ended) }()
 				time.Sleep(100 * time.Millisecond) // a leader that serves reads renews its lease often
 				others := c.others(name)
 				for _, other := range others {
@@ -214,12 +214,12 @@ func TestFirewalledLeaderIsReplaced(t *testing.T) {
 	}
 }
 
-// readsOn reads a session every millisecond for one second, and returns how often it was valid. It fails the test
+// pollSession reads a session every millisecond for one second, and returns how often it was valid. It fails the test
 // if the session is valid after ended is set.
-func (m *member) readsOn(t *testing.T, x session.Session, index uint64, ended *atomic.Bool) (valid int) {
+func (m *member) pollSession(t *testing.T, x session.Session, index uint64, ended *atomic.Bool) (valid int) {
 	for range 1000 {
 		late := ended.Load()
-		if _, err := m.Session(brief(t), x.ID, index); err == nil {
+		if _, err := m.Session(canceledContext(t), x.ID, index); err == nil {
 			if valid++; late {
 				t.Errorf("%s reports a logged-out session as valid", m.config.Name)
 				return valid
@@ -233,10 +233,10 @@ func (m *member) readsOn(t *testing.T, x session.Session, index uint64, ended *a
 // A write that reaches an elected leader that is not yet ready for writes waits there, up to leaderWaitTimeout.
 func TestWritesWaitForLeaderReadiness(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		ask := func(m *member, n uint64) error {
-			_, err := m.handlePeerRequest(t.Context(), "", record.WriteRequest{Operation: record.Create{Session: aSession(n, time.Now())}})
+			_, err := m.handlePeerRequest(t.Context(), "", record.WriteRequest{Operation: record.Create{Session: sampleSession(n, time.Now())}})
 			return err
 		}
 		term := leader.actor.LeaderTerm()

@@ -21,7 +21,7 @@ const (
 	firstVariable = "CTS_TEST_FIRST_SEED"
 )
 
-func number(t *testing.T, variable string, otherwise uint64) uint64 {
+func envNumber(t *testing.T, variable string, otherwise uint64) uint64 {
 	t.Helper()
 	text := os.Getenv(variable)
 	if text == "" {
@@ -38,18 +38,18 @@ func number(t *testing.T, variable string, otherwise uint64) uint64 {
 // reported as not found.
 func TestFaults(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "explores random faults")
-	seeds, first := number(t, seedsVariable, testenv.ChooseSize[uint64](6, 2)), number(t, firstVariable, 1)
+	seeds, first := envNumber(t, seedsVariable, testenv.ChooseSize[uint64](6, 2)), envNumber(t, firstVariable, 1)
 	for seed := first; seed < first+seeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-				c.formed(3)
-				h := &history{sessions: map[session.ID]*fate{}}
+				c.waitUntilFormed(3)
+				h := &history{sessions: map[session.ID]*sessionState{}}
 				stop := make(chan struct{})
 				var clients sync.WaitGroup
 				for client := range uint64(6) {
 					clients.Go(func() { c.client(t, h, rand.New(rand.NewPCG(seed, client)), client, stop) }) //nolint:gosec // test randomness
 				}
-				c.suffer(rand.New(rand.NewPCG(seed, 99))) //nolint:gosec // test randomness
+				c.injectFaults(rand.New(rand.NewPCG(seed, 99))) //nolint:gosec // test randomness
 				close(stop)
 				clients.Wait()
 				c.recover(t)
@@ -60,8 +60,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// suffer injects six random faults into the cluster, and recovers from each before the next.
-func (c *cluster) suffer(r *rand.Rand) {
+// injectFaults injects six random faults into the cluster, and recovers from each before the next.
+func (c *cluster) injectFaults(r *rand.Rand) {
 	all := []string{"a", "b", "c"}
 	for range 6 {
 		name := all[r.IntN(3)]
@@ -101,11 +101,11 @@ func (c *cluster) recoverFrom() {
 func (c *cluster) recover(t *testing.T) {
 	t.Helper()
 	c.recoverFrom()
-	c.formed(3)
+	c.waitUntilFormed(3)
 }
 
-// fate is what the clients know about a session.
-type fate struct {
+// sessionState is what the clients know about a session.
+type sessionState struct {
 	mu     sync.Mutex
 	index  uint64
 	ending bool // a logout has started
@@ -114,7 +114,7 @@ type fate struct {
 
 type history struct {
 	mu                              sync.Mutex
-	sessions                        map[session.ID]*fate
+	sessions                        map[session.ID]*sessionState
 	ids                             []session.ID
 	logins, logouts, reads, refused int
 }
@@ -125,7 +125,7 @@ func (h *history) count(n *int) {
 	*n++
 }
 
-func (h *history) any(r *rand.Rand) (session.ID, *fate) {
+func (h *history) randomSession(r *rand.Rand) (session.ID, *sessionState) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.ids) == 0 {
@@ -149,23 +149,23 @@ func (c *cluster) client(t *testing.T, h *history, r *rand.Rand, client uint64, 
 		}
 		switch r.IntN(5) {
 		case 0:
-			made, err := m.Create(t.Context(), session.CreateRequest{Session: aSession(client*1_000_000+n, time.Now())})
+			made, err := m.Create(t.Context(), session.CreateRequest{Session: sampleSession(client*1_000_000+n, time.Now())})
 			if err != nil {
-				h.refuse(t, "login", err)
+				h.recordUnavailable(t, "login", err)
 				continue
 			}
 			h.mu.Lock()
-			h.sessions[made.Session.ID] = &fate{index: made.Index}
+			h.sessions[made.Session.ID] = &sessionState{index: made.Index}
 			h.ids = append(h.ids, made.Session.ID)
 			h.logins++
 			h.mu.Unlock()
 		case 1:
-			if id, f := h.any(r); f != nil {
+			if id, f := h.randomSession(r); f != nil {
 				f.mu.Lock()
 				f.ending = true
 				f.mu.Unlock()
 				if _, _, err := m.Delete(t.Context(), session.Logout, id); err != nil {
-					h.refuse(t, "logout", err)
+					h.recordUnavailable(t, "logout", err)
 					continue
 				}
 				f.mu.Lock()
@@ -174,14 +174,14 @@ func (c *cluster) client(t *testing.T, h *history, r *rand.Rand, client uint64, 
 				h.count(&h.logouts)
 			}
 		default:
-			if id, f := h.any(r); f != nil {
+			if id, f := h.randomSession(r); f != nil {
 				h.read(t, m, id, f)
 			}
 		}
 	}
 }
 
-func (h *history) refuse(t *testing.T, what string, err error) {
+func (h *history) recordUnavailable(t *testing.T, what string, err error) {
 	if unavailableReason(err) == "" {
 		t.Errorf("%s: got %v, want success or an unavailable error", what, err)
 	}
@@ -189,7 +189,7 @@ func (h *history) refuse(t *testing.T, what string, err error) {
 }
 
 // read looks up a session, and checks that the result is consistent with the session's history.
-func (h *history) read(t *testing.T, m *member, id session.ID, f *fate) {
+func (h *history) read(t *testing.T, m *member, id session.ID, f *sessionState) {
 	f.mu.Lock()
 	endedBefore := f.ended
 	f.mu.Unlock()
@@ -203,7 +203,7 @@ func (h *history) read(t *testing.T, m *member, id session.ID, f *fate) {
 	case errors.Is(err, session.ErrNotFound) && !endingAfter:
 		t.Errorf("%v: %s reports live session %v as not found", time.Now(), m.config.Name, id)
 	case err != nil && !errors.Is(err, session.ErrNotFound):
-		h.refuse(t, "read", err)
+		h.recordUnavailable(t, "read", err)
 	}
 	h.count(&h.reads)
 }

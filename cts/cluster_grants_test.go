@@ -26,15 +26,15 @@ func (m *member) grants(keys *grant.Keys) *grant.Service {
 	})
 }
 
-// applications simulates OAuth clients that reuse their codes and tokens.
-type applications struct {
+// oauthLoad simulates OAuth clients that reuse their codes and tokens.
+type oauthLoad struct {
 	*cluster
 	*testing.T
 
 	keys *grant.Keys
 
 	mu                   sync.Mutex
-	over                 []string // revoked access tokens, which no member may accept
+	revoked              []string // revoked access tokens, which no member may accept
 	signIns, races, ends int
 }
 
@@ -46,16 +46,16 @@ func TestGrantsUnderFaults(t *testing.T) {
 	for seed := range testenv.ChooseSize[uint64](4, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			underFaults(t, seed, func(t *testing.T, c *cluster, stop <-chan struct{}) func() {
-				all := &applications{cluster: c, T: t, keys: keys}
+				all := &oauthLoad{cluster: c, T: t, keys: keys}
 				var clients sync.WaitGroup
 				for client := range uint64(6) {
 					r := mathrand.New(mathrand.NewPCG(seed, client)) //nolint:gosec // test randomness
-					clients.Go(func() { c.each(r, stop, func(m *member, _ uint64) { all.signIn(m, r) }) })
+					clients.Go(func() { c.repeatOnRandomMember(r, stop, func(m *member, _ uint64) { all.signIn(m, r) }) })
 				}
 				return func() {
 					clients.Wait()
-					for _, text := range all.over {
-						all.isOver(text)
+					for _, text := range all.revoked {
+						all.checkRevoked(text)
 					}
 					t.Logf("%d sign-ins, %d reused codes or tokens, %d logouts", all.signIns, all.races, all.ends)
 					if all.signIns < 50 || all.races < 20 || all.ends < 20 {
@@ -68,61 +68,61 @@ func TestGrantsUnderFaults(t *testing.T) {
 }
 
 // signIn issues a code, redeems it, refreshes the tokens twice, and logs out.
-func (a *applications) signIn(m *member, r *mathrand.Rand) {
-	ctx, cancel := context.WithTimeout(a.Context(), 5*time.Second)
+func (l *oauthLoad) signIn(m *member, r *mathrand.Rand) {
+	ctx, cancel := context.WithTimeout(l.Context(), 5*time.Second)
 	defer cancel()
 	g := grant.Grant{Realm: "/alpha", Client: "app", Username: fmt.Sprint("user", r.IntN(5))}
 	if _, err := rand.Read(g.Session[:]); err != nil {
-		a.Fatal(err)
+		l.Fatal(err)
 	}
-	g, err := m.grants(a.keys).NewGrant(ctx, g)
+	g, err := m.grants(l.keys).NewGrant(ctx, g)
 	if err != nil {
-		a.refused(err)
+		l.requireUnavailable(err)
 		return
 	}
-	access := m.grants(a.keys).Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour)
+	access := m.grants(l.keys).Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour)
 	for turn := range uint64(3) {
 		t := grant.Token{Grant: g, Kind: grant.Refresh, Seq: turn, Expires: time.Now().Add(time.Minute)}
-		if got, came := a.race(ctx, t, 1+r.IntN(2)*r.IntN(6), r); got == 0 {
+		if got, came := l.race(ctx, t, 1+r.IntN(2)*r.IntN(6), r); got == 0 {
 			return // no tokens were issued, or the outcome is unknown
 		} else if came {
-			a.isOver(access)
+			l.checkRevoked(access)
 			return
 		}
 	}
-	a.mu.Lock()
-	a.signIns++
-	a.mu.Unlock()
-	if m = a.member([]string{"a", "b", "c"}[r.IntN(3)]); m == nil {
+	l.mu.Lock()
+	l.signIns++
+	l.mu.Unlock()
+	if m = l.member([]string{"a", "b", "c"}[r.IntN(3)]); m == nil {
 		return
 	}
-	if err := m.grants(a.keys).RevokeSession(ctx, g.Realm, g.Username, g.Session); err != nil {
-		a.refused(err)
+	if err := m.grants(l.keys).RevokeSession(ctx, g.Realm, g.Username, g.Session); err != nil {
+		l.requireUnavailable(err)
 		return
 	}
-	a.isOver(access)
-	a.mu.Lock()
-	a.ends++
-	a.over = append(a.over, access)
-	a.mu.Unlock()
+	l.checkRevoked(access)
+	l.mu.Lock()
+	l.ends++
+	l.revoked = append(l.revoked, access)
+	l.mu.Unlock()
 }
 
 // race redeems a code or refresh token on several members concurrently. It returns how many requests got tokens,
 // and whether any request got ErrAlreadyUsed.
-func (a *applications) race(ctx context.Context, t grant.Token, many int, r *mathrand.Rand) (got int, late bool) {
+func (l *oauthLoad) race(ctx context.Context, t grant.Token, many int, r *mathrand.Rand) (got int, late bool) {
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for range many {
-		m := a.member([]string{"a", "b", "c"}[r.IntN(3)])
+		m := l.member([]string{"a", "b", "c"}[r.IntN(3)])
 		if m == nil {
 			continue
 		}
 		all.Go(func() {
 			var err error
 			if t.Seq == 0 {
-				err = m.grants(a.keys).RedeemCode(ctx, t, time.Hour)
+				err = m.grants(l.keys).RedeemCode(ctx, t, time.Hour)
 			} else {
-				err = m.grants(a.keys).RotateRefreshToken(ctx, t, time.Hour, 0)
+				err = m.grants(l.keys).RotateRefreshToken(ctx, t, time.Hour, 0)
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -132,44 +132,44 @@ func (a *applications) race(ctx context.Context, t grant.Token, many int, r *mat
 			case errors.Is(err, grant.ErrAlreadyUsed):
 				late = true
 			default:
-				a.refused(err)
+				l.requireUnavailable(err)
 			}
 		})
 	}
 	all.Wait()
 	if got > 1 {
-		a.Errorf("%d of %d requests got tokens for sequence number %d, want at most one", got, many, t.Seq)
+		l.Errorf("%d of %d requests got tokens for sequence number %d, want at most one", got, many, t.Seq)
 	}
 	if late {
-		a.mu.Lock()
-		a.races++
-		a.mu.Unlock()
+		l.mu.Lock()
+		l.races++
+		l.mu.Unlock()
 	}
 	return got, late
 }
 
-// isOver checks that no member accepts the access token.
-func (a *applications) isOver(text string) {
+// checkRevoked checks that no member accepts the access token.
+func (l *oauthLoad) checkRevoked(text string) {
 	for _, name := range []string{"a", "b", "c"} {
-		m := a.member(name)
+		m := l.member(name)
 		if m == nil {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(a.Context(), 100*time.Millisecond)
-		_, err := m.grants(a.keys).Open(ctx, grant.Access, text)
+		ctx, cancel := context.WithTimeout(l.Context(), 100*time.Millisecond)
+		_, err := m.grants(l.keys).Open(ctx, grant.Access, text)
 		cancel()
 		if err == nil {
-			a.Errorf("%s accepts a revoked token", name)
+			l.Errorf("%s accepts a revoked token", name)
 		} else if !errors.Is(err, grant.ErrInvalidToken) {
-			a.refused(err)
+			l.requireUnavailable(err)
 		}
 	}
 }
 
-// refused fails the test unless err is an unavailable error, the only error that a valid request may get.
-func (a *applications) refused(err error) {
+// requireUnavailable fails the test unless err is an unavailable error, the only error that a valid request may get.
+func (l *oauthLoad) requireUnavailable(err error) {
 	if _, isOutage := errors.AsType[*unavailable.Error](err); !isOutage {
-		a.Errorf("got %v, want an unavailable error", err)
+		l.Errorf("got %v, want an unavailable error", err)
 	}
 }
 
@@ -177,10 +177,10 @@ func (a *applications) refused(err error) {
 // the cluster, no tokens are issued, and codes stay valid.
 func TestGrantsWaitForTheUpgrade(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		for _, old := range []map[string]int{{"c": placement.ProtocolOAuthGrants - 1}, nil} {
 			c.mu.Lock()
-			c.old = old
+			c.oldProtocols = old
 			c.mu.Unlock()
 			time.Sleep(time.Second)
 			p := token.Put{Kind: token.Grant, ID: token.ID{1}, Expires: time.Now().Add(time.Hour)}

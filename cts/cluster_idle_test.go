@@ -10,10 +10,10 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// lastsIdle creates a session with an idle timeout of one minute and the given touch interval.
-func lastsIdle(t *testing.T, at *member, every time.Duration) (session.Session, uint64) {
+// createIdleSession creates a session with an idle timeout of one minute and the given touch interval.
+func createIdleSession(t *testing.T, at *member, every time.Duration) (session.Session, uint64) {
 	t.Helper()
-	x := aSession(1, time.Now())
+	x := sampleSession(1, time.Now())
 	x.Policy = session.Policy{MaxSession: 2 * time.Hour, MaxIdle: time.Minute, TouchInterval: every}
 	made, err := at.Create(t.Context(), session.CreateRequest{Session: x})
 	if err != nil {
@@ -30,8 +30,8 @@ func (m *member) use(t *testing.T, x session.Session, index uint64) {
 	m.Touch(x.ID, time.Now())
 }
 
-// agree checks that a lookup of the session returns want on every member.
-func (c *cluster) agree(t *testing.T, x session.Session, want error) {
+// checkOnAllMembers checks that a lookup of the session returns want on every member.
+func (c *cluster) checkOnAllMembers(t *testing.T, x session.Session, want error) {
 	t.Helper()
 	for _, name := range c.names() {
 		if _, err := c.member(name).Session(t.Context(), x.ID, 0); !errors.Is(err, want) {
@@ -47,21 +47,21 @@ func TestSessionUsedOnOneMemberIsNotIdle(t *testing.T) {
 	for _, every := range []time.Duration{time.Minute, 10 * time.Minute} {
 		t.Run(every.String(), func(t *testing.T) {
 			inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-				c.formed(3)
+				c.waitUntilFormed(3)
 				name, _ := c.leader()
 				user := c.member(c.others(name)[0])
-				x, index := lastsIdle(t, user, every)
+				x, index := createIdleSession(t, user, every)
 				for range 9 {
 					time.Sleep(10 * time.Second)
 					user.use(t, x, index)
 				}
-				c.agree(t, x, nil)
+				c.checkOnAllMembers(t, x, nil)
 				time.Sleep(7 * time.Second) // the next access is not written immediately
 				user.use(t, x, index)
 				time.Sleep(59 * time.Second)
-				c.agree(t, x, nil)
+				c.checkOnAllMembers(t, x, nil)
 				time.Sleep(time.Second)
-				c.agree(t, x, session.ErrNotFound)
+				c.checkOnAllMembers(t, x, session.ErrNotFound)
 			})
 		})
 	}
@@ -70,17 +70,17 @@ func TestSessionUsedOnOneMemberIsNotIdle(t *testing.T) {
 // A member that shuts down first passes on the access times that only it knows.
 func TestAccessTimesSurviveGracefulRestart(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, _ := c.leader()
 		gone := c.others(name)[0]
-		x, index := lastsIdle(t, c.member(gone), time.Minute)
+		x, index := createIdleSession(t, c.member(gone), time.Minute)
 		time.Sleep(14 * time.Second)
 		c.member(gone).use(t, x, index)
 		c.stop(gone)
 		time.Sleep(58 * time.Second)
-		c.agree(t, x, nil)
+		c.checkOnAllMembers(t, x, nil)
 		time.Sleep(2 * time.Second)
-		c.agree(t, x, session.ErrNotFound)
+		c.checkOnAllMembers(t, x, session.ErrNotFound)
 	})
 }
 
@@ -88,11 +88,11 @@ func TestAccessTimesSurviveGracefulRestart(t *testing.T) {
 // reporting the session as expired.
 func TestIdleCheckIsUnavailableIfMemberIsUnreachable(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, _ := c.leader()
 		lost := c.others(name)[0]
 		asked := c.member(c.others(name)[1])
-		x, index := lastsIdle(t, c.member(lost), time.Minute)
+		x, index := createIdleSession(t, c.member(lost), time.Minute)
 		time.Sleep(14 * time.Second)
 		c.member(lost).use(t, x, index)
 		c.isolate(lost)
@@ -111,10 +111,10 @@ func TestIdleCheckIsUnavailableIfMemberIsUnreachable(t *testing.T) {
 // never reach the log.
 func TestSweepSparesSessionInUseOnFollower(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, _ := c.leader()
 		user := c.member(c.others(name)[0])
-		x, index := lastsIdle(t, user, time.Second)
+		x, index := createIdleSession(t, user, time.Second)
 		user.network.mu.Lock()
 		user.network.lose = func(_ string, body []byte) bool {
 			request, err := record.DecodeMessage(body)
@@ -130,6 +130,6 @@ func TestSweepSparesSessionInUseOnFollower(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			user.use(t, x, index)
 		}
-		c.agree(t, x, nil)
+		c.checkOnAllMembers(t, x, nil)
 	})
 }

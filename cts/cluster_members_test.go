@@ -20,9 +20,9 @@ import (
 // A single member grows to a cluster of three without a restart, and serves requests throughout.
 func TestSingleMemberGrowsToCluster(t *testing.T) {
 	inCluster(t, 0, "", func(t *testing.T, c *cluster) {
-		c.change = func(config *Config) { config.Join = config.Name != "a" }
+		c.editConfig = func(config *Config) { config.Join = config.Name != "a" }
 		a := c.start("a")
-		c.until("member alone", func() bool { return a.Ready() == nil })
+		c.waitFor("member alone", func() bool { return a.Ready() == nil })
 		x, index := login(t, a, 1)
 		stop, stopped := make(chan struct{}), make(chan int)
 		go func() {
@@ -44,7 +44,7 @@ func TestSingleMemberGrowsToCluster(t *testing.T) {
 		began := time.Now()
 		b := c.start("b")
 		c.start("c")
-		c.formed(3)
+		c.waitUntilFormed(3)
 		t.Logf("grew to three members in %v", time.Since(began))
 		close(stop)
 		t.Logf("%d logins while the cluster grew", <-stopped)
@@ -62,7 +62,7 @@ func TestSingleMemberGrowsToCluster(t *testing.T) {
 // The cluster recovers after all members stop and restart at different addresses.
 func TestFullRestart(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		x, index := login(t, c.member("a"), 1)
 		c.closeAll()
 		began := time.Now()
@@ -71,9 +71,9 @@ func TestFullRestart(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		t.Logf("the cluster serves again after %v", time.Since(began))
-		c.until("addresses in the configuration", func() bool {
+		c.waitFor("addresses in the configuration", func() bool {
 			config, _ := c.member("x").raft.AppliedConfiguration()
 			for _, server := range config.Servers {
 				if a := string(server.Address); a == "10.0.0.1:1" || a == "10.0.0.2:1" || a == "10.0.0.3:1" {
@@ -93,7 +93,7 @@ func TestFullRestart(t *testing.T) {
 // A member that lost its disk returns with a new ID, and replaces its old ID in the raft configuration.
 func TestReplacedDisk(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		was := leader.ID()
 		x, index := login(t, leader, 1)
@@ -106,7 +106,7 @@ func TestReplacedDisk(t *testing.T) {
 		if back.ID() == was {
 			t.Fatal("the member kept its old ID although its disk is empty")
 		}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		t.Logf("replaced after %v", time.Since(began))
 		if _, err := back.Session(t.Context(), x.ID, index); err != nil {
 			t.Error(err)
@@ -124,13 +124,13 @@ func TestReplacedDisk(t *testing.T) {
 // failure only later.
 func TestRemoveBeforeLeaderDetectsFailure(t *testing.T) {
 	inCluster(t, 3, "abcd", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, _ := c.leader()
 		others := c.others(name)
 		asked, gone := c.member(others[0]), others[1]
 		id := c.member(gone).ID()
 		c.mu.Lock()
-		c.cut[[2]string{others[0], gone}] = true // only gossip is cut
+		c.partitioned[[2]string{others[0], gone}] = true // only gossip is cut
 		c.mu.Unlock()
 		var dies sync.WaitGroup
 		defer dies.Wait()
@@ -147,7 +147,7 @@ func TestRemoveBeforeLeaderDetectsFailure(t *testing.T) {
 // Only a dead member can be removed, and it is added again when it returns.
 func TestRemoveAndReturn(t *testing.T) {
 	inCluster(t, 3, "abcd", func(t *testing.T, c *cluster) {
-		c.until("four members", func() bool {
+		c.waitFor("four members", func() bool {
 			config, _ := c.member("d").raft.AppliedConfiguration()
 			for _, name := range c.names() {
 				if c.member(name).Ready() != nil {
@@ -212,7 +212,7 @@ func TestRemoveAndReturn(t *testing.T) {
 		}
 		x, index := login(t, asked, 1)
 		back := c.start(gone)
-		c.until("the removed member to be back", func() bool { return back.Ready() == nil })
+		c.waitFor("the removed member to be back", func() bool { return back.Ready() == nil })
 		if _, err := back.Session(t.Context(), x.ID, index); err != nil {
 			t.Error(err)
 		}
@@ -222,9 +222,9 @@ func TestRemoveAndReturn(t *testing.T) {
 // When a write to a document, user or session property returns, every member sees the change.
 func TestChangesAreSeenEverywhere(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		told := map[string]int{}
-		c.change = nil
-		c.formed(3)
+		notified := map[string]int{}
+		c.editConfig = nil
+		c.waitUntilFormed(3)
 		names := c.names()
 		for n := range 12 {
 			time.Sleep(211 * time.Millisecond)
@@ -245,7 +245,7 @@ func TestChangesAreSeenEverywhere(t *testing.T) {
 			if _, err := at.SetProperties(t.Context(), x.ID, map[string]string{"n": fmt.Sprint(n)}); err != nil {
 				t.Fatal(err)
 			}
-			told["slowest"] = max(told["slowest"], int(time.Since(began)))
+			notified["slowest"] = max(notified["slowest"], int(time.Since(began)))
 			for _, name := range names {
 				m := c.member(name)
 				if got, err := m.Document(t.Context(), realm.KindTree, "/", "Login"); err != nil || got.Rev != d.Rev {
@@ -273,18 +273,18 @@ func TestChangesAreSeenEverywhere(t *testing.T) {
 				t.Errorf("deleting the user again = %v, want ErrNotFound", err)
 			}
 		}
-		t.Logf("slowest round of writes: %v", time.Duration(told["slowest"]))
+		t.Logf("slowest round of writes: %v", time.Duration(notified["slowest"]))
 	})
 }
 
 // A follower that needs entries that the leader has already truncated receives a snapshot, while writes continue.
 func TestSnapshotOverTheNetwork(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-		c.change = func(config *Config) { config.segmentSize, config.Key = 16<<10, bytes.Repeat([]byte{7}, 32) }
+		c.editConfig = func(config *Config) { config.segmentSize, config.Key = 16<<10, bytes.Repeat([]byte{7}, 32) }
 		for _, name := range []string{"a", "b", "c"} {
 			c.start(name)
 		}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		lost := c.others(name)[0]
 		first, index := login(t, leader, 0)
@@ -322,7 +322,7 @@ func TestSnapshotOverTheNetwork(t *testing.T) {
 			}
 		}()
 		m := c.start(lost)
-		c.until("the store to be sent", func() bool {
+		c.waitFor("the store to be sent", func() bool {
 			_, err := m.Session(t.Context(), first.ID, 1)
 			if err != nil && !errors.Is(err, session.ErrNotFound) && unavailableReason(err) == "" {
 				t.Fatal(err)
@@ -335,12 +335,12 @@ func TestSnapshotOverTheNetwork(t *testing.T) {
 			t.Error(err)
 		}
 		time.Sleep(time.Second)
-		if a, b := keys(t, m.Store), keys(t, leader.Store); fmt.Sprint(a) != fmt.Sprint(b) {
+		if a, b := countKeys(t, m.Store), countKeys(t, leader.Store); fmt.Sprint(a) != fmt.Sprint(b) {
 			t.Errorf("the follower's keys %v differ from the leader's %v", a, b)
 		}
 		c.stop(lost)
 		c.start(lost)
-		c.formed(3)
+		c.waitUntilFormed(3)
 		if _, err := c.member(lost).Session(t.Context(), last.ID, index); err != nil {
 			t.Error(err)
 		}
@@ -350,14 +350,14 @@ func TestSnapshotOverTheNetwork(t *testing.T) {
 // A member that restarts in the middle of a restore reports sessions as unavailable, not as missing.
 func TestRestartWhileRestoring(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		x, index := login(t, leader, 1)
 		if _, err := leader.actor.ForceCommit(t.Context(), leader.actor.LeaderTerm(), record.Wipe{RestoreID: [16]byte{1}}); err != nil {
 			t.Fatal(err)
 		}
 		other := c.others(name)[0]
-		c.until("an empty store there", func() bool { return c.member(other).Applied() >= leader.Applied() })
+		c.waitFor("an empty store there", func() bool { return c.member(other).Applied() >= leader.Applied() })
 		c.stop(other)
 		back := c.start(other)
 		time.Sleep(time.Second)
@@ -370,7 +370,7 @@ func TestRestartWhileRestoring(t *testing.T) {
 // Any member can take a backup. A restore runs on the leader and applies to all members.
 func TestBackupAndRestoreInCluster(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		other := c.member(c.others(name)[0])
 		kept, index := login(t, leader, 1)

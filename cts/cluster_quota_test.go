@@ -13,9 +13,9 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// within returns a request to create a user's n-th session under the given quota.
-func within(n uint64, user string, limit int, action realm.QuotaAction) session.CreateRequest {
-	x := aSession(n, time.Now())
+// quotaRequest returns a request to create a user's n-th session under the given quota.
+func quotaRequest(n uint64, user string, limit int, action realm.QuotaAction) session.CreateRequest {
+	x := sampleSession(n, time.Now())
 	x.Principal.Username = user
 	return session.CreateRequest{Session: x, Quota: realm.Quota{Limit: limit, Action: action}}
 }
@@ -27,15 +27,15 @@ func TestQuotaIsExact(t *testing.T) {
 		realm.DestroyNextExpiring: "next expiring", realm.DestroyOldest: "oldest", realm.DestroyAllOld: "all old", realm.DenyAccess: "deny",
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, 5, "abcde", func(t *testing.T, c *cluster) { c.exactQuota(t, action) })
+			inCluster(t, 5, "abcde", func(t *testing.T, c *cluster) { c.checkExactQuota(t, action) })
 		})
 	}
 }
 
-func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
+func (c *cluster) checkExactQuota(t *testing.T, action realm.QuotaAction) {
 	const limit = 5
 	logins := testenv.ChooseSize(500, 100)
-	c.formed(5)
+	c.waitUntilFormed(5)
 	names := c.names()
 	var mu sync.Mutex
 	var made []session.StoreResult
@@ -44,7 +44,7 @@ func (c *cluster) exactQuota(t *testing.T, action realm.QuotaAction) {
 	for n := range uint64(logins) {
 		clients.Go(func() {
 			m, other := c.member(names[n%5]), c.member(names[(n+1)%5])
-			one, err := m.Create(t.Context(), within(n, "demo", limit, action))
+			one, err := m.Create(t.Context(), quotaRequest(n, "demo", limit, action))
 			mu.Lock()
 			switch {
 			case err == nil:
@@ -101,8 +101,8 @@ func TestQuotaUnderFaults(t *testing.T) {
 					r := rand.New(rand.NewPCG(seed, client)) //nolint:gosec // test randomness
 					user := fmt.Sprint("user", client%2)
 					clients.Go(func() {
-						c.each(r, stop, func(m *member, n uint64) {
-							made, err := m.Create(t.Context(), within(client*1_000_000+n, user, limit, realm.DestroyOldest))
+						c.repeatOnRandomMember(r, stop, func(m *member, n uint64) {
+							made, err := m.Create(t.Context(), quotaRequest(client*1_000_000+n, user, limit, realm.DestroyOldest))
 							mu.Lock()
 							logins++
 							if err != nil {
@@ -112,7 +112,7 @@ func TestQuotaUnderFaults(t *testing.T) {
 							if err != nil && unavailableReason(err) == "" && !errors.Is(err, session.ErrNotFound) {
 								t.Errorf("login: %v", err)
 							}
-							c.atMost(t, r, user, limit, made.Evicted)
+							c.checkSessionLimit(t, r, user, limit, made.Evicted)
 						})
 					})
 				}
@@ -120,7 +120,7 @@ func TestQuotaUnderFaults(t *testing.T) {
 					clients.Wait()
 					for _, user := range []string{"user0", "user1"} {
 						for range 10 {
-							c.atMost(t, rand.New(rand.NewPCG(seed, 1)), user, limit, nil) //nolint:gosec // test randomness
+							c.checkSessionLimit(t, rand.New(rand.NewPCG(seed, 1)), user, limit, nil) //nolint:gosec // test randomness
 						}
 					}
 					if logins-refused < 100 {
@@ -132,8 +132,8 @@ func TestQuotaUnderFaults(t *testing.T) {
 	}
 }
 
-// atMost checks on a random member that the user has at most limit sessions, and that the ended ones are invalid.
-func (c *cluster) atMost(t *testing.T, r *rand.Rand, user string, limit int, ended []session.Session) {
+// checkSessionLimit checks on a random member that the user has at most limit sessions, and that the ended ones are invalid.
+func (c *cluster) checkSessionLimit(t *testing.T, r *rand.Rand, user string, limit int, ended []session.Session) {
 	m := c.member([]string{"a", "b", "c"}[r.IntN(3)])
 	if m == nil {
 		return
@@ -153,18 +153,18 @@ func (c *cluster) atMost(t *testing.T, r *rand.Rand, user string, limit int, end
 // starts the clients, and returns a function that waits for them.
 func underFaults(t *testing.T, seed uint64, begin func(t *testing.T, c *cluster, stop <-chan struct{}) (wait func())) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		stop := make(chan struct{})
 		wait := begin(t, c, stop)
-		c.suffer(rand.New(rand.NewPCG(seed, 99))) //nolint:gosec // test randomness
+		c.injectFaults(rand.New(rand.NewPCG(seed, 99))) //nolint:gosec // test randomness
 		c.recover(t)
 		close(stop)
 		wait()
 	})
 }
 
-// each repeatedly calls do with a random member until stop is closed.
-func (c *cluster) each(r *rand.Rand, stop <-chan struct{}, do func(m *member, n uint64)) {
+// repeatOnRandomMember repeatedly calls do with a random member until stop is closed.
+func (c *cluster) repeatOnRandomMember(r *rand.Rand, stop <-chan struct{}, do func(m *member, n uint64)) {
 	for n := uint64(0); ; n++ {
 		select {
 		case <-stop:
@@ -186,19 +186,19 @@ func TestQuotaEvictsMoreThanOneCommandHolds(t *testing.T) {
 	for w := range uint64(32) {
 		clients.Go(func() {
 			for n := w; n < before; n += 32 {
-				if _, err := s.Create(t.Context(), within(n, "demo", 0, 0)); err != nil {
+				if _, err := s.Create(t.Context(), quotaRequest(n, "demo", 0, 0)); err != nil {
 					t.Error(err)
 				}
 			}
 		})
 	}
 	clients.Wait()
-	made, err := s.Create(t.Context(), within(before, "demo", 5, realm.DestroyOldest))
+	made, err := s.Create(t.Context(), quotaRequest(before, "demo", 5, realm.DestroyOldest))
 	if err != nil || len(made.Evicted) == 0 {
 		t.Errorf("Create evicted %d sessions, %v; want some", len(made.Evicted), err)
 	}
 	if found, err := s.ListUserSessions(t.Context(), "/alpha", "demo", session.ID{}, before); err != nil || len(found) != 5 {
 		t.Errorf("got %d live sessions, %v; want 5", len(found), err)
 	}
-	keys(t, s)
+	countKeys(t, s)
 }

@@ -16,7 +16,7 @@ import (
 // login creates a session on a member, and returns the session and its raft index.
 func login(t *testing.T, at *member, n uint64) (session.Session, uint64) {
 	t.Helper()
-	made, err := at.Create(t.Context(), session.CreateRequest{Session: aSession(n, time.Now())})
+	made, err := at.Create(t.Context(), session.CreateRequest{Session: sampleSession(n, time.Now())})
 	if err != nil {
 		t.Fatalf("login: %v", err)
 	}
@@ -27,7 +27,7 @@ func login(t *testing.T, at *member, n uint64) (session.Session, uint64) {
 // acknowledged, it is valid on none.
 func TestSessionsOnEveryMember(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		names := c.names()
 		for n := range uint64(30) {
 			time.Sleep(137 * time.Millisecond) // so that some logins find the log idle
@@ -38,7 +38,7 @@ func TestSessionsOnEveryMember(t *testing.T) {
 					t.Errorf("login %d: %v", n, err)
 				}
 			}
-			next := aSession(1000+n, time.Now())
+			next := sampleSession(1000+n, time.Now())
 			ended := x.ID
 			if n%2 == 0 {
 				if found, _, err := other.Delete(t.Context(), session.Logout, x.ID); err != nil || !found[0] {
@@ -59,7 +59,7 @@ func TestSessionsOnEveryMember(t *testing.T) {
 // A follower that has acknowledged a logout rejects the session even before it has applied the log entry.
 func TestLogoutDoesNotWaitForTheLog(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		behind := c.member(c.others(name)[0])
 		x, index := login(t, leader, 1)
@@ -94,7 +94,7 @@ func TestLogoutDoesNotWaitForTheLog(t *testing.T) {
 // A logout waits for an unreachable member until that member's read lease expires, and no longer.
 func TestLogoutWaitsForLeases(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		lost := c.others(name)[0]
 		x, index := login(t, leader, 1)
@@ -109,7 +109,7 @@ func TestLogoutWaitsForLeases(t *testing.T) {
 		}()
 		served := 0
 		for done := false; !done; {
-			_, err := c.member(lost).Session(brief(t), x.ID, index)
+			_, err := c.member(lost).Session(canceledContext(t), x.ID, index)
 			select {
 			case err := <-ended:
 				if err != nil {
@@ -131,15 +131,15 @@ func TestLogoutWaitsForLeases(t *testing.T) {
 			t.Errorf("Session on the isolated member = %v, want an unavailable error", err)
 		}
 		c.heal()
-		c.until("refusal", func() bool {
+		c.waitFor("refusal", func() bool {
 			_, err := c.member(lost).Session(t.Context(), x.ID, index)
 			return errors.Is(err, session.ErrNotFound)
 		})
 	})
 }
 
-// brief returns a canceled context, for reads that must not wait.
-func brief(t *testing.T) context.Context {
+// canceledContext returns a canceled context, for reads that must not wait.
+func canceledContext(t *testing.T) context.Context {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	return ctx
@@ -149,7 +149,7 @@ func brief(t *testing.T) context.Context {
 // found. The majority continues.
 func TestMinority(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, old := c.leader()
 		others := c.others(name)
 		x, index := login(t, old, 1)
@@ -175,9 +175,9 @@ func TestMinority(t *testing.T) {
 			if old.CanServeReads() {
 				t.Fatal("CanServeReads is true on the isolated member")
 			}
-			_, errX := old.Session(brief(t), x.ID, index)
-			_, errY := old.Session(brief(t), y.ID, yIndex)
-			_, errZ := old.Session(brief(t), session.ID{9}, 0)
+			_, errX := old.Session(canceledContext(t), x.ID, index)
+			_, errY := old.Session(canceledContext(t), y.ID, yIndex)
+			_, errZ := old.Session(canceledContext(t), session.ID{9}, 0)
 			for _, err := range []error{errX, errY, errZ, old.Ready()} {
 				if unavailableReason(err) == "" {
 					t.Fatalf("the isolated member returned %v, want an unavailable error", err)
@@ -186,12 +186,12 @@ func TestMinority(t *testing.T) {
 			time.Sleep(20 * time.Millisecond)
 		}
 		began := time.Now()
-		_, err := old.Create(t.Context(), session.CreateRequest{Session: aSession(3, time.Now())})
+		_, err := old.Create(t.Context(), session.CreateRequest{Session: sampleSession(3, time.Now())})
 		if took := time.Since(began); unavailableReason(err) == "" || took > 3*time.Second {
 			t.Errorf("a write on the isolated member = %v after %v, want an unavailable error within 3s", err, took)
 		}
 		c.heal()
-		c.until("the isolated member to be back", func() bool { return old.Ready() == nil })
+		c.waitFor("the isolated member to be back", func() bool { return old.Ready() == nil })
 		if _, err := old.Session(t.Context(), x.ID, index); !errors.Is(err, session.ErrNotFound) {
 			t.Errorf("lookup of the session that ended during the partition = %v, want ErrNotFound", err)
 		}
@@ -204,7 +204,7 @@ func TestMinority(t *testing.T) {
 // When the leader dies, writes continue on the next leader. Callers see a delay, but no error.
 func TestWritesContinueAfterLeaderCrash(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		for round := range uint64(3) {
 			name, leader := c.leader()
 			others := c.others(name)
@@ -214,7 +214,7 @@ func TestWritesContinueAfterLeaderCrash(t *testing.T) {
 			go func() {
 				for n := uint64(0); ; n++ {
 					began := time.Now()
-					_, err := c.member(others[n%2]).Create(t.Context(), session.CreateRequest{Session: aSession(1000+100*round+n, time.Now())})
+					_, err := c.member(others[n%2]).Create(t.Context(), session.CreateRequest{Session: sampleSession(1000+100*round+n, time.Now())})
 					gap = max(gap, time.Since(began))
 					if err != nil || n == 90 {
 						done <- err
@@ -238,7 +238,7 @@ func TestWritesContinueAfterLeaderCrash(t *testing.T) {
 				}
 			}
 			c.start(name)
-			c.formed(3)
+			c.waitUntilFormed(3)
 		}
 	})
 }
@@ -246,7 +246,7 @@ func TestWritesContinueAfterLeaderCrash(t *testing.T) {
 // A leader that shuts down gracefully transfers leadership, so no write waits for an election.
 func TestLeaderTransfersLeadershipOnShutdown(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, _ := c.leader()
 		other := c.member(c.others(name)[0])
 		stopped := make(chan struct{})
@@ -269,7 +269,7 @@ func TestLeaderTransfersLeadershipOnShutdown(t *testing.T) {
 // A leader that gets no responses to its term requests cannot confirm its leadership, so it grants no read leases.
 func TestUnconfirmedLeaderGrantsNoLeases(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		leader.network.mu.Lock()
 		leader.network.lose = func(_ string, body []byte) bool {
@@ -296,7 +296,7 @@ func TestUnconfirmedLeaderGrantsNoLeases(t *testing.T) {
 // After CatchUp, a member lists all sessions that were created earlier on other members, however far behind it was.
 func TestCatchUp(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		leader, at := c.leader()
 		behind := 0
 		for n := range uint64(20) {

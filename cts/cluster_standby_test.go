@@ -15,11 +15,11 @@ import (
 
 func TestStandbyMemberStopsWithAnOlderRelease(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		c.mu.Lock()
-		c.old = map[string]int{"c": placement.ProtocolOAuthGrants}
+		c.oldProtocols = map[string]int{"c": placement.ProtocolOAuthGrants}
 		c.mu.Unlock()
-		c.change = func(config *Config) { config.Standby = true }
+		c.editConfig = func(config *Config) { config.Standby = true }
 		standby := c.start("s")
 		time.Sleep(time.Second)
 		if err := standby.Failure(); err == nil || !strings.Contains(err.Error(), "runs a release before 0.4.0") {
@@ -30,7 +30,7 @@ func TestStandbyMemberStopsWithAnOlderRelease(t *testing.T) {
 
 func TestStandbyMembersNeverBootstrap(t *testing.T) {
 	inCluster(t, 2, "", func(t *testing.T, c *cluster) {
-		c.change = func(config *Config) { config.Standby = true }
+		c.editConfig = func(config *Config) { config.Standby = true }
 		first, second := c.start("s"), c.start("t")
 		time.Sleep(time.Minute)
 		if first.raft.InCluster() || second.raft.InCluster() {
@@ -43,8 +43,8 @@ func TestStandbyMembersNeverBootstrap(t *testing.T) {
 // its log to the promoted member.
 func TestSitesExchangeNoRaftTerms(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
-		c.change = func(config *Config) { config.Standby = true }
+		c.waitUntilFormed(3)
+		c.editConfig = func(config *Config) { config.Standby = true }
 		standby := c.start("s")
 		time.Sleep(2 * time.Second)
 		if standby.leases.Remaining() > 0 {
@@ -70,9 +70,9 @@ func TestSitesExchangeNoRaftTerms(t *testing.T) {
 func (c *cluster) addStandby(name string) {
 	c.t.Helper()
 	_, leader := c.leader()
-	c.change = func(config *Config) { config.Standby = true }
+	c.editConfig = func(config *Config) { config.Standby = true }
 	m := c.start(name)
-	c.change = nil
+	c.editConfig = nil
 	m.network.mu.Lock()
 	m.network.standby = true
 	m.network.mu.Unlock()
@@ -87,7 +87,7 @@ func (c *cluster) addStandby(name string) {
 // A standby member that a restarted member cannot see may have been promoted.
 func TestRestartedMemberWaitsForStandbyMembers(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		leader, _ := c.leader()
 		follower := c.others(leader)[0]
 		c.addStandby("s")
@@ -114,9 +114,9 @@ func TestRestartedMemberWaitsForStandbyMembers(t *testing.T) {
 // A standby member serves no sessions, so an idle timeout does not depend on its response.
 func TestIdleTimeoutIgnoresStandbyMembers(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		c.addStandby("s")
-		sess, _ := lastsIdle(t, c.member("a"), time.Minute)
+		sess, _ := createIdleSession(t, c.member("a"), time.Minute)
 		c.refuse("a", "s") // gossip still lists the standby member
 		time.Sleep(61 * time.Second)
 		if _, err := c.member("a").Session(t.Context(), sess.ID, 0); !errors.Is(err, session.ErrNotFound) {

@@ -27,17 +27,17 @@ type cluster struct {
 	net *simnet.Network
 	dir string
 
-	expect  int
-	zones   map[string]string // by host; may be nil
-	change  func(*Config)     // adjusts a member's configuration; may be nil
-	closing sync.WaitGroup
+	expect     int
+	zones      map[string]string // by host; may be nil
+	editConfig func(*Config)     // adjusts a member's configuration; may be nil
+	closing    sync.WaitGroup
 
-	mu      sync.Mutex
-	members map[string]*member // by host
-	homes   map[string]string  // the last host of each store ID
-	cut     map[[2]string]bool // pairs of hosts that cannot see each other in gossip
-	refused map[[2]string]bool // connections from one host to another that a firewall refuses
-	old     map[string]int     // the protocol version of hosts that announce an earlier release
+	mu            sync.Mutex
+	members       map[string]*member // by host
+	hostByStoreID map[string]string  // the last host of each store ID
+	partitioned   map[[2]string]bool // pairs of hosts that cannot see each other in gossip
+	refused       map[[2]string]bool // connections from one host to another that a firewall refuses
+	oldProtocols  map[string]int     // the protocol version of hosts that announce an earlier release
 }
 
 type member struct {
@@ -60,7 +60,7 @@ func newCluster(t testing.TB, latency time.Duration, expect int, names string) *
 	t.Helper()
 	c := &cluster{
 		t: t, net: simnet.New(1, simnet.Options{Latency: latency}), dir: t.TempDir(), expect: expect,
-		members: map[string]*member{}, homes: map[string]string{}, cut: map[[2]string]bool{}, refused: map[[2]string]bool{},
+		members: map[string]*member{}, hostByStoreID: map[string]string{}, partitioned: map[[2]string]bool{}, refused: map[[2]string]bool{},
 	}
 	for _, name := range names {
 		c.start(string(name))
@@ -91,8 +91,8 @@ func (c *cluster) open(name, folder string) (*member, error) {
 		DiskBallast: testFileSize,
 		segmentSize: testFileSize,
 	}
-	if c.change != nil {
-		c.change(&config)
+	if c.editConfig != nil {
+		c.editConfig(&config)
 	}
 	n.expect = config.Expect
 	s, err := Start(config)
@@ -103,7 +103,7 @@ func (c *cluster) open(name, folder string) (*member, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n.store = s.rpc.Self
-	c.homes[n.store] = name
+	c.hostByStoreID[n.store] = name
 	c.members[name] = m
 	return m, nil
 }
@@ -172,7 +172,7 @@ func (c *cluster) isolate(name string) {
 		}
 		c.net.Cut(name, other)
 		c.mu.Lock()
-		c.cut[[2]string{name, other}], c.cut[[2]string{other, name}] = true, true
+		c.partitioned[[2]string{name, other}], c.partitioned[[2]string{other, name}] = true, true
 		c.mu.Unlock()
 	}
 }
@@ -190,7 +190,7 @@ func (c *cluster) heal() {
 	c.net.Heal()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	clear(c.cut)
+	clear(c.partitioned)
 	clear(c.refused)
 }
 
@@ -201,7 +201,7 @@ func (c *cluster) leader(names ...string) (string, *member) {
 		names = c.names()
 	}
 	var found string
-	c.until("a leader", func() bool {
+	c.waitFor("a leader", func() bool {
 		for _, name := range names {
 			if m := c.member(name); m.actor.LeaderTerm() != 0 && m.Ready() == nil {
 				found = name
@@ -224,7 +224,7 @@ func (c *cluster) others(name string) []string {
 	return slices.DeleteFunc(c.names(), func(n string) bool { return n == name })
 }
 
-func (c *cluster) until(what string, is func() bool) {
+func (c *cluster) waitFor(what string, is func() bool) {
 	c.t.Helper()
 	for begin := time.Now(); !is(); {
 		if time.Since(begin) > time.Minute {
@@ -234,10 +234,10 @@ func (c *cluster) until(what string, is func() bool) {
 	}
 }
 
-// formed waits until all members are ready and in the raft configuration, with the given number of voters.
-func (c *cluster) formed(voters int) {
+// waitUntilFormed waits until all members are ready and in the raft configuration, with the given number of voters.
+func (c *cluster) waitUntilFormed(voters int) {
 	c.t.Helper()
-	c.until("cluster", func() bool {
+	c.waitFor("cluster", func() bool {
 		for _, name := range c.names() {
 			m := c.member(name)
 			config, _ := m.raft.AppliedConfiguration()
@@ -301,7 +301,7 @@ func (e notDoneError) Unwrap() error { return e.error }
 func (n *simNetwork) home(store string, port int) (string, error) {
 	n.of.mu.Lock()
 	defer n.of.mu.Unlock()
-	name := n.of.homes[store]
+	name := n.of.hostByStoreID[store]
 	if m := n.of.members[name]; name == "" || m != nil && m.network.store != store {
 		return "", notDoneError{errors.New("the store is not there")}
 	}
@@ -397,7 +397,7 @@ func (n *simNetwork) Peers() []placement.Member {
 	defer n.of.mu.Unlock()
 	var all []placement.Member
 	for name, m := range n.of.members {
-		if n.of.cut[[2]string{n.host.Name(), name}] || m.network.store == "" {
+		if n.of.partitioned[[2]string{n.host.Name(), name}] || m.network.store == "" {
 			continue
 		}
 		m.network.mu.Lock()
@@ -406,7 +406,7 @@ func (n *simNetwork) Peers() []placement.Member {
 			Protocol: placement.Protocol, Disk: m.network.disk,
 			ID: placement.MemberID(m.network.process), Zone: m.network.zone, Draining: m.network.draining, Standby: m.network.standby,
 		})
-		if protocol, old := n.of.old[name]; old {
+		if protocol, old := n.of.oldProtocols[name]; old {
 			all[len(all)-1].Protocol = protocol
 		}
 		m.network.mu.Unlock()

@@ -49,7 +49,7 @@ func TestTokensUnderFaults(t *testing.T) {
 				for client := range uint64(6) {
 					r := rand.New(rand.NewPCG(seed, client)) //nolint:gosec // test randomness
 					clients.Go(func() {
-						c.each(r, stop, func(m *member, n uint64) {
+						c.repeatOnRandomMember(r, stop, func(m *member, n uint64) {
 							i := r.IntN(tokens)
 							c.step(t, m, &chains[i], token.ID{byte(i)}, fmt.Sprint(client, ".", n))
 						})
@@ -105,11 +105,11 @@ func (c *cluster) step(t *testing.T, m *member, k *chain, id token.ID, body stri
 // A lagging member never reports an existing token as not found, even if the read specifies no raft index.
 func TestLaggingMemberNeverReportsTokenNotFound(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		for n := range uint64(20) {
 			time.Sleep(137 * time.Millisecond) // so that some puts find the log idle
-			p := aToken(n, time.Now())
+			p := sampleTokenPut(n, time.Now())
 			if _, _, err := leader.PutToken(t.Context(), p); err != nil {
 				t.Fatal(err)
 			}
@@ -132,10 +132,10 @@ func TestLaggingMemberNeverReportsTokenNotFound(t *testing.T) {
 // LatestToken returns the last version that any member has acknowledged, whereas Token may return an older one.
 func TestTheLatestToken(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		behind := c.member(c.others(name)[0])
-		p := aToken(1, time.Now())
+		p := sampleTokenPut(1, time.Now())
 		older := 0
 		for n := range uint64(20) {
 			time.Sleep(137 * time.Millisecond)

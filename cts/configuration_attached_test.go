@@ -12,7 +12,7 @@ import (
 // forwards them.
 func TestAttachedWrites(t *testing.T) {
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.formed(3)
+		c.waitUntilFormed(3)
 		leader, _ := c.leader()
 		s, ctx := c.member(c.others(leader)[0]).Store, t.Context()
 		note := func(id string) []realm.DocumentWrite {

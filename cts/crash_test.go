@@ -61,7 +61,7 @@ func runChild(dir string) int {
 				next++
 				n := next
 				mu.Unlock()
-				x := aSession(n, time.Now())
+				x := sampleSession(n, time.Now())
 				if _, err := s.Create(context.Background(), session.CreateRequest{Session: x}); err != nil {
 					fmt.Fprintln(os.Stderr, err)
 					os.Exit(3)
@@ -87,8 +87,8 @@ func runChild(dir string) int {
 	return 0
 }
 
-// acknowledged parses the output of a killed child, and records in alive which sessions must be valid or ended.
-func acknowledged(t *testing.T, out string, alive map[session.ID]bool) {
+// parseAcknowledged parses the output of a killed child, and records in alive which sessions must be valid or ended.
+func parseAcknowledged(t *testing.T, out string, alive map[session.ID]bool) {
 	t.Helper()
 	for line := range strings.Lines(out) {
 		if !strings.HasSuffix(line, "\n") || len(line) != 34 {
@@ -109,8 +109,8 @@ func acknowledged(t *testing.T, out string, alive map[session.ID]bool) {
 	}
 }
 
-// child runs a child process until it has printed the given number of lines, and kills it with SIGKILL.
-func child(t *testing.T, dir, boot string, first, lines int, frozen func()) string {
+// runAndKillChild runs a child process until it has printed the given number of lines, and kills it with SIGKILL.
+func runAndKillChild(t *testing.T, dir, boot string, first, lines int, frozen func()) string {
 	t.Helper()
 	cmd := exec.Command(os.Args[0]) //nolint:gosec,noctx // runs the test binary itself
 	cmd.Env = append(os.Environ(), childDir+"="+dir, childFirst+"="+strconv.Itoa(first), childBoot+"="+boot)
@@ -151,8 +151,8 @@ func child(t *testing.T, dir, boot string, first, lines int, frozen func()) stri
 	return out.String()
 }
 
-// check compares a store with what was acknowledged.
-func check(t *testing.T, s *Store, alive map[session.ID]bool) {
+// checkAcknowledged compares a store with what was acknowledged.
+func checkAcknowledged(t *testing.T, s *Store, alive map[session.ID]bool) {
 	t.Helper()
 	lost, risen := 0, 0
 	for id, want := range alive {
@@ -181,7 +181,7 @@ func TestKill9(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "cts")
 	alive := map[session.ID]bool{}
 	for round := range rounds {
-		acknowledged(t, child(t, dir, "", round*1_000_000, 2000+500*round, nil), alive)
+		parseAcknowledged(t, runAndKillChild(t, dir, "", round*1_000_000, 2000+500*round, nil), alive)
 		if round%3 == 1 {
 			continue // the next child gets the data directory as this kill left it
 		}
@@ -189,7 +189,7 @@ func TestKill9(t *testing.T) {
 		if err != nil {
 			t.Fatalf("round %d: %v", round, err)
 		}
-		check(t, s, alive)
+		checkAcknowledged(t, s, alive)
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -232,7 +232,7 @@ func TestPowerCut(t *testing.T) {
 			dir := filepath.Join(disk, "cts")
 			lines := 9000 + 9000*round
 			alive := map[session.ID]bool{}
-			acknowledged(t, child(t, dir, "before", 1, lines, func() {
+			parseAcknowledged(t, runAndKillChild(t, dir, "before", 1, lines, func() {
 				tables, err := filepath.Glob(filepath.Join(dir, state.StateDir, "*.mem"))
 				if err != nil || len(tables) == 0 {
 					t.Fatal(tables, err)
@@ -254,7 +254,7 @@ func TestPowerCut(t *testing.T) {
 					t.Error(err)
 				}
 			}()
-			check(t, s, alive)
+			checkAcknowledged(t, s, alive)
 			m := s.Metrics()
 			t.Logf("%d acknowledged, applied %d of %d", len(alive), m.Applied, m.LastIndex)
 		})

@@ -21,8 +21,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// until waits for a condition.
-func until(t testing.TB, what string, ok func() bool) {
+// waitFor waits for a condition.
+func waitFor(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	tick := time.NewTicker(5 * time.Millisecond)
@@ -50,7 +50,7 @@ func TestDiskLevels(t *testing.T) {
 	c.DiskFree = func(string) (uint64, error) { return free.Load(), nil }
 	s := openStore(t, c)
 	now := time.Now()
-	a, b := aSession(1, now), aSession(2, now)
+	a, b := sampleSession(1, now), sampleSession(2, now)
 	for _, x := range []session.Session{a, b} {
 		if _, err := s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 			t.Fatal(err)
@@ -62,7 +62,7 @@ func TestDiskLevels(t *testing.T) {
 
 	free.Store(400 << 20)
 	s.files.SpaceMonitor.Refresh()
-	if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(3, now)}); unavailableReason(err) == "" {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: sampleSession(3, now)}); unavailableReason(err) == "" {
 		t.Errorf("Create on a nearly full disk = %v, want an unavailable error", err)
 	}
 	if _, err := s.Session(t.Context(), a.ID, 0); err != nil {
@@ -129,7 +129,7 @@ func TestFullDiskKeepsCommittedEntries(t *testing.T) {
 	close(full)
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	x := aSession(1, time.Now())
+	x := sampleSession(1, time.Now())
 	_, err := s.Create(ctx, session.CreateRequest{Session: x})
 	var down *unavailable.Error
 	if !errors.As(err, &down) || (!down.Unknown && s.files.SpaceMonitor.Level() == 0) {
@@ -166,11 +166,11 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 		}
 	}()
 	now := time.Now()
-	first := aSession(0, now)
+	first := sampleSession(0, now)
 	if _, err := s.Create(t.Context(), session.CreateRequest{Session: first}); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "ballast is there", func() bool {
+	waitFor(t, "ballast is there", func() bool {
 		_, err := os.Stat(filepath.Join(c.Dir, "ballast"))
 		return err == nil
 	})
@@ -180,7 +180,7 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 	for range 8 {
 		writers.Go(func() {
 			for {
-				x := aSession(n.Add(1), now)
+				x := sampleSession(n.Add(1), now)
 				noise := make([]byte, 20_000)
 				for i := range noise {
 					noise[i] = byte('a' + rand.IntN(26)) //nolint:gosec // test randomness
@@ -201,7 +201,7 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 	writers.Wait()
 	// Another file uses up most of the remaining space.
 	hog := filepath.Join(dir, "hog")
-	until(t, "full", func() bool {
+	waitFor(t, "full", func() bool {
 		fillUp(t, hog, 60<<20)
 		return s.Ready() != nil
 	})
@@ -212,13 +212,13 @@ func TestFullDiskOnTmpfs(t *testing.T) {
 	if _, err := s.Session(t.Context(), first.ID, 0); err != nil {
 		t.Errorf("read on a full disk: %v", err)
 	}
-	if _, _, err := s.Delete(t.Context(), session.Logout, aSession(1, now).ID); unavailableReason(err) == "" {
+	if _, _, err := s.Delete(t.Context(), session.Logout, sampleSession(1, now).ID); unavailableReason(err) == "" {
 		t.Errorf("logout on a full disk = %v, want an unavailable error", err)
 	}
 	if err := os.Remove(hog); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "ready", func() bool { return s.Ready() == nil })
+	waitFor(t, "ready", func() bool { return s.Ready() == nil })
 	if _, _, err := s.Delete(t.Context(), session.Logout, first.ID); err != nil {
 		t.Errorf("logout after space was freed: %v", err)
 	}
@@ -262,7 +262,7 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	var free atomic.Uint64
 	free.Store(1 << 30)
 	c.DiskFree = func(string) (uint64, error) { return free.Load(), nil }
-	filled(t, c, 10)
+	populateStore(t, c, 10)
 	free.Store(state.MinFreeToOpen)
 	c.DiskMin = 200 << 20
 	s := openStore(t, c)
@@ -270,8 +270,8 @@ func TestOpenOnAFullDisk(t *testing.T) {
 		t.Error("the store is ready although the disk is full")
 	}
 	free.Store(1 << 30)
-	until(t, "ready", func() bool { return s.Ready() == nil })
-	if _, err := s.Session(t.Context(), aSession(1, time.Now()).ID, 0); err != nil {
+	waitFor(t, "ready", func() bool { return s.Ready() == nil })
+	if _, err := s.Session(t.Context(), sampleSession(1, time.Now()).ID, 0); err != nil {
 		t.Error(err)
 	}
 }

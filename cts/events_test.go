@@ -11,23 +11,23 @@ import (
 	"sojourn/cts/session"
 )
 
-// told records the events that Config.OnSession receives.
-type told struct {
-	mu  sync.Mutex
-	all []session.Event
+// eventRecorder records the events that Config.OnSession receives.
+type eventRecorder struct {
+	mu     sync.Mutex
+	events []session.Event
 }
 
-func (l *told) hear(e session.Event) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.all = append(l.all, e)
+func (r *eventRecorder) record(e session.Event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.events = append(r.events, e)
 }
 
 // texts returns one string for each recorded event.
-func (l *told) texts() (texts []string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, e := range l.all {
+func (r *eventRecorder) texts() (texts []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, e := range r.events {
 		local := ""
 		if e.Local {
 			local = " here"
@@ -39,29 +39,29 @@ func (l *told) texts() (texts []string) {
 
 // Every member receives all session events in the same order, and only the leader's events are marked as Local.
 func TestEvents(t *testing.T) {
-	heard := map[string]*told{}
+	heard := map[string]*eventRecorder{}
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-		c.change = func(config *Config) {
-			heard[config.Name] = &told{}
-			config.OnSession = heard[config.Name].hear
+		c.editConfig = func(config *Config) {
+			heard[config.Name] = &eventRecorder{}
+			config.OnSession = heard[config.Name].record
 		}
 		for _, name := range []string{"a", "b", "c"} {
 			c.start(name)
 		}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		leader, at := c.leader()
 		x, _ := login(t, at, 1)
 		if _, err := at.SetProperties(t.Context(), x.ID, map[string]string{"p": "v", "AMCtxId": ""}); err != nil {
 			t.Fatal(err)
 		}
-		y := aSession(2, time.Now())
+		y := sampleSession(2, time.Now())
 		if _, err := at.Create(t.Context(), session.CreateRequest{Session: y, Replaces: &x}); err != nil {
 			t.Fatal(err)
 		}
 		if _, _, err := at.Delete(t.Context(), session.Destroyed, y.ID); err != nil {
 			t.Fatal(err)
 		}
-		idle, old := aSession(3, time.Now()), aSession(4, time.Now())
+		idle, old := sampleSession(3, time.Now()), sampleSession(4, time.Now())
 		idle.Policy.MaxIdle, old.Policy.MaxSession = 2*time.Minute, time.Minute
 		for _, x := range []session.Session{idle, old} {
 			if _, err := at.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
@@ -91,17 +91,17 @@ func TestEvents(t *testing.T) {
 			}
 		}
 		last := uint64(0)
-		for i, e := range heard["a"].all {
-			if e.Index < last || e.Index != heard["b"].all[i].Index {
-				t.Errorf("event %+v is out of order: the previous index is %d, and member b has index %d", e, last, heard["b"].all[i].Index)
+		for i, e := range heard["a"].events {
+			if e.Index < last || e.Index != heard["b"].events[i].Index {
+				t.Errorf("event %+v is out of order: the previous index is %d, and member b has index %d", e, last, heard["b"].events[i].Index)
 			}
 			last = e.Index
 		}
-		ended := heard[leader].all[3]
+		ended := heard[leader].events[3]
 		if ended.Session.Properties["p"] != "v" || !ended.At.Equal(y.Created) {
 			t.Errorf("the end event of the replaced session has the wrong properties or time: %+v", ended)
 		}
-		if denied := heard[leader].all[7].Session; denied.ID != (session.ID{9}) || !denied.ClientSide {
+		if denied := heard[leader].events[7].Session; denied.ID != (session.ID{9}) || !denied.ClientSide {
 			t.Errorf("the event of the revoked session has %+v, want its ID and ClientSide", denied)
 		}
 	})
@@ -110,7 +110,7 @@ func TestEvents(t *testing.T) {
 // Without an OnSession callback, a session event allocates nothing.
 func TestEventsWithoutCallbackAllocateNothing(t *testing.T) {
 	s := &Store{storeDeps: storeDeps{config: &Config{}}}
-	x := aSession(1, time.Now())
+	x := sampleSession(1, time.Now())
 	if n := testing.AllocsPerRun(100, func() { s.notifySessionEnded(record.SessionDeleted{Session: x}) }); n != 0 {
 		t.Errorf("got %v allocations, want 0", n)
 	}

@@ -21,7 +21,7 @@ func BenchmarkCreateWithin(b *testing.B) {
 			b.ReportAllocs()
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
-					c := session.CreateRequest{Session: aSession(n.Add(1), now), Quota: realm.Quota{Limit: limit}}
+					c := session.CreateRequest{Session: sampleSession(n.Add(1), now), Quota: realm.Quota{Limit: limit}}
 					if _, err := s.Create(b.Context(), c); err != nil {
 						b.Error(err)
 						return

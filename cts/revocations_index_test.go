@@ -69,7 +69,7 @@ func TestRevocationFilterGrows(t *testing.T) {
 	const count, probes = 8000, 2000
 	revocations := make([]session.Revocation, record.MaxRevocations)
 	for n := range uint64(count) {
-		revocations[n%record.MaxRevocations] = session.Revocation{ID: newDenial(n, false).session.ID, Until: time.Now().Add(time.Hour)}
+		revocations[n%record.MaxRevocations] = session.Revocation{ID: newTrackedRevocation(n, false).session.ID, Until: time.Now().Add(time.Hour)}
 		if (n+1)%record.MaxRevocations != 0 {
 			continue
 		}
@@ -77,9 +77,9 @@ func TestRevocationFilterGrows(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	until(t, "a larger filter", func() bool { return s.index.Load().FilterBytes() > initial })
+	waitFor(t, "a larger filter", func() bool { return s.index.Load().FilterBytes() > initial })
 	for n := range uint64(count + probes) {
-		if revoked, err := s.IsRevoked(t.Context(), newDenial(n, false).session); err != nil || revoked != (n < count) {
+		if revoked, err := s.IsRevoked(t.Context(), newTrackedRevocation(n, false).session); err != nil || revoked != (n < count) {
 			t.Fatalf("session %d is revoked: %t (%v)", n, revoked, err)
 		}
 	}
@@ -130,12 +130,12 @@ func TestRevocationsAreScannedInTheBackground(t *testing.T) {
 	}
 	s = openStore(t, c)
 	checkLogouts(t, s, 30)
-	until(t, "the count after a restart", func() bool { return s.Revocations.stats().Cutoffs == 30 })
+	waitFor(t, "the count after a restart", func() bool { return s.Revocations.stats().Cutoffs == 30 })
 	if err := s.Restore(t.Context(), &backup); err != nil {
 		t.Fatal(err)
 	}
 	checkLogouts(t, s, 20)
-	until(t, "the count after a restore", func() bool { return s.Revocations.stats().Cutoffs == 20 })
+	waitFor(t, "the count after a restore", func() bool { return s.Revocations.stats().Cutoffs == 20 })
 }
 
 func TestUnreadableRevocationIsUnavailable(t *testing.T) {
@@ -166,12 +166,12 @@ func TestRevocationLimitsApplyOnlyWithOlderMembers(t *testing.T) {
 		for _, name := range []string{"a", "b", "c"} {
 			c.start(name)
 		}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		leader.index.Load().Changed(nil, memory.RevocationCounts{Sessions: legacyMaxRevokedSessions, Cutoffs: legacyMaxCutoffs})
 		for _, old := range []map[string]int{{c.others(name)[0]: placement.ProtocolUnlimitedRevocations - 1}, nil} {
 			c.mu.Lock()
-			c.old = old
+			c.oldProtocols = old
 			c.mu.Unlock()
 			time.Sleep(time.Second)
 			end := time.Now().Add(time.Hour)

@@ -20,7 +20,7 @@ func denySome(t testing.TB, s *Store, n uint64, until time.Time) {
 	t.Helper()
 	var some []session.Revocation
 	for i := range n {
-		some = append(some, session.Revocation{ID: newDenial(i, false).session.ID, Until: until.Add(time.Duration(i%7) * time.Minute)})
+		some = append(some, session.Revocation{ID: newTrackedRevocation(i, false).session.ID, Until: until.Add(time.Duration(i%7) * time.Minute)})
 		if len(some) == record.MaxRevocations || i == n-1 {
 			if err := s.Revoke(t.Context(), session.Logout, some...); err != nil {
 				t.Fatal(err)
@@ -44,22 +44,22 @@ func TestExpiredRevocationsAreRemoved(t *testing.T) {
 	const n = 3*record.MaxExpire + 17
 	denySome(t, s, n, clock.now().Add(time.Hour))
 	for i := range uint64(50) {
-		if _, _, err := s.PutToken(t.Context(), aToken(i, clock.now())); err != nil {
+		if _, _, err := s.PutToken(t.Context(), sampleTokenPut(i, clock.now())); err != nil {
 			t.Fatal(err)
 		}
 	}
 	all := s.Revocations.stats()
-	if got := keys(t, s); got['n'] != n || got['b'] != 16 || got['k'] != 50 || all.Sessions != n || all.Cutoffs != 16 {
+	if got := countKeys(t, s); got['n'] != n || got['b'] != 16 || got['k'] != 50 || all.Sessions != n || all.Cutoffs != 16 {
 		t.Fatalf("wrong counts before expiry: keys on disk %v, stats in memory %+v", got, all)
 	}
 	clock.advance(59 * time.Minute)
-	if yes, err := s.IsRevoked(t.Context(), newDenial(3, false).session); err != nil || !yes {
+	if yes, err := s.IsRevoked(t.Context(), newTrackedRevocation(3, false).session); err != nil || !yes {
 		t.Errorf("IsRevoked before expiry = %v, %v; want true", yes, err)
 	}
 	clock.advance(time.Hour)
-	until(t, "everything swept", func() bool { return len(keys(t, s)) == 0 })
-	until(t, "the counts to drop to zero", func() bool { all = s.Revocations.stats(); return all.Sessions == 0 && all.Cutoffs == 0 })
-	if yes, err := s.IsRevoked(t.Context(), newDenial(3, false).session); err != nil || yes {
+	waitFor(t, "everything swept", func() bool { return len(countKeys(t, s)) == 0 })
+	waitFor(t, "the counts to drop to zero", func() bool { all = s.Revocations.stats(); return all.Sessions == 0 && all.Cutoffs == 0 })
+	if yes, err := s.IsRevoked(t.Context(), newTrackedRevocation(3, false).session); err != nil || yes {
 		t.Errorf("IsRevoked after expiry = %v, %v; want false", yes, err)
 	}
 }
@@ -73,7 +73,7 @@ func TestRevocationsSurviveRestartAndRestore(t *testing.T) {
 	}
 	end := time.Now().Add(time.Hour)
 	denySome(t, s, 200, end)
-	p := aToken(1, time.Now())
+	p := sampleTokenPut(1, time.Now())
 	if _, _, err := s.PutToken(t.Context(), p); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestRevocationsSurviveRestartAndRestore(t *testing.T) {
 		if all := s.Revocations.stats(); all.Sessions != 200 || all.Cutoffs != 2 {
 			t.Errorf("%s: got %d revoked sessions and %d user cutoffs, want 200 and 2", what, all.Sessions, all.Cutoffs)
 		}
-		one := newDenial(100, false).session
+		one := newTrackedRevocation(100, false).session
 		one.ID, one.Created = session.ID{1}, time.Now().Add(-time.Hour)
 		if yes, err := s.IsRevoked(t.Context(), one); err != nil || !yes {
 			t.Errorf("%s: IsRevoked for a session of a revoked user = %v, %v; want true", what, yes, err)
@@ -141,7 +141,7 @@ func TestRevocationLookupFailsDuringSnapshotInstall(t *testing.T) {
 		return coherence.Boottime()
 	}
 	s := openStore(t, c)
-	x := newDenial(1, false).session
+	x := newTrackedRevocation(1, false).session
 	s.leases.EndUnlimitedLease() // so that a lookup reads the clock
 	if err := s.AwaitReadLease(t.Context()); err != nil {
 		t.Fatal(err)
@@ -161,7 +161,7 @@ func TestRevocationLookupFailsDuringSnapshotInstall(t *testing.T) {
 func BenchmarkDenied(b *testing.B) {
 	s := openStore(b, testConfig(b, b.TempDir()))
 	denySome(b, s, 100_000, time.Now().Add(time.Hour))
-	x := newDenial(1_000_000, false).session
+	x := newTrackedRevocation(1_000_000, false).session
 	b.ReportAllocs()
 	for b.Loop() {
 		if yes, err := s.IsRevoked(b.Context(), x); err != nil || yes {

@@ -22,20 +22,20 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// movable is a fake clock that tests advance.
-type movable struct{ nanos atomic.Int64 }
+// fakeClock is a fake clock that tests advance.
+type fakeClock struct{ nanos atomic.Int64 }
 
-func clockAt(t time.Time) *movable {
-	c := &movable{}
+func clockAt(t time.Time) *fakeClock {
+	c := &fakeClock{}
 	c.nanos.Store(t.UnixNano())
 	return c
 }
 
-func (c *movable) now() time.Time          { return time.Unix(0, c.nanos.Load()) }
-func (c *movable) advance(d time.Duration) { c.nanos.Add(int64(d)) }
+func (c *fakeClock) now() time.Time          { return time.Unix(0, c.nanos.Load()) }
+func (c *fakeClock) advance(d time.Duration) { c.nanos.Add(int64(d)) }
 
-// keys counts the stored keys by their prefix, and verifies the store's key count and checksum.
-func keys(t testing.TB, s *Store) map[byte]int {
+// countKeys counts the stored keys by their prefix, and verifies the store's key count and checksum.
+func countKeys(t testing.TB, s *Store) map[byte]int {
 	t.Helper()
 	kinds := map[byte]int{}
 	var got, want record.Totals
@@ -74,23 +74,23 @@ func TestSweepCatchesUp(t *testing.T) {
 	for w := range uint64(8) {
 		writers.Go(func() {
 			for i := w; i < n; i += 8 {
-				if _, err := s.Create(t.Context(), session.CreateRequest{Session: aSession(i, clock.now())}); err != nil {
+				if _, err := s.Create(t.Context(), session.CreateRequest{Session: sampleSession(i, clock.now())}); err != nil {
 					t.Error(err)
 				}
 			}
 		})
 	}
 	writers.Wait()
-	if got := keys(t, s); !maps.Equal(got, map[byte]int{'s': n, 'u': n, 'e': n, 'j': n}) {
+	if got := countKeys(t, s); !maps.Equal(got, map[byte]int{'s': n, 'u': n, 'e': n, 'j': n}) {
 		t.Fatalf("keys by prefix = %v, want one each of s, u, e and j per session", got)
 	}
 	clock.advance(35 * time.Minute) // the idle timeout plus the sweeper's slack
-	until(t, "sessions swept", func() bool { return keys(t, s)['s'] == 0 })
-	if got := keys(t, s); !maps.Equal(got, map[byte]int{'e': n, 'j': n}) {
+	waitFor(t, "sessions swept", func() bool { return countKeys(t, s)['s'] == 0 })
+	if got := countKeys(t, s); !maps.Equal(got, map[byte]int{'e': n, 'j': n}) {
 		t.Errorf("keys by prefix = %v, want only e and j: login records are retained for the maximum session lifetime", got)
 	}
 	clock.advance(2 * time.Hour)
-	until(t, "journeys swept", func() bool { return len(keys(t, s)) == 0 })
+	waitFor(t, "journeys swept", func() bool { return len(countKeys(t, s)) == 0 })
 }
 
 // Session expiry does not depend on when the sweeper runs: a late sweep extends no session, and an early one ends
@@ -100,7 +100,7 @@ func TestSessionExpiryIsIndependentOfSweepTime(t *testing.T) {
 	c := testConfig(t, t.TempDir())
 	c.Now, c.SweepInterval, c.FlushInterval = clock.now, 5*time.Millisecond, 5*time.Millisecond
 	s := openStore(t, c)
-	x := aSession(1, clock.now())
+	x := sampleSession(1, clock.now())
 	x.Policy.MaxSession = 0
 	if _, err := s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 		t.Fatal(err)
@@ -109,7 +109,7 @@ func TestSessionExpiryIsIndependentOfSweepTime(t *testing.T) {
 		clock.advance(29 * time.Minute)
 		written := s.Metrics().Touches
 		s.Touch(x.ID, clock.now())
-		until(t, "touch written", func() bool { return s.Metrics().Touches > written })
+		waitFor(t, "touch written", func() bool { return s.Metrics().Touches > written })
 		s.sweepExpired()
 		if _, err := s.Session(t.Context(), x.ID, 0); err != nil {
 			t.Fatal(err)
@@ -120,7 +120,7 @@ func TestSessionExpiryIsIndependentOfSweepTime(t *testing.T) {
 		t.Errorf("lookup of an idle session = %v, want ErrNotFound", err)
 	}
 	clock.advance(3 * time.Minute)
-	until(t, "swept", func() bool { return keys(t, s)['s'] == 0 })
+	waitFor(t, "swept", func() bool { return countKeys(t, s)['s'] == 0 })
 }
 
 // The last access time is written once per interval, and survives Close and eviction from the cache.
@@ -132,8 +132,8 @@ func TestLastAccessTimeIsPersisted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := aSession(1, clock.now())
-	for _, one := range []session.Session{x, aSession(2, clock.now())} { // the second evicts the first from the cache
+	x := sampleSession(1, clock.now())
+	for _, one := range []session.Session{x, sampleSession(2, clock.now())} { // the second evicts the first from the cache
 		if _, err := s.Create(t.Context(), session.CreateRequest{Session: one}); err != nil {
 			t.Fatal(err)
 		}
@@ -177,14 +177,14 @@ func TestSessionWaitsForItsIndex(t *testing.T) {
 		t.Errorf("lookup with an index that never arrives = %v, want an unavailable error", err)
 	}
 	term := s.raft.CurrentTerm()
-	x := aSession(1, time.Now())
+	x := sampleSession(1, time.Now())
 	found := make(chan error, 1)
 	index := s.raft.LastIndex() + 1
 	go func() {
 		_, err := s.Session(t.Context(), x.ID, index)
 		found <- err
 	}()
-	until(t, "reader waits", func() bool { return s.Sessions.stats().Misses > 2 })
+	waitFor(t, "reader waits", func() bool { return s.Sessions.stats().Misses > 2 })
 	if _, err := s.actor.Commit(t.Context(), writeOptions{term: term, addsData: true}, record.PutSession{Session: x}); err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +197,7 @@ func TestTimedOutWriteHasUnknownOutcome(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	x := aSession(1, time.Now())
+	x := sampleSession(1, time.Now())
 	_, err := s.Create(ctx, session.CreateRequest{Session: x})
 	var down *unavailable.Error
 	if err != nil && (!errors.As(err, &down) || !down.Unknown) {
@@ -207,7 +207,7 @@ func TestTimedOutWriteHasUnknownOutcome(t *testing.T) {
 	if _, err = s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 		t.Error(err)
 	}
-	if got := keys(t, s); got['s'] != 1 {
+	if got := countKeys(t, s); got['s'] != 1 {
 		t.Errorf("keys by prefix = %v, want one session", got)
 	}
 	// A write holds its lock until it completes, even if the caller stops waiting. A later write still gets the
@@ -229,7 +229,7 @@ func TestClosedStoreReturnsUnavailable(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, sessionErr := s.Session(t.Context(), session.ID{1}, 0)
-	_, createErr := s.Create(t.Context(), session.CreateRequest{Session: aSession(1, time.Now())})
+	_, createErr := s.Create(t.Context(), session.CreateRequest{Session: sampleSession(1, time.Now())})
 	_, listErr := s.Documents(t.Context(), realm.KindTree, realm.Root)
 	for what, err := range map[string]error{"Session": sessionErr, "Create": createErr, "Documents": listErr} {
 		if unavailableReason(err) == "" {
@@ -243,7 +243,7 @@ func TestClosedStoreReturnsUnavailable(t *testing.T) {
 
 func TestWriteFromAnotherTermIsRejected(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
-	x := aSession(1, time.Now())
+	x := sampleSession(1, time.Now())
 	_, err := s.actor.Commit(t.Context(), writeOptions{term: s.actor.LeaderTerm() + 1, addsData: true}, record.PutSession{Session: x})
 	if unavailableReason(err) == "" {
 		t.Errorf("commit of a write prepared in another term = %v, want an unavailable error", err)
@@ -256,7 +256,7 @@ func TestWriteFromAnotherTermIsRejected(t *testing.T) {
 func TestLimits(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	long := strings.Repeat("x", record.MaxNameBytes+1)
-	x := aSession(1, time.Now())
+	x := sampleSession(1, time.Now())
 	x.Principal.Username = long
 	_, created := s.Create(t.Context(), session.CreateRequest{Session: x})
 	d := realm.Document{Kind: realm.KindTree, Realm: "/", ID: "x", Body: make([]byte, realm.MaxDocumentBytes+1)}
@@ -296,7 +296,7 @@ func TestConcurrentUse(t *testing.T) {
 	for w := range uint64(6) {
 		all.Go(func() {
 			for i := range uint64(60) {
-				x := aSession(w*1000+i, time.Now())
+				x := sampleSession(w*1000+i, time.Now())
 				if _, err := s.Create(t.Context(), session.CreateRequest{Session: x}); err != nil {
 					t.Error(err)
 				}
@@ -327,12 +327,12 @@ func TestConcurrentUse(t *testing.T) {
 		}
 	})
 	all.Wait()
-	before := keys(t, s)
+	before := countKeys(t, s)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	s = openStore(t, c)
-	after := keys(t, s)
+	after := countKeys(t, s)
 	if before['s'] != 6*30 || before['s'] != after['s'] || before['u'] != after['u'] || before['j'] != after['j'] {
 		t.Errorf("keys before %v, after %v", before, after)
 	}
@@ -343,7 +343,7 @@ func TestStartWithManySessions(t *testing.T) {
 	testenv.SkipUnlessLong(t, "creates 150,000 sessions")
 	killed := filepath.Join(t.TempDir(), "cts")
 	alive := map[session.ID]bool{}
-	acknowledged(t, child(t, killed, "", 0, manySessions/2*5, nil), alive)
+	parseAcknowledged(t, runAndKillChild(t, killed, "", 0, manySessions/2*5, nil), alive)
 	want := 0
 	for _, lives := range alive {
 		if lives {
@@ -366,7 +366,7 @@ func TestStartWithManySessions(t *testing.T) {
 		s := openStore(t, c)
 		took := time.Since(began)
 		t.Logf("%d sessions: ready after %v (boot %q)", want, took.Round(time.Millisecond), boot)
-		if got := keys(t, s)['s']; got < want {
+		if got := countKeys(t, s)['s']; got < want {
 			t.Errorf("%d sessions, want at least %d", got, want)
 		}
 		if boot == "" && took > 5*time.Second { // under a second on an idle machine

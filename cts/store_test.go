@@ -34,8 +34,8 @@ func openStore(t testing.TB, c Config) *Store {
 	return s
 }
 
-// aSession returns the n-th test session. Each one comes from a different login.
-func aSession(n uint64, now time.Time) session.Session {
+// sampleSession returns the n-th test session. Each one comes from a different login.
+func sampleSession(n uint64, now time.Time) session.Session {
 	x := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
 		session.Principal{Realm: "/alpha", Username: fmt.Sprintf("user%d", n%1000), UniversalID: "id=user,ou=user,o=alpha,ou=services,ou=am-config"},
@@ -57,7 +57,7 @@ func BenchmarkCreate(b *testing.B) {
 			if parallel == 1 {
 				b.ReportAllocs()
 				for b.Loop() {
-					if _, err := s.Create(b.Context(), session.CreateRequest{Session: aSession(n.Add(1), now)}); err != nil {
+					if _, err := s.Create(b.Context(), session.CreateRequest{Session: sampleSession(n.Add(1), now)}); err != nil {
 						b.Fatal(err)
 					}
 				}
@@ -67,7 +67,7 @@ func BenchmarkCreate(b *testing.B) {
 			b.ResetTimer()
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
-					if _, err := s.Create(b.Context(), session.CreateRequest{Session: aSession(n.Add(1), now)}); err != nil {
+					if _, err := s.Create(b.Context(), session.CreateRequest{Session: sampleSession(n.Add(1), now)}); err != nil {
 						b.Error(err)
 						return
 					}
@@ -123,13 +123,13 @@ func benchmarkHit(b *testing.B, s *Store) {
 	now := time.Now()
 	const n = 1000
 	for i := range uint64(n) {
-		if _, err := s.Create(b.Context(), session.CreateRequest{Session: aSession(i, now)}); err != nil {
+		if _, err := s.Create(b.Context(), session.CreateRequest{Session: sampleSession(i, now)}); err != nil {
 			b.Fatal(err)
 		}
 	}
 	ids := make([]session.ID, n)
 	for i := range ids {
-		ids[i] = aSession(uint64(i), now).ID
+		ids[i] = sampleSession(uint64(i), now).ID
 	}
 	ctx := b.Context()
 	b.ReportAllocs()

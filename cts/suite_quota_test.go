@@ -11,9 +11,9 @@ import (
 	"sojourn/internal/realm"
 )
 
-// within returns a request to create the n-th session of one user under the given quota.
-func (s *suite) within(n uint64, limit int, action realm.QuotaAction) session.CreateRequest {
-	x := oneOf(n, s.clock.Now())
+// quotaRequest returns a request to create the n-th session of one user under the given quota.
+func (s *suite) quotaRequest(n uint64, limit int, action realm.QuotaAction) session.CreateRequest {
+	x := suiteSession(n, s.clock.Now())
 	x.Principal.Username = "One"
 	return session.CreateRequest{Session: x, Quota: realm.Quota{Limit: limit, Action: action}}
 }
@@ -32,16 +32,16 @@ func (s *suite) live(t *testing.T) string {
 	return fmt.Sprint(numbers)
 }
 
-func (s *suite) quotas(t *testing.T) {
+func (s *suite) testQuotas(t *testing.T) {
 	for n := range uint64(3) { // sessions 1, 2 and 3; the third expires first
-		c := s.within(n, 3, realm.DenyAccess)
+		c := s.quotaRequest(n, 3, realm.DenyAccess)
 		c.Session.Policy.MaxIdle -= time.Duration(n) * 3 * time.Minute
 		if _, err := s.Create(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 		s.clock.Advance(time.Minute)
 	}
-	if _, err := s.Create(t.Context(), s.within(9, 3, realm.DenyAccess)); !errors.Is(err, session.ErrQuotaExceeded) || err.Error() != session.ErrQuotaExceeded.Error() {
+	if _, err := s.Create(t.Context(), s.quotaRequest(9, 3, realm.DenyAccess)); !errors.Is(err, session.ErrQuotaExceeded) || err.Error() != session.ErrQuotaExceeded.Error() {
 		t.Errorf("Create beyond the quota = %v, want ErrQuotaExceeded", err)
 	}
 	if got := s.live(t); got != "[1 2 3]" {
@@ -62,35 +62,35 @@ func (s *suite) quotas(t *testing.T) {
 			t.Errorf("the live sessions are %s, want %s", live, want)
 		}
 	}
-	create(s.within(3, 3, realm.DestroyNextExpiring), "[1 2 4]", 3)
-	create(s.within(4, 3, realm.DestroyOldest), "[2 4 5]", 1)
-	create(s.within(5, 4, realm.DestroyAllOld), "[2 4 5 6]")
-	replacing := s.within(6, 4, realm.DenyAccess)
+	create(s.quotaRequest(3, 3, realm.DestroyNextExpiring), "[1 2 4]", 3)
+	create(s.quotaRequest(4, 3, realm.DestroyOldest), "[2 4 5]", 1)
+	create(s.quotaRequest(5, 4, realm.DestroyAllOld), "[2 4 5 6]")
+	replacing := s.quotaRequest(6, 4, realm.DenyAccess)
 	replacing.Replaces = &session.Session{ID: session.ID{15: 4}}
 	create(replacing, "[2 5 6 7]")
-	kept := s.within(7, 5, realm.DenyAccess)
+	kept := s.quotaRequest(7, 5, realm.DenyAccess)
 	kept.Replaces, kept.KeepReplaced = replacing.Replaces, true
 	create(kept, "[2 5 6 7 8]")
-	other := s.within(8, 1, realm.DenyAccess)
+	other := s.quotaRequest(8, 1, realm.DenyAccess)
 	other.Session.Principal.Username = "Other"
 	create(other, "[2 5 6 7 8]")
-	create(s.within(10, 3, realm.DestroyOldest), "[7 8 11]", 2, 5, 6) // the limit was lowered
-	create(s.within(11, 2, realm.DestroyAllOld), "[12]", 7, 8, 11)
+	create(s.quotaRequest(10, 3, realm.DestroyOldest), "[7 8 11]", 2, 5, 6) // the limit was lowered
+	create(s.quotaRequest(11, 2, realm.DestroyAllOld), "[12]", 7, 8, 11)
 	s.clock.Advance(30 * time.Minute)
-	create(s.within(12, 1, realm.DenyAccess), "[13]", 12) // session 12 has already expired
+	create(s.quotaRequest(12, 1, realm.DenyAccess), "[13]", 12) // session 12 has already expired
 }
 
-// quotaAgain checks that a retried Create evicts nothing, and does not recreate a session that has ended.
-func (s *suite) quotaAgain(t *testing.T) {
-	first := s.within(1, 2, realm.DestroyOldest)
-	for _, c := range []session.CreateRequest{first, s.within(2, 2, realm.DestroyOldest), s.within(3, 2, realm.DestroyOldest)} {
+// testQuotaRetry checks that a retried Create evicts nothing, and does not recreate a session that has ended.
+func (s *suite) testQuotaRetry(t *testing.T) {
+	first := s.quotaRequest(1, 2, realm.DestroyOldest)
+	for _, c := range []session.CreateRequest{first, s.quotaRequest(2, 2, realm.DestroyOldest), s.quotaRequest(3, 2, realm.DestroyOldest)} {
 		if _, err := s.Create(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 		s.clock.Advance(time.Second)
 	}
 	for _, n := range []uint64{2, 3} {
-		made, err := s.Create(t.Context(), s.within(n, 2, realm.DestroyOldest))
+		made, err := s.Create(t.Context(), s.quotaRequest(n, 2, realm.DestroyOldest))
 		if err != nil || !made.Existed || len(made.Evicted) > 0 {
 			t.Errorf("retried Create = %+v, %v; want the existing session and no eviction", made, err)
 		}
@@ -103,8 +103,8 @@ func (s *suite) quotaAgain(t *testing.T) {
 	}
 }
 
-// quotaRace checks that concurrent logins do not exceed the quota.
-func (s *suite) quotaRace(t *testing.T) {
+// testQuotaRace checks that concurrent logins do not exceed the quota.
+func (s *suite) testQuotaRace(t *testing.T) {
 	const limit = 5
 	for _, action := range []realm.QuotaAction{realm.DenyAccess, realm.DestroyOldest} {
 		var made, denied int
@@ -112,7 +112,7 @@ func (s *suite) quotaRace(t *testing.T) {
 		var clients sync.WaitGroup
 		for n := range uint64(40) {
 			clients.Go(func() {
-				_, err := s.Create(t.Context(), s.within(uint64(action)*100+n, limit, action))
+				_, err := s.Create(t.Context(), s.quotaRequest(uint64(action)*100+n, limit, action))
 				mu.Lock()
 				defer mu.Unlock()
 				switch {

@@ -16,7 +16,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-func (s *suite) identities(t *testing.T) {
+func (s *suite) testIdentities(t *testing.T) {
 	demo := identity.Identity{
 		Realm: "/alpha", Name: "Demo", Hash: "$2b$04$abc", Status: identity.Active, LoginCount: 3,
 		Attributes: map[string][]string{"mail": {"demo@example.com"}}, Retries: map[string]int{"n": 1},
@@ -65,7 +65,7 @@ func (s *suite) identities(t *testing.T) {
 	}
 }
 
-func (s *suite) searches(t *testing.T) {
+func (s *suite) testSearch(t *testing.T) {
 	for _, i := range []identity.Identity{
 		{Realm: "/", Name: "amy", Attributes: map[string][]string{"mail": {"Amy@Example.com"}, "sn": {"Lee"}}},
 		{Realm: "/", Name: "bob", Attributes: map[string][]string{"mail": {"bob@example.com", "team@example.com"}, "sn": {"Lee"}}},
@@ -123,7 +123,7 @@ func (s *suite) searches(t *testing.T) {
 	}
 }
 
-func (s *suite) updates(t *testing.T) {
+func (s *suite) testUpdates(t *testing.T) {
 	if err := s.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "demo"}, true); err != nil {
 		t.Fatal(err)
 	}
@@ -147,9 +147,9 @@ func (s *suite) updates(t *testing.T) {
 	}
 }
 
-// changesOnce checks that a change with an idempotency key is applied once, and that a retry returns the original
+// testIdempotentChanges checks that a change with an idempotency key is applied once, and that a retry returns the original
 // result.
-func (s *suite) changesOnce(t *testing.T) {
+func (s *suite) testIdempotentChanges(t *testing.T) {
 	if err := s.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "demo"}, true); err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +205,7 @@ func (s *suite) changesOnce(t *testing.T) {
 	}
 }
 
-func (s *suite) documents(t *testing.T) {
+func (s *suite) testDocuments(t *testing.T) {
 	d := realm.Document{Kind: realm.KindTree, Realm: "/alpha", ID: "Login", Body: json.RawMessage(`{"a":1}`)}
 	first, created, err := s.PutDocument(t.Context(), d, realm.Precondition{})
 	if err != nil || !created {
@@ -256,7 +256,7 @@ func (s *suite) documents(t *testing.T) {
 	}
 }
 
-func (s *suite) preconditions(t *testing.T) {
+func (s *suite) testPreconditions(t *testing.T) {
 	d := realm.Document{Kind: realm.KindSettings, Realm: "/", ID: "session", Body: json.RawMessage(`{}`)}
 	put := func(p realm.Precondition) (realm.Document, error) {
 		stored, _, err := s.PutDocument(t.Context(), d, p)
@@ -312,8 +312,8 @@ func (s *suite) preconditions(t *testing.T) {
 	}
 }
 
-// writes checks writing several documents in one batch.
-func (s *suite) writes(t *testing.T) {
+// testBatchWrites checks writing several documents in one batch.
+func (s *suite) testBatchWrites(t *testing.T) {
 	document := func(id, body string) realm.Document {
 		return realm.Document{Kind: realm.KindNode, Realm: "/alpha", ID: id, Body: json.RawMessage(body)}
 	}

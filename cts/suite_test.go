@@ -18,9 +18,9 @@ import (
 	"sojourn/internal/realm"
 )
 
-// oneOf returns the n-th test session, created at now for one of three users in realm /alpha. Each one comes from a
+// suiteSession returns the n-th test session, created at now for one of three users in realm /alpha. Each one comes from a
 // different login.
-func oneOf(n uint64, now time.Time) session.Session {
+func suiteSession(n uint64, now time.Time) session.Session {
 	s := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
 		session.Principal{Realm: "/alpha", Username: fmt.Sprintf("User%d", n%3), UniversalID: "id=user"}, now)
@@ -41,27 +41,27 @@ type options struct {
 // conformance runs the conformance suite on a store. run must create an empty store and call test with it.
 func conformance(t *testing.T, run func(t *testing.T, o options, test func(*testing.T, *cts.Store))) {
 	for name, test := range map[string]func(*suite, *testing.T){
-		"a session lives until its limits": (*suite).lives,
-		"one session from one journey":     (*suite).journeys,
-		"delete":                           (*suite).deletes,
-		"replace":                          (*suite).replaces,
-		"quota":                            (*suite).quotas,
-		"quota, asked for again":           (*suite).quotaAgain,
-		"quota, many at once":              (*suite).quotaRace,
-		"touch":                            (*suite).touches,
-		"properties":                       (*suite).properties,
-		"listing sessions":                 (*suite).lists,
-		"identities":                       (*suite).identities,
-		"searching identities":             (*suite).searches,
-		"updates are not lost":             (*suite).updates,
-		"changes under a key":              (*suite).changesOnce,
-		"denials":                          (*suite).denials,
-		"denials of a user's":              (*suite).userDenials,
-		"tokens":                           (*suite).tokens,
-		"one winner per token":             (*suite).winners,
-		"documents":                        (*suite).documents,
-		"documents written together":       (*suite).writes,
-		"preconditions":                    (*suite).preconditions,
+		"a session lives until its limits": (*suite).testLifetime,
+		"one session from one journey":     (*suite).testOneSessionPerLogin,
+		"delete":                           (*suite).testDelete,
+		"replace":                          (*suite).testReplace,
+		"quota":                            (*suite).testQuotas,
+		"quota, asked for again":           (*suite).testQuotaRetry,
+		"quota, many at once":              (*suite).testQuotaRace,
+		"touch":                            (*suite).testTouch,
+		"properties":                       (*suite).testProperties,
+		"listing sessions":                 (*suite).testList,
+		"identities":                       (*suite).testIdentities,
+		"searching identities":             (*suite).testSearch,
+		"updates are not lost":             (*suite).testUpdates,
+		"changes under a key":              (*suite).testIdempotentChanges,
+		"denials":                          (*suite).testRevocations,
+		"denials of a user's":              (*suite).testUserRevocations,
+		"tokens":                           (*suite).testTokens,
+		"one winner per token":             (*suite).testConcurrentPuts,
+		"documents":                        (*suite).testDocuments,
+		"documents written together":       (*suite).testBatchWrites,
+		"preconditions":                    (*suite).testPreconditions,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &suite{clock: ctstest.NewClock(time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC))}
@@ -98,7 +98,7 @@ func (s *suite) onDocument(kind realm.DocumentKind, r realm.Name) {
 
 func (s *suite) create(t *testing.T, n uint64) session.Session {
 	t.Helper()
-	want := oneOf(n, s.clock.Now())
+	want := suiteSession(n, s.clock.Now())
 	made, err := s.Create(t.Context(), session.CreateRequest{Session: want})
 	if err != nil || made.Existed || made.Index == 0 || made.Index > s.Applied() || made.Session.ID != want.ID {
 		t.Fatalf("Create = %+v, %v", made, err)
@@ -106,14 +106,14 @@ func (s *suite) create(t *testing.T, n uint64) session.Session {
 	return made.Session
 }
 
-func (s *suite) gone(t *testing.T, id session.ID) {
+func (s *suite) checkNotFound(t *testing.T, id session.ID) {
 	t.Helper()
 	if got, err := s.Session(t.Context(), id, 0); !errors.Is(err, session.ErrNotFound) {
 		t.Errorf("session = %+v, %v; want ErrNotFound", got, err)
 	}
 }
 
-func (s *suite) lives(t *testing.T) {
+func (s *suite) testLifetime(t *testing.T) {
 	want := s.create(t, 1)
 	s.clock.Advance(30*time.Minute - 1)
 	got, err := s.Session(t.Context(), want.ID, s.Applied())
@@ -121,13 +121,13 @@ func (s *suite) lives(t *testing.T) {
 		t.Errorf("session = %+v, %v; want %+v", got, err, want)
 	}
 	s.clock.Advance(1)
-	s.gone(t, want.ID)
-	s.gone(t, session.ID{0xff})
+	s.checkNotFound(t, want.ID)
+	s.checkNotFound(t, session.ID{0xff})
 }
 
-func (s *suite) journeys(t *testing.T) {
+func (s *suite) testOneSessionPerLogin(t *testing.T) {
 	first := s.create(t, 1)
-	again := oneOf(1, s.clock.Now())
+	again := suiteSession(1, s.clock.Now())
 	again.AuthLevel = 99
 	made, err := s.Create(t.Context(), session.CreateRequest{Session: again})
 	if err != nil || !made.Existed || made.Index == 0 || made.Session.AuthLevel != first.AuthLevel {
@@ -139,34 +139,34 @@ func (s *suite) journeys(t *testing.T) {
 	if made, err := s.Create(t.Context(), session.CreateRequest{Session: again}); !made.Existed || !errors.Is(err, session.ErrNotFound) {
 		t.Errorf("retried Create after logout: existed = %v, %v; want true and ErrNotFound", made.Existed, err)
 	}
-	s.gone(t, first.ID)
+	s.checkNotFound(t, first.ID)
 }
 
-func (s *suite) deletes(t *testing.T) {
+func (s *suite) testDelete(t *testing.T) {
 	a, b := s.create(t, 1), s.create(t, 2)
 	existed, _, err := s.Delete(t.Context(), session.Logout, a.ID, session.ID{0xff}, b.ID)
 	if err != nil || !slices.Equal(existed, []bool{true, false, true}) {
 		t.Errorf("Delete = %v, %v", existed, err)
 	}
-	s.gone(t, a.ID)
-	s.gone(t, b.ID)
+	s.checkNotFound(t, a.ID)
+	s.checkNotFound(t, b.ID)
 	if existed, _, err = s.Delete(t.Context(), session.Logout, a.ID); err != nil || !slices.Equal(existed, []bool{false}) {
 		t.Errorf("second Delete = %v, %v", existed, err)
 	}
 }
 
-func (s *suite) replaces(t *testing.T) {
+func (s *suite) testReplace(t *testing.T) {
 	old := s.create(t, 1)
-	if _, err := s.Create(t.Context(), session.CreateRequest{Session: oneOf(2, s.clock.Now()), Replaces: &old}); err != nil {
+	if _, err := s.Create(t.Context(), session.CreateRequest{Session: suiteSession(2, s.clock.Now()), Replaces: &old}); err != nil {
 		t.Fatal(err)
 	}
-	s.gone(t, old.ID)
-	if _, err := s.Session(t.Context(), oneOf(2, s.clock.Now()).ID, 0); err != nil {
+	s.checkNotFound(t, old.ID)
+	if _, err := s.Session(t.Context(), suiteSession(2, s.clock.Now()).ID, 0); err != nil {
 		t.Error(err)
 	}
 }
 
-func (s *suite) touches(t *testing.T) {
+func (s *suite) testTouch(t *testing.T) {
 	x := s.create(t, 1)
 	for range 4 { // 100 minutes in total, each step within the idle timeout
 		s.clock.Advance(25 * time.Minute)
@@ -181,12 +181,12 @@ func (s *suite) touches(t *testing.T) {
 		t.Errorf("a Touch with an earlier time moved the last access to %v, %v", got.LastAccess, err)
 	}
 	s.Touch(session.ID{0xff}, s.clock.Now()) // touching an unknown session has no effect
-	s.gone(t, session.ID{0xff})
+	s.checkNotFound(t, session.ID{0xff})
 	s.clock.Advance(20 * time.Minute) // the maximum lifetime ends despite the touches
-	s.gone(t, x.ID)
+	s.checkNotFound(t, x.ID)
 }
 
-func (s *suite) properties(t *testing.T) {
+func (s *suite) testProperties(t *testing.T) {
 	x := s.create(t, 1)
 	s.clock.Advance(5 * time.Minute)
 	s.Touch(x.ID, s.clock.Now())
@@ -215,11 +215,11 @@ func (s *suite) properties(t *testing.T) {
 	}
 }
 
-func (s *suite) lists(t *testing.T) {
+func (s *suite) testList(t *testing.T) {
 	for n := range uint64(9) {
 		s.create(t, n)
 	}
-	other := oneOf(100, s.clock.Now())
+	other := suiteSession(100, s.clock.Now())
 	other.Principal.Realm = "/beta"
 	if _, err := s.Create(t.Context(), session.CreateRequest{Session: other}); err != nil {
 		t.Fatal(err)
@@ -238,11 +238,11 @@ func (s *suite) lists(t *testing.T) {
 	for _, test := range []struct{ name, got, want string }{
 		{"of a user", ids(s.ListUserSessions(t.Context(), "/alpha", "USER1", session.ID{}, 10)), "2 5 8 "},
 		{"limited", ids(s.ListUserSessions(t.Context(), "/alpha", "user1", session.ID{}, 2)), "2 5 "},
-		{"a page of a user", ids(s.ListUserSessions(t.Context(), "/alpha", "user1", oneOf(1, s.clock.Now()).ID, 2)), "5 8 "},
+		{"a page of a user", ids(s.ListUserSessions(t.Context(), "/alpha", "user1", suiteSession(1, s.clock.Now()).ID, 2)), "5 8 "},
 		{"other realm", ids(s.ListUserSessions(t.Context(), "/beta", "user1", session.ID{}, 10)), "101 "},
 		{"nobody", ids(s.ListUserSessions(t.Context(), "/alpha", "user", session.ID{}, 10)), ""},
 		{"of a realm", ids(s.ListRealmSessions(t.Context(), "/alpha", session.ID{}, 100)), "1 2 3 4 5 6 7 8 9 "},
-		{"a page", ids(s.ListRealmSessions(t.Context(), "/alpha", oneOf(3, s.clock.Now()).ID, 3)), "5 6 7 "},
+		{"a page", ids(s.ListRealmSessions(t.Context(), "/alpha", suiteSession(3, s.clock.Now()).ID, 3)), "5 6 7 "},
 	} {
 		if test.got != test.want {
 			t.Errorf("%s = %q, want %q", test.name, test.got, test.want)
@@ -253,7 +253,7 @@ func (s *suite) lists(t *testing.T) {
 		t.Errorf("expired sessions are listed: %s", got)
 	}
 	all := ids(s.ListAllUserSessions(t.Context(), "/alpha", "USER1", session.ID{}, 2)) + "; " +
-		ids(s.ListAllUserSessions(t.Context(), "/alpha", "user1", oneOf(4, s.clock.Now()).ID, 10))
+		ids(s.ListAllUserSessions(t.Context(), "/alpha", "user1", suiteSession(4, s.clock.Now()).ID, 10))
 	if of := ids(s.ListUserSessions(t.Context(), "/alpha", "user1", session.ID{}, 10)); of != "" || all != "2 5 ; 8 " {
 		t.Errorf("ListUserSessions = %q and ListAllUserSessions = %q, want expired sessions only in the latter", of, all)
 	}

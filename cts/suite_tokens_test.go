@@ -12,8 +12,8 @@ import (
 	"sojourn/cts/token"
 )
 
-// aPut returns the first put of a token that expires in ten minutes.
-func (s *suite) aPut(n byte, body string) token.Put {
+// samplePut returns the first put of a token that expires in ten minutes.
+func (s *suite) samplePut(n byte, body string) token.Put {
 	return token.Put{
 		Kind: token.Journey, ID: token.ID{n}, Expires: s.clock.Now().Add(10 * time.Minute), Body: []byte(body),
 	}
@@ -28,8 +28,8 @@ func (s *suite) put(t *testing.T, p token.Put) token.Token {
 	return now
 }
 
-func (s *suite) tokens(t *testing.T) {
-	p := s.aPut(1, "one")
+func (s *suite) testTokens(t *testing.T) {
+	p := s.samplePut(1, "one")
 	first := s.put(t, p)
 	got, err := s.Token(t.Context(), p.Kind, p.ID, first.Index)
 	if err != nil || got.Seq != 1 || got.Index != first.Index || string(got.Body) != "one" || !got.Expires.Equal(p.Expires) {
@@ -44,7 +44,7 @@ func (s *suite) tokens(t *testing.T) {
 
 	p.Seq, p.Body, p.Expires = 1, []byte("two"), s.clock.Now().Add(20*time.Minute)
 	s.put(t, p)
-	late := s.aPut(1, "late")
+	late := s.samplePut(1, "late")
 	for _, seq := range []uint64{0, 1, 3} {
 		late.Seq = seq
 		if now, won, err := s.PutToken(t.Context(), late); err != nil || won || now.Seq != 2 || string(now.Body) != "two" {
@@ -67,7 +67,7 @@ func (s *suite) tokens(t *testing.T) {
 	if now, won, err := s.PutToken(t.Context(), token.Put{Kind: token.Journey, ID: token.ID{9}, Seq: 1, Expires: p.Expires}); !errors.Is(err, token.ErrNotFound) {
 		t.Errorf("put over an unknown token = %+v, %v, %v; want ErrNotFound", now, won, err)
 	}
-	long := s.aPut(2, "")
+	long := s.samplePut(2, "")
 	long.Body = make([]byte, token.MaxBodyBytes+1)
 	if _, _, err := s.PutToken(t.Context(), long); err == nil {
 		t.Error("PutToken accepted an oversized body")
@@ -76,15 +76,15 @@ func (s *suite) tokens(t *testing.T) {
 	s.put(t, long)
 }
 
-// winners checks that exactly one of several puts that replace the same version of a token wins, in each round.
-func (s *suite) winners(t *testing.T) {
-	now := s.put(t, s.aPut(1, "start"))
+// testConcurrentPuts checks that exactly one of several puts that replace the same version of a token wins, in each round.
+func (s *suite) testConcurrentPuts(t *testing.T) {
+	now := s.put(t, s.samplePut(1, "start"))
 	for step := range 10 {
 		var wins atomic.Int32
 		var writers sync.WaitGroup
 		for w := range 8 {
 			writers.Go(func() {
-				p := s.aPut(1, strconv.Itoa(step)+"."+strconv.Itoa(w))
+				p := s.samplePut(1, strconv.Itoa(step)+"."+strconv.Itoa(w))
 				p.Seq = now.Seq
 				after, won, err := s.PutToken(t.Context(), p)
 				if err != nil || after.Seq != now.Seq+1 || won != bytes.Equal(after.Body, p.Body) {

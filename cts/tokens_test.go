@@ -10,8 +10,8 @@ import (
 	"sojourn/cts/token"
 )
 
-// aToken returns the first put of the n-th token, which is about as large as the state of a login.
-func aToken(n uint64, now time.Time) token.Put {
+// sampleTokenPut returns the first put of the n-th token, which is about as large as the state of a login.
+func sampleTokenPut(n uint64, now time.Time) token.Put {
 	p := token.Put{Kind: token.Journey, Expires: now.Add(5 * time.Minute), Body: make([]byte, 700)}
 	binary.BigEndian.PutUint64(p.ID[:], n*0x9E3779B97F4A7C15)
 	binary.BigEndian.PutUint64(p.Body, n)
@@ -33,7 +33,7 @@ func BenchmarkPutToken(b *testing.B) {
 				var p token.Put
 				for n := clients.Add(1) << 32; next(); n++ {
 					if n%5 == 0 || p.Seq == 0 {
-						p = aToken(n, now)
+						p = sampleTokenPut(n, now)
 					} else {
 						was, err := s.Token(b.Context(), p.Kind, p.ID, 1)
 						if err != nil || was.Seq != p.Seq {
@@ -66,13 +66,13 @@ func BenchmarkToken(b *testing.B) {
 	s := openStore(b, testConfig(b, b.TempDir()))
 	const n = 1000
 	for i := range uint64(n) {
-		if _, _, err := s.PutToken(b.Context(), aToken(i, time.Now())); err != nil {
+		if _, _, err := s.PutToken(b.Context(), sampleTokenPut(i, time.Now())); err != nil {
 			b.Fatal(err)
 		}
 	}
 	b.ReportAllocs()
 	for i := uint64(0); b.Loop(); i++ {
-		p := aToken(i%n, time.Now())
+		p := sampleTokenPut(i%n, time.Now())
 		if _, err := s.Token(b.Context(), p.Kind, p.ID, 1); err != nil {
 			b.Fatal(err)
 		}

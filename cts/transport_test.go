@@ -19,11 +19,11 @@ func TestPartitionedMemberCatchesUpWithinASecond(t *testing.T) {
 	for name, written := range map[string]uint64{"entries": 10, "snapshot": 150} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-				c.change = func(config *Config) { config.segmentSize = 16 << 10 }
+				c.editConfig = func(config *Config) { config.segmentSize = 16 << 10 }
 				for _, name := range []string{"a", "b", "c"} {
 					c.start(name)
 				}
-				c.formed(3)
+				c.waitUntilFormed(3)
 				name, leader := c.leader()
 				away := c.others(name)[0]
 				var logins uint64
@@ -37,7 +37,7 @@ func TestPartitionedMemberCatchesUpWithinASecond(t *testing.T) {
 					time.Sleep(absence)
 					c.heal()
 					healed := time.Now()
-					c.until("return of "+away, func() bool {
+					c.waitFor("return of "+away, func() bool {
 						m := c.member(away)
 						return m.Applied() >= leader.Applied() && m.Ready() == nil
 					})
@@ -89,19 +89,19 @@ func TestRequestsToUnreachableMemberAreCanceled(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-				c.formed(3)
+				c.waitUntilFormed(3)
 				name, leader := c.leader()
 				lost := c.others(name)[0]
 				c.isolate(lost)
 				login(t, leader, 1)
-				c.until("request held back", awaiting)
+				c.waitFor("request held back", awaiting)
 				time.Sleep(10 * time.Second)
 				if !awaiting() {
 					t.Error("the transport reported a failure to raft instead of holding the request back")
 				}
 				begun := time.Now()
 				do(c, name, lost)
-				c.until("end of the wait", func() bool { return !awaiting() })
+				c.waitFor("end of the wait", func() bool { return !awaiting() })
 				if took := time.Since(begun); took > 3*time.Second {
 					t.Errorf("the held-back request ended after %v, want at most 3s", took)
 				}
@@ -121,11 +121,11 @@ func awaiting() bool {
 func TestIdleClusterSendsLittleTraffic(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		var sent atomic.Int64
-		c.change = func(config *Config) { config.Network = countingNetwork{config.Network, &sent} }
+		c.editConfig = func(config *Config) { config.Network = countingNetwork{config.Network, &sent} }
 		for _, name := range []string{"a", "b", "c"} {
 			c.start(name)
 		}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		name, leader := c.leader()
 		everywhere := func() time.Duration {
 			begun := time.Now()

@@ -79,9 +79,9 @@ func TestUniqueEmailOnEveryWrite(t *testing.T) {
 // Creations, changes and renames compete for one address through all members.
 func TestParallelClaimsHaveOneWinner(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-		c.change = requireUniqueEmail
+		c.editConfig = requireUniqueEmail
 		members := []*member{c.start("a"), c.start("b"), c.start("c")}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		var users []identity.Identity
 		for i := range 90 {
 			users = append(users, userWith(fmt.Sprint("user", i), "sn", "Lee"))
@@ -115,9 +115,9 @@ func TestParallelClaimsHaveOneWinner(t *testing.T) {
 
 func TestRenameMovesIndexesOnceAllMembersSupportIt(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-		c.old = map[string]int{"c": placement.ProtocolEmailIdentifier - 1}
+		c.oldProtocols = map[string]int{"c": placement.ProtocolEmailIdentifier - 1}
 		members := []*member{c.start("a"), c.start("b"), c.start("c")}
-		c.formed(3)
+		c.waitUntilFormed(3)
 		ann := userWith("ann", "mail", "ann@x")
 		ann.Attributes["isMemberOf"] = []string{"staff"}
 		putUsers(t, members[0].Store, ann)
@@ -125,9 +125,9 @@ func TestRenameMovesIndexesOnceAllMembersSupportIt(t *testing.T) {
 			t.Error("a user was renamed in a mixed cluster")
 		}
 		c.mu.Lock()
-		c.old = nil
+		c.oldProtocols = nil
 		c.mu.Unlock()
-		c.until("the rename is accepted", func() bool { return renameUser(t.Context(), members[0].Store, "ann", "zoe") == nil })
+		c.waitFor("the rename is accepted", func() bool { return renameUser(t.Context(), members[0].Store, "ann", "zoe") == nil })
 		for _, m := range members {
 			expectMembers(t, m.Store, "staff", "zoe")
 			found, err := m.SearchIdentity(t.Context(), "/", "mail", "ann@x")

@@ -32,7 +32,7 @@ func TestCheck(t *testing.T) {
 		recent                      = account.Requirement{Strongest: true, Since: since}
 	)
 	by := func(methods ...account.Method) account.Proof {
-		return account.Proof{Methods: used(noon(), methods...), At: noon()}
+		return account.Proof{Methods: methodsUsedAt(noon(), methods...), At: noon()}
 	}
 	for name, tc := range map[string]struct {
 		who   identity.Identity
@@ -66,10 +66,10 @@ func TestCheck(t *testing.T) {
 		"the key of a passwordless user":   {passwordless, by(account.SecurityKey), strongest, account.Satisfied},
 		"a password reset":                 {withApp, by(account.EmailLink), recent, account.NeedsSecondFactor},
 		"a password reset with a code":     {withApp, by(account.EmailLink, account.TOTP), recent, account.Satisfied},
-		"a recent code":                    {withApp, account.Proof{Methods: used(long, account.Password).With(account.TOTP, noon()), At: noon()}, recent, account.Satisfied},
-		"an old code, a recent password":   {withApp, account.Proof{Methods: used(since, account.TOTP).With(account.Password, noon()), At: noon()}, recent, account.NeedsSecondFactor},
+		"a recent code":                    {withApp, account.Proof{Methods: methodsUsedAt(long, account.Password).With(account.TOTP, noon()), At: noon()}, recent, account.Satisfied},
+		"an old code, a recent password":   {withApp, account.Proof{Methods: methodsUsedAt(since, account.TOTP).With(account.Password, noon()), At: noon()}, recent, account.NeedsSecondFactor},
 		"a recent check by a script":       {plain, by(), recent, account.Satisfied},
-		"an old login":                     {plain, account.Proof{Methods: used(since, account.Password), At: since}, recent, account.NeedsPassword},
+		"an old login":                     {plain, account.Proof{Methods: methodsUsedAt(since, account.Password), At: since}, recent, account.NeedsPassword},
 	} {
 		if got := account.Check(tc.who, tc.proof, tc.need); got != tc.want {
 			t.Errorf("%s: gap %d, want %d", name, got, tc.want)

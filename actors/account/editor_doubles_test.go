@@ -17,9 +17,9 @@ import (
 
 var errInjected = errors.New("injected failure")
 
-// world holds one account, and records the editor's calls in their order.
-type world struct {
-	who    identity.Identity
+// editorFixture holds one account, and records the editor's calls in their order.
+type editorFixture struct {
+	user   identity.Identity
 	calls  []string
 	events []account.Event
 	// before runs before each call. If it returns an error, the call fails with that error.
@@ -30,15 +30,15 @@ type world struct {
 	ended time.Time
 }
 
-func embeddedWorld() *world {
-	return &world{who: identity.Identity{Name: "demo", Hash: "hash of old", Attributes: attributes("mail", "old@example.com")}}
+func newEmbeddedFixture() *editorFixture {
+	return &editorFixture{user: identity.Identity{Name: "demo", Hash: "hash of old", Attributes: attributes("mail", "old@example.com")}}
 }
 
-func directoryWorld() *world {
-	return &world{who: identity.Identity{Name: "demo", InDirectory: true, Attributes: attributes("mail", "old@example.com")}, directoryPassword: "old"}
+func newLDAPFixture() *editorFixture {
+	return &editorFixture{user: identity.Identity{Name: "demo", InDirectory: true, Attributes: attributes("mail", "old@example.com")}, directoryPassword: "old"}
 }
 
-func (w *world) editor() *account.Editor {
+func (w *editorFixture) editor() *account.Editor {
 	return &account.Editor{
 		Users: w, Directory: w, Sessions: w, Now: noon,
 		Hash: func(_ context.Context, _ identity.Identity, password identity.Secret) (identity.SetPassword, error) {
@@ -48,21 +48,21 @@ func (w *world) editor() *account.Editor {
 	}
 }
 
-func (w *world) apply(t *testing.T, edit account.Edit, by account.Actor) error {
+func (w *editorFixture) apply(t *testing.T, edit account.Edit, by account.Actor) error {
 	t.Helper()
 	_, err := w.editor().Apply(t.Context(), realm.Root, "demo", edit, by)
 	return err
 }
 
-func (w *world) wantCalls(t *testing.T, want string) {
+func (w *editorFixture) wantCalls(t *testing.T, want string) {
 	t.Helper()
 	if got := strings.Join(w.calls, ", "); got != want {
 		t.Errorf("calls are %q, want %q", got, want)
 	}
 }
 
-// once runs f before the first call whose name begins with prefix.
-func (w *world) once(prefix string, f func() error) {
+// beforeFirstCall runs f before the first call whose name begins with prefix.
+func (w *editorFixture) beforeFirstCall(prefix string, f func() error) {
 	w.before = func(call string) error {
 		if !strings.HasPrefix(call, prefix) {
 			return nil
@@ -72,7 +72,7 @@ func (w *world) once(prefix string, f func() error) {
 	}
 }
 
-func (w *world) call(name string) error {
+func (w *editorFixture) call(name string) error {
 	w.calls = append(w.calls, name)
 	if w.before != nil {
 		return w.before(name)
@@ -80,8 +80,8 @@ func (w *world) call(name string) error {
 	return nil
 }
 
-func (w *world) Lookup(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
-	if name != w.who.Name {
+func (w *editorFixture) Lookup(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
+	if name != w.user.Name {
 		return identity.Identity{}, identity.ErrNotFound
 	}
 	if w.before != nil {
@@ -89,18 +89,18 @@ func (w *world) Lookup(_ context.Context, _ realm.Name, name string) (identity.I
 			return identity.Identity{}, err
 		}
 	}
-	return w.who, nil
+	return w.user, nil
 }
 
-func (w *world) Authenticate(_ context.Context, _ realm.Name, _ string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
+func (w *editorFixture) Authenticate(_ context.Context, _ realm.Name, _ string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
 	err := w.call("verify")
-	if w.who.Hash != "hash of "+identity.Hash(password) {
-		return identity.Mismatch, w.who, err
+	if w.user.Hash != "hash of "+identity.Hash(password) {
+		return identity.Mismatch, w.user, err
 	}
-	return identity.Match, w.who, err
+	return identity.Match, w.user, err
 }
 
-func (w *world) Update(_ context.Context, _ realm.Name, _ string, c identity.Change) (identity.Identity, error) {
+func (w *editorFixture) Update(_ context.Context, _ realm.Name, _ string, c identity.Change) (identity.Identity, error) {
 	matched, conditional := c.(identity.CompareAndSet)
 	parts := []identity.Change{c}
 	if conditional {
@@ -109,11 +109,11 @@ func (w *world) Update(_ context.Context, _ realm.Name, _ string, c identity.Cha
 	if err := w.call("write " + describeChanges(parts)); err != nil {
 		return identity.Identity{}, err
 	}
-	if conditional && !matched.Matches(w.who) {
+	if conditional && !matched.Matches(w.user) {
 		return identity.Identity{}, realm.ErrConflict
 	}
-	w.who = identity.Apply(w.who, c)
-	return w.who, nil
+	w.user = identity.Apply(w.user, c)
+	return w.user, nil
 }
 
 // describeChanges names what one write changes, such as "hash+marker+status".
@@ -132,7 +132,7 @@ func describeChanges(parts []identity.Change) string {
 	return strings.ReplaceAll(strings.Join(names, "+"), identity.AttributeRevocation, "marker")
 }
 
-func (w *world) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
+func (w *editorFixture) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
 	if old != w.directoryPassword {
 		return identity.Mismatch, identity.Identity{}, w.call("failed bind")
 	}
@@ -140,19 +140,19 @@ func (w *world) ChangePassword(ctx context.Context, r realm.Name, name string, o
 	return identity.Match, who, err
 }
 
-func (w *world) ResetPassword(_ context.Context, _ realm.Name, _ string, next identity.Secret) (identity.Identity, error) {
+func (w *editorFixture) ResetPassword(_ context.Context, _ realm.Name, _ string, next identity.Secret) (identity.Identity, error) {
 	if err := w.call("write password"); err != nil {
 		return identity.Identity{}, err
 	}
 	w.directoryPassword = next
-	return w.who, nil
+	return w.user, nil
 }
 
-func (w *world) EndServerSide(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
+func (w *editorFixture) EndServerSide(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
 	return w.call("end stored" + exception(except))
 }
 
-func (w *world) EndAllForUser(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
+func (w *editorFixture) EndAllForUser(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
 	err := w.call("end all" + exception(except))
 	if err == nil {
 		w.ended = noon()
@@ -160,11 +160,11 @@ func (w *world) EndAllForUser(_ context.Context, _ session.Cause, _ realm.Name, 
 	return err
 }
 
-func (w *world) AllEndedSince(_ context.Context, _ realm.Name, _ string, since time.Time) (bool, error) {
+func (w *editorFixture) AllEndedSince(_ context.Context, _ realm.Name, _ string, since time.Time) (bool, error) {
 	return !w.ended.Before(since), nil
 }
 
-func (w *world) EndForDisabledAccount(context.Context, session.Cause, realm.Name, string) error {
+func (w *editorFixture) EndForDisabledAccount(context.Context, session.Cause, realm.Name, string) error {
 	return w.call("close")
 }
 
@@ -190,6 +190,6 @@ func setAttributes(pairs ...string) identity.CompareAndSet {
 	return identity.CompareAndSet{Attributes: attributes(pairs...)}
 }
 
-func (*world) Search(context.Context, realm.Name, string, string) (identity.Identity, error) {
+func (*editorFixture) Search(context.Context, realm.Name, string, string) (identity.Identity, error) {
 	return identity.Identity{}, identity.ErrNotFound
 }

@@ -50,12 +50,12 @@ func TestEditorRevokes(t *testing.T) {
 		"a forged marker":     {account.Edit{Change: setAttributes("sn", "D", identity.AttributeRevocation, "1 1 "+identity.Digest{}.String())}, own, "write sn", "nothing"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := embeddedWorld()
+			w := newEmbeddedFixture()
 			if err := w.apply(t, tc.edit, tc.by); err != nil {
 				t.Fatal(err)
 			}
 			w.wantCalls(t, tc.calls)
-			if got := revokedBy(w.who); got != tc.revokes || len(w.events) != 1 {
+			if got := revokedBy(w.user); got != tc.revokes || len(w.events) != 1 {
 				t.Errorf("revokes %s with %d events, want %s with one", got, len(w.events), tc.revokes)
 			}
 		})
@@ -63,11 +63,11 @@ func TestEditorRevokes(t *testing.T) {
 }
 
 func TestEditorDoesNotRevokeTheEditingLogin(t *testing.T) {
-	w, login := embeddedWorld(), identity.Digest{1}
+	w, login := newEmbeddedFixture(), identity.Digest{1}
 	if err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Login: login}); err != nil {
 		t.Fatal(err)
 	}
-	if marker := w.who.Revocation(); marker.RevokesLogin(login, time.Time{}) || !marker.RevokesLogin(identity.Digest{2}, time.Time{}) {
+	if marker := w.user.Revocation(); marker.RevokesLogin(login, time.Time{}) || !marker.RevokesLogin(identity.Digest{2}, time.Time{}) {
 		t.Errorf("the marker %+v must revoke every login except the one that made the edit", marker)
 	}
 	if e := w.events[0]; e.Before.Hash != "hash of old" || e.After.Hash != "hash of new" || !e.Changes.Password || e.Actor.Login != login {
@@ -90,8 +90,8 @@ func TestRepeatedStepEndsSessionsOnce(t *testing.T) {
 		"a later step": {nil, identity.Digest{3}, whole},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := embeddedWorld()
-			w.once("end all", func() error { return tc.firstFailure })
+			w := newEmbeddedFixture()
+			w.beforeFirstCall("end all", func() error { return tc.firstFailure })
 			if err := w.apply(t, edit, by); !errors.Is(err, tc.firstFailure) {
 				t.Fatal(err)
 			}
@@ -109,21 +109,21 @@ func TestPasswordResetClearsOnlyALockout(t *testing.T) {
 		duration time.Duration
 		disabled bool
 	}{"temporary lock": {duration: time.Hour}, "permanent lock": {}, "disabled": {disabled: true}} {
-		w, policy := embeddedWorld(), realm.Lockout{Enabled: true, Failures: 1, Duration: tc.duration}
-		if w.who = identity.Apply(w.who, identity.CountFailure{At: noon(), Policy: policy}); !w.who.Locked(noon()) {
+		w, policy := newEmbeddedFixture(), realm.Lockout{Enabled: true, Failures: 1, Duration: tc.duration}
+		if w.user = identity.Apply(w.user, identity.CountFailure{At: noon(), Policy: policy}); !w.user.Locked(noon()) {
 			t.Fatalf("%s: not locked", name)
 		}
 		if tc.disabled {
-			w.who = identity.Apply(w.who, identity.SetStatus{Status: identity.Inactive})
+			w.user = identity.Apply(w.user, identity.SetStatus{Status: identity.Inactive})
 		}
-		if err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Lockout: policy}); err != nil || w.who.Locked(noon()) != tc.disabled {
-			t.Errorf("%s: after the reset, got %+v, %v; want only a disabled account to stay locked", name, w.who, err)
+		if err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Lockout: policy}); err != nil || w.user.Locked(noon()) != tc.disabled {
+			t.Errorf("%s: after the reset, got %+v, %v; want only a disabled account to stay locked", name, w.user, err)
 		}
 	}
 }
 
 func TestRefusedEditChangesNothing(t *testing.T) {
-	for _, newWorld := range []func() *world{embeddedWorld, directoryWorld} {
+	for _, newWorld := range []func() *editorFixture{newEmbeddedFixture, newLDAPFixture} {
 		w := newWorld()
 		refuse := account.Actor{Authorize: func(_ identity.Identity, c account.Changes) error {
 			if !c.Password || !c.Email {
@@ -138,34 +138,34 @@ func TestRefusedEditChangesNothing(t *testing.T) {
 		if _, wrong := errors.AsType[*account.PasswordError](w.apply(t, changePassword("wrong"), account.Actor{})); !wrong {
 			t.Error("a wrong current password is accepted")
 		}
-		if len(w.calls) != 1 || len(w.events) != 0 || revokedBy(w.who) != "nothing" {
-			t.Errorf("after a wrong password: calls %q, %d events, revokes %s", w.calls, len(w.events), revokedBy(w.who))
+		if len(w.calls) != 1 || len(w.events) != 0 || revokedBy(w.user) != "nothing" {
+			t.Errorf("after a wrong password: calls %q, %d events, revokes %s", w.calls, len(w.events), revokedBy(w.user))
 		}
 	}
 }
 
 func TestEditorConflicts(t *testing.T) {
-	concurrently := func(w *world, c identity.Change) {
-		w.once("write", func() error { w.who = identity.Apply(w.who, c); return nil })
+	concurrently := func(w *editorFixture, c identity.Change) {
+		w.beforeFirstCall("write", func() error { w.user = identity.Apply(w.user, c); return nil })
 	}
 	keep := account.Actor{KeepSessions: true}
 	t.Run("both edits are stored, and the password is hashed once", func(t *testing.T) {
-		w := embeddedWorld()
+		w := newEmbeddedFixture()
 		concurrently(w, setAttributes("sn", "D"))
-		if err := w.apply(t, changePassword("old"), keep); err != nil || w.who.Hash != "hash of new" || len(w.who.Attributes["sn"]) != 1 || len(w.events) != 1 {
-			t.Errorf("got %+v, %d events, %v; want both edits and one event", w.who, len(w.events), err)
+		if err := w.apply(t, changePassword("old"), keep); err != nil || w.user.Hash != "hash of new" || len(w.user.Attributes["sn"]) != 1 || len(w.events) != 1 {
+			t.Errorf("got %+v, %d events, %v; want both edits and one event", w.user, len(w.events), err)
 		}
 		w.wantCalls(t, "verify, hash, write hash+marker+status, write hash+marker+status")
 	})
 	t.Run("another password change wins", func(t *testing.T) {
-		w := embeddedWorld()
+		w := newEmbeddedFixture()
 		concurrently(w, identity.SetPassword{Hash: "other"})
-		if _, wrong := errors.AsType[*account.PasswordError](w.apply(t, changePassword("old"), keep)); !wrong || w.who.Hash != "other" {
-			t.Errorf("stored %+v, want a PasswordError and the hash of the concurrent change", w.who)
+		if _, wrong := errors.AsType[*account.PasswordError](w.apply(t, changePassword("old"), keep)); !wrong || w.user.Hash != "other" {
+			t.Errorf("stored %+v, want a PasswordError and the hash of the concurrent change", w.user)
 		}
 	})
 	t.Run("the new state is authorized again", func(t *testing.T) {
-		w := embeddedWorld()
+		w := newEmbeddedFixture()
 		concurrently(w, setAttributes("oathDeviceProfiles", app))
 		err := w.apply(t, account.Edit{Change: setAttributes("webauthnDeviceProfiles", passkey)}, account.Actor{Authorize: func(before identity.Identity, _ account.Changes) error {
 			if account.HasSecondFactor(before) {
@@ -173,13 +173,13 @@ func TestEditorConflicts(t *testing.T) {
 			}
 			return nil
 		}})
-		if !errors.Is(err, errInjected) || len(w.who.Attributes["webauthnDeviceProfiles"]) != 0 {
-			t.Errorf("got %+v, %v; want Authorize to reject the edit", w.who, err)
+		if !errors.Is(err, errInjected) || len(w.user.Attributes["webauthnDeviceProfiles"]) != 0 {
+			t.Errorf("got %+v, %v; want Authorize to reject the edit", w.user, err)
 		}
 	})
 	t.Run("a conditional edit is not retried", func(t *testing.T) {
-		w, change := embeddedWorld(), setAttributes("sn", "E")
-		change.Fingerprint, change.At = w.who.Fingerprint(noon()), noon()
+		w, change := newEmbeddedFixture(), setAttributes("sn", "E")
+		change.Fingerprint, change.At = w.user.Fingerprint(noon()), noon()
 		concurrently(w, setAttributes("sn", "D"))
 		for range 2 { // the second attempt detects the conflict before it writes
 			if err := w.apply(t, account.Edit{Change: change}, keep); !errors.Is(err, realm.ErrConflict) {
@@ -189,7 +189,7 @@ func TestEditorConflicts(t *testing.T) {
 		w.wantCalls(t, "write sn")
 	})
 	t.Run("retries end", func(t *testing.T) {
-		w := embeddedWorld()
+		w := newEmbeddedFixture()
 		w.before = func(call string) error {
 			if strings.HasPrefix(call, "write") {
 				return realm.ErrConflict
@@ -216,12 +216,12 @@ func TestEditorOrdersDirectoryWrites(t *testing.T) {
 		"ending all sessions": {account.Edit{Revoke: true}, "write marker, end all", "tokens"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := directoryWorld()
+			w := newLDAPFixture()
 			if err := w.apply(t, tc.edit, account.Actor{}); err != nil {
 				t.Fatal(err)
 			}
 			w.wantCalls(t, tc.calls)
-			if got := revokedBy(w.who); got != tc.revokes || len(w.events) != 1 || w.events[0].Changes.Password != (tc.edit.Password != "") {
+			if got := revokedBy(w.user); got != tc.revokes || len(w.events) != 1 || w.events[0].Changes.Password != (tc.edit.Password != "") {
 				t.Errorf("revokes %s, want %s; events %+v", got, tc.revokes, w.events)
 			}
 		})
@@ -233,24 +233,24 @@ func TestDirectoryFailsBeforeThePasswordIsStored(t *testing.T) {
 		"write marker":   {"write marker", "nothing"},
 		"write password": {"write marker, write password", "logins"},
 	} {
-		w := directoryWorld()
-		w.once(failing, func() error { return errInjected })
+		w := newLDAPFixture()
+		w.beforeFirstCall(failing, func() error { return errInjected })
 		err := w.apply(t, account.Edit{Password: "new"}, account.Actor{})
-		if !errors.Is(err, errInjected) || w.directoryPassword != "old" || revokedBy(w.who) != want.revokes || len(w.events) != 0 {
-			t.Errorf("%s: %v; revokes %s with %d events", failing, err, revokedBy(w.who), len(w.events))
+		if !errors.Is(err, errInjected) || w.directoryPassword != "old" || revokedBy(w.user) != want.revokes || len(w.events) != 0 {
+			t.Errorf("%s: %v; revokes %s with %d events", failing, err, revokedBy(w.user), len(w.events))
 		}
 		w.wantCalls(t, want.calls)
 	}
 }
 
 func TestRevokeAllEndsSessionsInAnyCase(t *testing.T) {
-	w := embeddedWorld()
+	w := newEmbeddedFixture()
 	if err := w.editor().RevokeAll(t.Context(), realm.Root, "no profile", account.Actor{}); err != nil {
 		t.Error(err)
 	}
 	w.wantCalls(t, "end all")
-	w = embeddedWorld()
-	w.once("write", func() error { return errInjected })
+	w = newEmbeddedFixture()
+	w.beforeFirstCall("write", func() error { return errInjected })
 	if err := w.editor().RevokeAll(t.Context(), realm.Root, "demo", account.Actor{}); !errors.Is(err, errInjected) {
 		t.Errorf("storing the marker failed: got %v, want the injected error", err)
 	}
@@ -262,15 +262,15 @@ func TestRevokeAllEndsSessionsInAnyCase(t *testing.T) {
 func TestDirectoryFailsAfterThePasswordIsStored(t *testing.T) {
 	for name, edit := range map[string]account.Edit{"reset": {Password: "new"}, "change": changePassword("old")} {
 		for _, failing := range []string{"write mail", "write marker"} {
-			w := directoryWorld()
-			w.once("write password", func() error {
-				w.once(failing, func() error { return errInjected })
+			w := newLDAPFixture()
+			w.beforeFirstCall("write password", func() error {
+				w.beforeFirstCall(failing, func() error { return errInjected })
 				return nil
 			})
 			edit.Change = setAttributes("mail", "new@example.com")
 			err := w.apply(t, edit, account.Actor{})
-			if !errors.Is(err, errInjected) || w.directoryPassword != "new" || revokedBy(w.who) != "tokens" || w.calls[len(w.calls)-1] != "end all" {
-				t.Errorf("%s, %s fails: %v; revokes %s after %q", name, failing, err, revokedBy(w.who), w.calls)
+			if !errors.Is(err, errInjected) || w.directoryPassword != "new" || revokedBy(w.user) != "tokens" || w.calls[len(w.calls)-1] != "end all" {
+				t.Errorf("%s, %s fails: %v; revokes %s after %q", name, failing, err, revokedBy(w.user), w.calls)
 			}
 			if len(w.events) != 1 || !w.events[0].Changes.Password || w.events[0].Changes.Email != (failing == "write marker") {
 				t.Errorf("%s, %s fails: events %+v", name, failing, w.events)
@@ -282,8 +282,8 @@ func TestDirectoryFailsAfterThePasswordIsStored(t *testing.T) {
 // The marker of an LDAP user is not stored in the LDAP directory, so sessions can be revoked during an LDAP
 // outage.
 func TestRevokeAllWhileTheDirectoryIsDown(t *testing.T) {
-	w := directoryWorld()
-	w.once("lookup", func() error { return identity.ErrUnavailable })
+	w := newLDAPFixture()
+	w.beforeFirstCall("lookup", func() error { return identity.ErrUnavailable })
 	editor := w.editor()
 	var moved identity.Revocation
 	editor.SetDirectoryMarker = func(_ context.Context, _ realm.Name, _ string, to identity.Revocation) error {
@@ -299,9 +299,9 @@ func TestRevokeAllWhileTheDirectoryIsDown(t *testing.T) {
 // An edit that was authorized for an ordinary user must not reach a user who has meanwhile become
 // an administrator of the realm.
 func TestEditConflictsWithPromotion(t *testing.T) {
-	w := embeddedWorld()
-	w.once("hash", func() error {
-		w.who.RealmAdmin = true
+	w := newEmbeddedFixture()
+	w.beforeFirstCall("hash", func() error {
+		w.user.RealmAdmin = true
 		return nil
 	})
 	err := w.apply(t, account.Edit{Password: "new"}, account.Actor{Authorize: func(before identity.Identity, _ account.Changes) error {
@@ -310,7 +310,7 @@ func TestEditConflictsWithPromotion(t *testing.T) {
 		}
 		return nil
 	}})
-	if !errors.Is(err, errInjected) || w.who.Hash != "hash of old" {
-		t.Errorf("got %+v, %v; want the edit to be rejected and the password unchanged", w.who, err)
+	if !errors.Is(err, errInjected) || w.user.Hash != "hash of old" {
+		t.Errorf("got %+v, %v; want the edit to be rejected and the password unchanged", w.user, err)
 	}
 }

@@ -38,15 +38,15 @@ func TestZeroInvitationMatchesNothing(t *testing.T) {
 }
 
 func TestInvitationExpires(t *testing.T) {
-	w := embeddedWorld()
-	w.who.Hash = "" // an account with a password cannot be invited
+	w := newEmbeddedFixture()
+	w.user.Hash = "" // an account with a password cannot be invited
 	expires := noon().Add(time.Hour)
 	if err := w.apply(t, account.Edit{Invitation: &account.Invitation{Expires: expires}}, account.Actor{}); err != nil {
 		t.Fatal(err)
 	}
 	settings := realm.DefaultSettings()
 	for offset, want := range map[time.Duration]bool{-time.Nanosecond: true, 0: false, time.Hour: false} {
-		if _, pending := account.PendingInvitation(w.who, &settings, expires.Add(offset)); pending != want {
+		if _, pending := account.PendingInvitation(w.user, &settings, expires.Add(offset)); pending != want {
 			t.Errorf("%s from the expiry: pending is %t, want %t", offset, pending, want)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"sojourn/actors/account"
 )
 
-// used returns a Methods in which each of the methods was used at the given time.
-func used(at time.Time, methods ...account.Method) account.Methods {
+// methodsUsedAt returns a Methods in which each of the methods was used at the given time.
+func methodsUsedAt(at time.Time, methods ...account.Method) account.Methods {
 	var all account.Methods
 	for _, m := range methods {
 		all = all.With(m, at)
@@ -28,7 +28,7 @@ func TestMethodNames(t *testing.T) {
 		account.Passkey: {"passkey", "hwk mfa"}, account.RecoveryCode: {"recoveryCode", "otp"},
 	} {
 		parsed, known := account.ParseMethod(want.name)
-		if amr := strings.Join(used(noon(), m).AMR(), " "); m.String() != want.name || !known || parsed != m || amr != want.amr {
+		if amr := strings.Join(methodsUsedAt(noon(), m).AMR(), " "); m.String() != want.name || !known || parsed != m || amr != want.amr {
 			t.Errorf("%s: named %q, parsed as %q, amr %q", want.name, m, parsed, amr)
 		}
 	}
@@ -44,7 +44,7 @@ func TestAMRReportsMFAOnlyForTwoFactors(t *testing.T) {
 		"hwk otp":       {account.TOTP, account.SecurityKey},
 		"":              {account.RememberMe, account.Unrecorded},
 	} {
-		if got := strings.Join(used(noon(), methods...).AMR(), " "); got != want {
+		if got := strings.Join(methodsUsedAt(noon(), methods...).AMR(), " "); got != want {
 			t.Errorf("%v: %q, want %q", methods, got, want)
 		}
 	}
@@ -52,7 +52,7 @@ func TestAMRReportsMFAOnlyForTwoFactors(t *testing.T) {
 
 func TestMethodsKeepTheLaterTime(t *testing.T) {
 	early, late := time.Unix(100, 0), time.Unix(200, 0)
-	a, b := used(late, account.Password).With(account.TOTP, early), used(early, account.Password).With(account.TOTP, late)
+	a, b := methodsUsedAt(late, account.Password).With(account.TOTP, early), methodsUsedAt(early, account.Password).With(account.TOTP, late)
 	for name, tc := range map[string]struct {
 		got  account.Methods
 		want string
@@ -60,7 +60,7 @@ func TestMethodsKeepTheLaterTime(t *testing.T) {
 		"With":         {a.With(account.Password, early), "password=200 totp=100"},
 		"Merge":        {a.Merge(b), "password=200 totp=200"},
 		"WithoutTimes": {a.WithoutTimes(), "password=1 totp=1"},
-		"no time":      {used(time.Time{}, account.RememberMe), "rememberMe=1"},
+		"no time":      {methodsUsedAt(time.Time{}, account.RememberMe), "rememberMe=1"},
 	} {
 		if got := tc.got.String(); got != tc.want {
 			t.Errorf("%s: %q, want %q", name, got, tc.want)

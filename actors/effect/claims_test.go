@@ -29,8 +29,8 @@ func signedIn(context.Context) (map[string]string, error) {
 }
 
 func TestClaims(t *testing.T) {
-	store, s := &tokens{down: true}, &server{}
-	c := ClaimsRunner{Scripts: member(t, store, s, time.Now()).config.Scripts, Users: onlyAnn{}, Suffix: "dc=example"}
+	store, s := &fakeTokenStore{down: true}, &fakeHTTPServer{}
+	c := ClaimsRunner{Scripts: newScriptRunner(t, store, s, time.Now()).config.Scripts, Users: onlyAnn{}, Suffix: "dc=example"}
 	claims := func(text string) (string, bool, error) {
 		c.Program = func(_ context.Context, _ realm.Name, id string) (*script.Program, error) {
 			if id != "1" {
@@ -38,13 +38,13 @@ func TestClaims(t *testing.T) {
 			}
 			return &script.Program{Name: "S", Text: text, Next: true}, nil
 		}
-		told, known, err := c.Claims(t.Context(), "/", "1", script.ClaimsInput{User: "ann"}, signedIn)
-		raw, _ := json.Marshal(told)
+		got, known, err := c.Claims(t.Context(), "/", "1", script.ClaimsInput{User: "ann"}, signedIn)
+		raw, _ := json.Marshal(got)
 		return string(raw), known, err
 	}
 	// The store rejects all writes, so a claims script must not record HTTP responses or anything else.
 	got, known, err := claims(`var r = httpClient.send("https://api.example.com", {method: "POST"}).get().json(); ({values: {mail: identity.getAttributeValues("mail")[0], n: r.n, level: session.getProperty("level")}})`)
-	if want := `{"level":"2","mail":"ann@example.com","n":1}`; err != nil || !known || got != want || len(s.asked) != 1 {
+	if want := `{"level":"2","mail":"ann@example.com","n":1}`; err != nil || !known || got != want || len(s.requests) != 1 {
 		t.Errorf("%s, %t, %v, want %s", got, known, err, want)
 	}
 	for text, want := range map[string]string{

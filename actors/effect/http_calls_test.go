@@ -32,11 +32,11 @@ func TestCallServer(t *testing.T) {
 		"not kept":               {"GET", false, false, 2, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			store, s := &tokens{stored: map[token.ID]token.Token{}}, &server{}
+			store, s := &fakeTokenStore{stored: map[token.ID]token.Token{}}, &fakeHTTPServer{}
 			if tt.dies {
-				s.dies = func(n int) error {
+				s.crashOn = func(n int) error {
 					if n == 1 {
-						return errPower
+						return errCrash
 					}
 					return nil
 				}
@@ -47,17 +47,17 @@ func TestCallServer(t *testing.T) {
 						err, _ = lost.(error)
 					}
 				}()
-				result, err := member(t, store, s, at).Run(t.Context(), Invocation{Journey: journey.ID{1}, Step: 2, Expires: at.Add(time.Hour)}, realm.Root,
+				result, err := newScriptRunner(t, store, s, at).Run(t.Context(), Invocation{Journey: journey.ID{1}, Step: 2, Expires: at.Add(time.Hour)}, realm.Root,
 					node.SendHTTPRequest{Request: script.Request{Method: tt.method, URL: "https://a/"}, Timeout: time.Second, RecordResponse: tt.once})
 				got, _ = result.(node.HTTPResult)
 				return got, err
 			}
-			if first, err := call(); errors.Is(err, errPower) != tt.dies || err == nil && first.Response.Body != `{"n":1}` {
+			if first, err := call(); errors.Is(err, errCrash) != tt.dies || err == nil && first.Response.Body != `{"n":1}` {
 				t.Fatalf("first run: got %+v, %v", first, err)
 			}
 			again, err := call()
-			if err != nil || again.ErrorMessage != tt.fault || (again.Response.Status == 200) != (tt.fault == "") || len(s.asked) != tt.asked {
-				t.Errorf("second run: got %+v, %v after the requests %q", again, err, s.asked)
+			if err != nil || again.ErrorMessage != tt.fault || (again.Response.Status == 200) != (tt.fault == "") || len(s.requests) != tt.asked {
+				t.Errorf("second run: got %+v, %v after the requests %q", again, err, s.requests)
 			}
 			if kept := len(store.stored) > 0; kept != tt.once {
 				t.Errorf("request recorded: got %v, want the opposite", kept)
@@ -65,7 +65,7 @@ func TestCallServer(t *testing.T) {
 		})
 	}
 	for _, fault := range []error{&script.Error{Text: "it is not listed"}, errors.New("nobody is there")} {
-		e := member(t, &tokens{stored: map[token.ID]token.Token{}}, &server{}, at)
+		e := newScriptRunner(t, &fakeTokenStore{stored: map[token.ID]token.Token{}}, &fakeHTTPServer{}, at)
 		e.config.Scripts.config.SendRequest = func(context.Context, script.Request) (script.Response, error) { return script.Response{}, fault }
 		got, err := e.Run(t.Context(), Invocation{Expires: at}, realm.Root, node.SendHTTPRequest{Timeout: time.Second, RecordResponse: true})
 		if called, _ := got.(node.HTTPResult); err != nil || called.ErrorMessage == "" || !strings.Contains(fault.Error(), called.ErrorMessage) {

@@ -26,17 +26,17 @@ func (p *onceOnly) Redeem(_ context.Context, r node.RedeemCredential) (node.Fede
 	case len(p.secrets) > 1:
 		return node.FederatedIdentity{}, errors.New("invalid_grant")
 	case p.dies:
-		panic(errPower)
+		panic(errCrash)
 	}
 	return node.FederatedIdentity{Subject: "1"}, nil
 }
 
 func TestCodeIsRedeemedOnce(t *testing.T) {
 	for _, dies := range []bool{false, true} {
-		store, p, at := &tokens{stored: map[token.ID]token.Token{}}, &onceOnly{dies: dies}, time.Now()
+		store, p, at := &fakeTokenStore{stored: map[token.ID]token.Token{}}, &onceOnly{dies: dies}, time.Now()
 		redeem := func() (v node.FederatedIdentity) {
 			defer func() { _ = recover() }()
-			e := member(t, store, &server{}, at)
+			e := newScriptRunner(t, store, &fakeHTTPServer{}, at)
 			e.config.Providers, e.config.LookupPlaceholder = p, func(string) (string, bool) { return "s3cret", true }
 			proof := node.RedeemCredential{Authorize: node.Authorize{Provider: &realm.IdentityProvider{Name: "p", Secret: "&{esv.secret}"}}, Kind: node.AuthorizationCode, Credential: "c"}
 			v, _ = e.redeemAtProvider(t.Context(), Invocation{Journey: journey.ID{1}, Expires: at.Add(time.Hour)}, realm.Root, proof)

@@ -24,16 +24,16 @@ type pushing struct {
 	*Pushes
 
 	t     *testing.T
-	store *tokens
+	store *fakeTokenStore
 	phone phonetest.Phone
 	sent  []map[string]string
 }
 
 func newPushing(t *testing.T) *pushing {
 	t.Helper()
-	p := &pushing{t: t, store: &tokens{stored: map[token.ID]token.Token{}}, phone: phonetest.Phone{Mechanism: "m", Secret: []byte(strings.Repeat("p", 32))}}
+	p := &pushing{t: t, store: &fakeTokenStore{stored: map[token.ID]token.Token{}}, phone: phonetest.Phone{Mechanism: "m", Secret: []byte(strings.Repeat("p", 32))}}
 	var err error
-	p.Pushes, err = NewPushes(PushesConfig{Tokens: p.store, Key: []byte("key"), Now: time.Now, Rand: zeros{}, Gateway: func(_ context.Context, _ realm.Name, _ string, values map[string]string) error {
+	p.Pushes, err = NewPushes(PushesConfig{Tokens: p.store, Key: []byte("key"), Now: time.Now, Rand: zeroReader{}, Gateway: func(_ context.Context, _ realm.Name, _ string, values map[string]string) error {
 		p.sent = append(p.sent, values)
 		return nil
 	}})

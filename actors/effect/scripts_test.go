@@ -19,18 +19,18 @@ import (
 	"sojourn/internal/realm"
 )
 
-// tokens is an in-memory fake of the replicated token store.
-type tokens struct {
+// fakeTokenStore is an in-memory fake of the replicated token store.
+type fakeTokenStore struct {
 	mu     sync.Mutex
 	stored map[token.ID]token.Token
 	down   bool
 }
 
-func (s *tokens) Token(_ context.Context, _ token.Kind, id token.ID, _ uint64) (token.Token, error) {
+func (s *fakeTokenStore) Token(_ context.Context, _ token.Kind, id token.ID, _ uint64) (token.Token, error) {
 	return s.LatestToken(context.Background(), 0, id)
 }
 
-func (s *tokens) LatestToken(_ context.Context, _ token.Kind, id token.ID) (token.Token, error) {
+func (s *fakeTokenStore) LatestToken(_ context.Context, _ token.Kind, id token.ID) (token.Token, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	found, ok := s.stored[id]
@@ -40,7 +40,7 @@ func (s *tokens) LatestToken(_ context.Context, _ token.Kind, id token.ID) (toke
 	return found, nil
 }
 
-func (s *tokens) PutToken(ctx context.Context, p token.Put) (token.Token, bool, error) {
+func (s *fakeTokenStore) PutToken(ctx context.Context, p token.Put) (token.Token, bool, error) {
 	if err := ctx.Err(); err != nil {
 		return token.Token{}, false, err
 	}
@@ -57,31 +57,31 @@ func (s *tokens) PutToken(ctx context.Context, p token.Put) (token.Token, bool, 
 	return now, true, nil
 }
 
-// server is a fake HTTP server that records its requests.
-type server struct {
-	asked []string
-	dies  func(n int) error // called with each request's number; an error simulates a crash of the member
+// fakeHTTPServer is a fake HTTP server that records its requests.
+type fakeHTTPServer struct {
+	requests []string
+	crashOn  func(n int) error // called with each request's number; an error simulates a crash of the member
 }
 
-func (s *server) Call(_ context.Context, r script.Request) (script.Response, error) {
-	s.asked = append(s.asked, r.Method+" "+r.URL+" "+r.Body)
-	if s.dies != nil {
-		if err := s.dies(len(s.asked)); err != nil {
+func (s *fakeHTTPServer) Call(_ context.Context, r script.Request) (script.Response, error) {
+	s.requests = append(s.requests, r.Method+" "+r.URL+" "+r.Body)
+	if s.crashOn != nil {
+		if err := s.crashOn(len(s.requests)); err != nil {
 			panic(err)
 		}
 	}
-	return script.Response{Status: 200, Headers: map[string][]string{}, Body: fmt.Sprintf(`{"n":%d}`, len(s.asked))}, nil
+	return script.Response{Status: 200, Headers: map[string][]string{}, Body: fmt.Sprintf(`{"n":%d}`, len(s.requests))}, nil
 }
 
-// member returns a Runner that runs scripts, and shares store with the other members.
-func member(t *testing.T, store *tokens, s *server, at time.Time) *Runner {
+// newScriptRunner returns a Runner that runs scripts, and shares store with the other members.
+func newScriptRunner(t *testing.T, store *fakeTokenStore, s *fakeHTTPServer, at time.Time) *Runner {
 	t.Helper()
 	limits := machine.DefaultLimits()
 	limits.Time = time.Minute // enough for a busy machine with the race detector
 	scripts, err := NewScripts(ScriptsConfig{
 		SendRequest: s.Call, Tokens: store, Key: []byte("key"), Run: limits.Run,
 		Variable: func(string) (string, bool) { return "", false }, Secret: func(string) (string, bool) { return "", false },
-		Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return at }, Rand: zeros{},
+		Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return at }, Rand: zeroReader{},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -89,11 +89,11 @@ func member(t *testing.T, store *tokens, s *server, at time.Time) *Runner {
 	return &Runner{config: Config{Scripts: scripts, Logger: slog.New(slog.DiscardHandler)}}
 }
 
-type zeros struct{}
+type zeroReader struct{}
 
-func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
+func (zeroReader) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
-var errPower = errors.New("power is gone")
+var errCrash = errors.New("power is gone")
 
 // visits runs a script on a member. It returns a simulated crash as an error.
 func visits(t *testing.T, e *Runner, text string, at time.Time, seed byte) (r node.ScriptResult, err error) {
@@ -127,36 +127,36 @@ const two = `
 // a POST whose outcome is unknown.
 func TestScriptResumesAfterCrash(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	calm := &server{}
-	want, err := visits(t, member(t, &tokens{stored: map[token.ID]token.Token{}}, calm, at), two, at, 1)
-	if err != nil || want.Err != nil || want.Result.Outcome != "200-200" || len(calm.asked) != 3 {
-		t.Fatalf("without a crash: got %+v, %v after the requests %q", want, err, calm.asked)
+	calm := &fakeHTTPServer{}
+	want, err := visits(t, newScriptRunner(t, &fakeTokenStore{stored: map[token.ID]token.Token{}}, calm, at), two, at, 1)
+	if err != nil || want.Err != nil || want.Result.Outcome != "200-200" || len(calm.requests) != 3 {
+		t.Fatalf("without a crash: got %+v, %v after the requests %q", want, err, calm.requests)
 	}
 	for n, tt := range map[int]struct {
 		outcome string
 		asked   []string // the requests of both members
 	}{
-		1: {"200-200", []string{calm.asked[0], "GET", "POST https://a/1", "POST https://a/2"}}, // a GET is safe to repeat
-		2: {"502-200", []string{calm.asked[0], calm.asked[1], "POST https://a/2"}},
-		3: {"200-502", calm.asked},
+		1: {"200-200", []string{calm.requests[0], "GET", "POST https://a/1", "POST https://a/2"}}, // a GET is safe to repeat
+		2: {"502-200", []string{calm.requests[0], calm.requests[1], "POST https://a/2"}},
+		3: {"200-502", calm.requests},
 	} {
-		store := &tokens{stored: map[token.ID]token.Token{}}
-		s := &server{dies: func(call int) error {
+		store := &fakeTokenStore{stored: map[token.ID]token.Token{}}
+		s := &fakeHTTPServer{crashOn: func(call int) error {
 			if call == n {
-				return errPower
+				return errCrash
 			}
 			return nil
 		}}
-		if _, err := visits(t, member(t, store, s, at), two, at, 1); !errors.Is(err, errPower) {
+		if _, err := visits(t, newScriptRunner(t, store, s, at), two, at, 1); !errors.Is(err, errCrash) {
 			t.Fatalf("call %d: the member did not crash: %v", n, err)
 		}
-		s.dies = nil
-		got, err := visits(t, member(t, store, s, at.Add(time.Minute)), two, at.Add(time.Minute), 2)
+		s.crashOn = nil
+		got, err := visits(t, newScriptRunner(t, store, s, at.Add(time.Minute)), two, at.Add(time.Minute), 2)
 		if err != nil || got.Err != nil || got.Result.Outcome != tt.outcome {
 			t.Errorf("call %d: got %+v, %v, want %s", n, got, err, tt.outcome)
 		}
-		if !slices.EqualFunc(s.asked, tt.asked, strings.HasPrefix) {
-			t.Errorf("call %d: got the requests\n%s\nwant\n%s", n, strings.Join(s.asked, "\n"), strings.Join(tt.asked, "\n"))
+		if !slices.EqualFunc(s.requests, tt.asked, strings.HasPrefix) {
+			t.Errorf("call %d: got the requests\n%s\nwant\n%s", n, strings.Join(s.requests, "\n"), strings.Join(tt.asked, "\n"))
 		}
 	}
 }
@@ -164,21 +164,21 @@ func TestScriptResumesAfterCrash(t *testing.T) {
 // Repeating a completed step sends no POST again, and has the same outcome.
 func TestRepeatedScriptStepResendsNoPOST(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	store, s := &tokens{stored: map[token.ID]token.Token{}}, &server{}
+	store, s := &fakeTokenStore{stored: map[token.ID]token.Token{}}, &fakeHTTPServer{}
 	for range 2 {
-		if got, err := visits(t, member(t, store, s, at), two, at, 1); err != nil || got.Result.Outcome != "200-200" {
+		if got, err := visits(t, newScriptRunner(t, store, s, at), two, at, 1); err != nil || got.Result.Outcome != "200-200" {
 			t.Fatalf("got %+v, %v; want the outcome 200-200", got, err)
 		}
 	}
-	if posts := strings.Count(strings.Join(s.asked, "\n"), "POST"); posts != 2 {
-		t.Errorf("got %d POST requests, want 2: %q", posts, s.asked)
+	if posts := strings.Count(strings.Join(s.requests, "\n"), "POST"); posts != 2 {
+		t.Errorf("got %d POST requests, want 2: %q", posts, s.requests)
 	}
-	got, err := visits(t, member(t, store, s, at), `httpClient.send("https://a/other", {method: "POST"}); action.goTo("a")`, at, 1)
+	got, err := visits(t, newScriptRunner(t, store, s, at), `httpClient.send("https://a/other", {method: "POST"}); action.goTo("a")`, at, 1)
 	if err != nil || got.Err == nil || !strings.Contains(got.Err.Error(), "made a different call") {
 		t.Errorf("a script that sends a different request when it is repeated: got %+v, %v; want a script error", got, err)
 	}
 	store.down = true
-	if _, err := visits(t, member(t, store, s, at), two, at, 1); err == nil {
+	if _, err := visits(t, newScriptRunner(t, store, s, at), two, at, 1); err == nil {
 		t.Error("the script succeeded although its requests could not be recorded")
 	}
 }
@@ -187,47 +187,47 @@ func TestRepeatedScriptStepResendsNoPOST(t *testing.T) {
 // the time at which the lost response was detected.
 func TestScriptResumesAfterRepeatedCrashes(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	store, s := &tokens{stored: map[token.ID]token.Token{}}, &server{}
+	store, s := &fakeTokenStore{stored: map[token.ID]token.Token{}}, &fakeHTTPServer{}
 	for n, dies := range []int{2, 3} { // during the first POST, and then during the second
-		s.dies = func(call int) error {
+		s.crashOn = func(call int) error {
 			if call == dies {
-				return errPower
+				return errCrash
 			}
 			return nil
 		}
 		now := at.Add(time.Duration(n) * time.Minute)
-		if _, err := visits(t, member(t, store, s, now), two, now, byte(n)); !errors.Is(err, errPower) {
+		if _, err := visits(t, newScriptRunner(t, store, s, now), two, now, byte(n)); !errors.Is(err, errCrash) {
 			t.Fatalf("member %d did not crash: %v", n, err)
 		}
 	}
-	s.dies = nil
+	s.crashOn = nil
 	later := at.Add(time.Hour)
-	got, err := visits(t, member(t, store, s, later), two, later, 9)
-	if err != nil || got.Err != nil || got.Result.Outcome != "502-502" || len(s.asked) != 3 {
-		t.Errorf("third member: got %+v, %v after the requests %q; want 502-502 after 3 requests", got, err, s.asked)
+	got, err := visits(t, newScriptRunner(t, store, s, later), two, later, 9)
+	if err != nil || got.Err != nil || got.Result.Outcome != "502-502" || len(s.requests) != 3 {
+		t.Errorf("third member: got %+v, %v after the requests %q; want 502-502 after 3 requests", got, err, s.requests)
 	}
 }
 
 // If the client cancels during a script's HTTP request, its retry uses the response to that request.
 func TestScriptOutlivesItsClient(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	store, s := &tokens{stored: map[token.ID]token.Token{}}, &server{}
+	store, s := &fakeTokenStore{stored: map[token.ID]token.Token{}}, &fakeHTTPServer{}
 	ctx, giveUp := context.WithCancel(t.Context())
-	s.dies = func(call int) error {
+	s.crashOn = func(call int) error {
 		if call == 2 {
 			giveUp()
 		}
 		return nil
 	}
-	if _, err := visitsFor(ctx, member(t, store, s, at), two, at, 1); err == nil {
+	if _, err := visitsFor(ctx, newScriptRunner(t, store, s, at), two, at, 1); err == nil {
 		t.Fatal("the script continued after the client canceled")
 	}
-	got, err := visits(t, member(t, store, s, at), two, at, 2)
+	got, err := visits(t, newScriptRunner(t, store, s, at), two, at, 2)
 	if err != nil || got.Err != nil || got.Result.Outcome != "200-200" {
 		t.Errorf("retry: got %+v, %v; want the outcome 200-200", got, err)
 	}
-	if len(s.asked) != 3 {
-		t.Errorf("got the requests %q, want 3", s.asked)
+	if len(s.requests) != 3 {
+		t.Errorf("got the requests %q, want 3", s.requests)
 	}
 }
 
@@ -235,8 +235,8 @@ func TestScriptOutlivesItsClient(t *testing.T) {
 // written only once.
 func TestStoppedScriptGetsSlowResponseOnReplay(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	calm := &server{}
-	e := member(t, &tokens{stored: map[token.ID]token.Token{}}, calm, at)
+	calm := &fakeHTTPServer{}
+	e := newScriptRunner(t, &fakeTokenStore{stored: map[token.ID]token.Token{}}, calm, at)
 	var log strings.Builder
 	e.config.Scripts.config.Log = slog.New(slog.NewTextHandler(&log, nil))
 	run, runs := e.config.Scripts.config.Run, 0
@@ -252,8 +252,8 @@ func TestStoppedScriptGetsSlowResponseOnReplay(t *testing.T) {
 	if err != nil || r.Err != nil || r.Result.Outcome != "200-200" {
 		t.Fatalf("got %+v, %v; want the outcome 200-200", r, err)
 	}
-	if runs != 4 || len(calm.asked) != 3 || strings.Count(log.String(), "before") != 1 {
-		t.Errorf("%d runs sent the requests %q, want 4 runs, 3 requests and one log line; log:\n%s", runs, calm.asked, &log)
+	if runs != 4 || len(calm.requests) != 3 || strings.Count(log.String(), "before") != 1 {
+		t.Errorf("%d runs sent the requests %q, want 4 runs, 3 requests and one log line; log:\n%s", runs, calm.requests, &log)
 	}
 }
 

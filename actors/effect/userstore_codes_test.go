@@ -15,14 +15,14 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// app is the authenticator app of the user demo. It counts how many codes are compared with the correct one.
-type app struct {
+// fakeTOTPApp is the authenticator app of the user demo. It counts how many codes are compared with the correct one.
+type fakeTOTPApp struct {
 	code     string
 	compared *atomic.Int64
 	typed    string
 }
 
-func (a app) Verify(who identity.Identity, attempt string) (bool, identity.Change, error) {
+func (a fakeTOTPApp) Verify(who identity.Identity, attempt string) (bool, identity.Change, error) {
 	if who.Name != "" {
 		a.compared.Add(1)
 	}
@@ -35,22 +35,22 @@ func (a app) Verify(who identity.Identity, attempt string) (bool, identity.Chang
 	return true, identity.CompareAndSet{Fingerprint: who.Fingerprint(time.Now()), At: time.Now(), Attributes: map[string][]string{"used": {attempt}}}, nil
 }
 
-func totpProof(phone app, lockout realm.Lockout) node.VerifyProof {
+func totpProof(phone fakeTOTPApp, lockout realm.Lockout) node.VerifyProof {
 	return node.VerifyProof{User: "demo", Authenticator: identity.TOTPAuthenticator, Proof: phone, Lockout: lockout}
 }
 
 // Parallel guesses at a TOTP code get only as many checks as the limit allows, also while lockout is
 // off. They lock that authenticator, and neither the account nor another authenticator.
 func TestParallelGuessesAtACode(t *testing.T) {
-	for limit, lockout := range map[int64]realm.Lockout{5: limited(5), 10: {}} {
-		g := newGuessers(t, 3)
-		phone := app{code: "123456", compared: new(atomic.Int64)}
+	for limit, lockout := range map[int64]realm.Lockout{5: lockoutAfter(5), 10: {}} {
+		g := newLockoutFixture(t, 3)
+		phone := fakeTOTPApp{code: "123456", compared: new(atomic.Int64)}
 		var all sync.WaitGroup
 		for n := range 1000 {
 			all.Go(func() {
 				phone := phone
 				phone.typed = fmt.Sprint(n)
-				if verdict, _, err := g.loginBy(t.Context(), n, totpProof(phone, lockout)); err != nil || verdict == identity.Match {
+				if verdict, _, err := g.loginWithEffect(t.Context(), n, totpProof(phone, lockout)); err != nil || verdict == identity.Match {
 					t.Errorf("guess %d: %d, %v", n, verdict, err)
 				}
 			})
@@ -65,13 +65,13 @@ func TestParallelGuessesAtACode(t *testing.T) {
 			t.Errorf("locks %v, %v; want only TOTP", locks, err)
 		}
 		phone.typed = phone.code
-		if verdict, _, err := g.loginBy(t.Context(), 1000, totpProof(phone, lockout)); err != nil || verdict != identity.Locked {
+		if verdict, _, err := g.loginWithEffect(t.Context(), 1000, totpProof(phone, lockout)); err != nil || verdict != identity.Locked {
 			t.Errorf("the correct code while locked: %d, %v", verdict, err)
 		}
 		if err := g.members[1].UnlockCodes(t.Context(), "/", "demo"); err != nil {
 			t.Fatal(err)
 		}
-		if verdict, _, err := g.loginBy(t.Context(), 1001, totpProof(phone, lockout)); err != nil || verdict != identity.Match {
+		if verdict, _, err := g.loginWithEffect(t.Context(), 1001, totpProof(phone, lockout)); err != nil || verdict != identity.Match {
 			t.Errorf("the correct code after unlocking: %d, %v", verdict, err)
 		}
 	}
@@ -81,13 +81,13 @@ func TestParallelGuessesAtACode(t *testing.T) {
 // from another IP address between guesses.
 func TestCorrectPasswordDoesNotResetCodeGuessLimit(t *testing.T) {
 	const limit = 5
-	g := newGuessers(t, 1)
-	phone := app{code: "123456", compared: new(atomic.Int64)}
-	policy := limited(limit)
+	g := newLockoutFixture(t, 1)
+	phone := fakeTOTPApp{code: "123456", compared: new(atomic.Int64)}
+	policy := lockoutAfter(limit)
 	policy.Duration = time.Hour
 	for n := range 60 {
 		once := effect.Invocation{Journey: journey.ID{byte(n)}, Step: 1, Expires: time.Now().Add(5 * time.Minute), Request: &node.Request{ClientIP: "192.0.2.1"}}
-		checks := []any{node.Authenticate{User: "demo", Password: horse, Lockout: policy}, totpProof(phone, policy)}
+		checks := []any{node.Authenticate{User: "demo", Password: testPassword, Lockout: policy}, totpProof(phone, policy)}
 		if n%limit == limit-1 {
 			once.Request.ClientIP = "192.0.2.2"
 			checks = []any{node.Authenticate{User: "demo", Password: "wrong", Lockout: policy}}
@@ -113,15 +113,15 @@ func TestCorrectPasswordDoesNotResetCodeGuessLimit(t *testing.T) {
 // limit of 10 the repeated step may find the authenticator locked.
 func TestCodeIsAcceptedForOneLogin(t *testing.T) {
 	for logins, allowed := range map[int][]identity.Verdict{10: {identity.Match}, 100: {identity.Match, identity.Locked}} {
-		g := newGuessers(t, 3)
-		proof := totpProof(app{code: "123456", compared: new(atomic.Int64), typed: "123456"}, realm.Lockout{})
+		g := newLockoutFixture(t, 3)
+		proof := totpProof(fakeTOTPApp{code: "123456", compared: new(atomic.Int64), typed: "123456"}, realm.Lockout{})
 		verdicts := make([][2]identity.Verdict, logins)
 		var all sync.WaitGroup
 		for n := range logins {
 			all.Go(func() {
 				for run := range 2 {
 					var err error
-					if verdicts[n][run], _, err = g.loginBy(t.Context(), n, proof); err != nil {
+					if verdicts[n][run], _, err = g.loginWithEffect(t.Context(), n, proof); err != nil {
 						t.Error(err)
 					}
 				}

@@ -22,7 +22,7 @@ import (
 // LDAP users have the same limit on code guesses as other users, and a correct code resets the count.
 func TestCodeGuessLimitForLDAPUsers(t *testing.T) {
 	const limit = 5
-	g := newGuessers(t, 2)
+	g := newLockoutFixture(t, 2)
 	people := userstoretest.Directory{Repository: newEmbedded(t, userstore.EmbeddedConfig{Users: userstoretest.New(identity.Identity{Name: "demo"})})}
 	for i, member := range g.members {
 		var err error
@@ -31,11 +31,11 @@ func TestCodeGuessLimitForLDAPUsers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	phone := app{code: "123456", compared: new(atomic.Int64)}
+	phone := fakeTOTPApp{code: "123456", compared: new(atomic.Int64)}
 	guess := func(n int, typed string) identity.Verdict {
 		phone := phone
 		phone.typed = typed
-		verdict, _, err := g.loginBy(t.Context(), n, totpProof(phone, limited(limit)))
+		verdict, _, err := g.loginWithEffect(t.Context(), n, totpProof(phone, lockoutAfter(limit)))
 		if err != nil {
 			t.Errorf("guess %d: %v", n, err)
 		}
@@ -63,7 +63,7 @@ func TestCodeGuessLimitForLDAPUsers(t *testing.T) {
 		t.Errorf("%d codes were compared, and %d are allowed", n, limit)
 	}
 	once := effect.Invocation{Journey: journey.ID{9}, Expires: time.Now().Add(time.Minute)}
-	if result, err := g.effects[0].Run(t.Context(), once, "/", node.VerifyProof{User: "nobody", Proof: phone, Lockout: limited(limit)}); err != nil || result.(node.ProofResult).Verdict != identity.Unknown {
+	if result, err := g.effects[0].Run(t.Context(), once, "/", node.VerifyProof{User: "nobody", Proof: phone, Lockout: lockoutAfter(limit)}); err != nil || result.(node.ProofResult).Verdict != identity.Unknown {
 		t.Errorf("code for an unknown user: got %+v, %v", result, err)
 	}
 }

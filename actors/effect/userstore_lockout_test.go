@@ -18,9 +18,9 @@ import (
 
 func TestParallelWrongGuesses(t *testing.T) {
 	const limit = 5
-	g := newGuessers(t, 3)
+	g := newLockoutFixture(t, 3)
 	slow := password.Params{Memory: 8 << 10, Time: 2, Threads: 1} // slow enough for the checks to overlap
-	hash, err := password.Hash(horse, slow, rand.Reader)
+	hash, err := password.Hash(testPassword, slow, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func TestParallelWrongGuesses(t *testing.T) {
 	for n := range 1000 {
 		all.Go(func() {
 			secret := identity.Secret(fmt.Sprintf("wrong %d", n))
-			switch verdict, err := g.login(t.Context(), n, secret, limited(limit)); {
+			switch verdict, err := g.login(t.Context(), n, secret, lockoutAfter(limit)); {
 			case err != nil:
 				t.Error(err)
 			case verdict == identity.Locked:
@@ -42,44 +42,44 @@ func TestParallelWrongGuesses(t *testing.T) {
 	}
 	all.Wait()
 	who, err := g.store.Identity(t.Context(), "/", "demo")
-	if err != nil || g.checked() != limit || locked.Load() != 1000-limit || who.Status != identity.Inactive || who.Permits != nil {
-		t.Errorf("%d checks, %d refused; stored %+v, %v", g.checked(), locked.Load(), who, err)
+	if err != nil || g.passwordChecks() != limit || locked.Load() != 1000-limit || who.Status != identity.Inactive || who.Permits != nil {
+		t.Errorf("%d checks, %d refused; stored %+v, %v", g.passwordChecks(), locked.Load(), who, err)
 	}
-	if verdict, _ := g.login(t.Context(), 2000, horse, limited(limit)); verdict != identity.Locked || g.checked() != limit {
-		t.Errorf("correct password for a locked account: got verdict %d after %d checks, want Locked without another check", verdict, g.checked())
+	if verdict, _ := g.login(t.Context(), 2000, testPassword, lockoutAfter(limit)); verdict != identity.Locked || g.passwordChecks() != limit {
+		t.Errorf("correct password for a locked account: got verdict %d after %d checks, want Locked without another check", verdict, g.passwordChecks())
 	}
 }
 
 // An unknown username is locked after as many failures as an existing one. Each name has its own counter.
 func TestUnknownNamesAreLocked(t *testing.T) {
 	for _, duration := range []time.Duration{0, time.Hour} {
-		g, policy := newGuessers(t, 2), limited(3)
+		g, policy := newLockoutFixture(t, 2), lockoutAfter(3)
 		policy.Duration = duration
 		for n := range 5 {
-			var told [2]string
+			var results [2]string
 			for i, user := range []string{"demo", "nobody"} {
-				verdict, who, err := g.loginOf(t.Context(), user, 2*n+i, "wrong", policy)
+				verdict, who, err := g.loginAs(t.Context(), user, 2*n+i, "wrong", policy)
 				if who.Locked(time.Now()) {
 					who.Failures.Count = 0 // the count is not shown for a locked account
 				}
-				told[i] = fmt.Sprint(verdict == identity.Locked, who.Locked(time.Now()), who.Status == identity.Inactive, who.Failures.Count, err)
+				results[i] = fmt.Sprint(verdict == identity.Locked, who.Locked(time.Now()), who.Status == identity.Inactive, who.Failures.Count, err)
 			}
-			if told[0] != told[1] || strings.HasPrefix(told[0], "true") != (n >= 3) {
-				t.Errorf("guess %d: got %s for an existing user, and %s for an unknown user", n+1, told[0], told[1])
+			if results[0] != results[1] || strings.HasPrefix(results[0], "true") != (n >= 3) {
+				t.Errorf("guess %d: got %s for an existing user, and %s for an unknown user", n+1, results[0], results[1])
 			}
 		}
-		if verdict, _, err := g.loginOf(t.Context(), "somebody else", 100, "wrong", policy); verdict != identity.Unknown || err != nil {
+		if verdict, _, err := g.loginAs(t.Context(), "somebody else", 100, "wrong", policy); verdict != identity.Unknown || err != nil {
 			t.Errorf("another unknown name: got verdict %d, %v; want Unknown", verdict, err)
 		}
 	}
 }
 
 func TestParallelRightPasswords(t *testing.T) {
-	g := newGuessers(t, 3)
+	g := newLockoutFixture(t, 3)
 	var all sync.WaitGroup
 	for n := range 1000 {
 		all.Go(func() {
-			if verdict, err := g.login(t.Context(), n, horse, limited(2)); err != nil || verdict != identity.Match {
+			if verdict, err := g.login(t.Context(), n, testPassword, lockoutAfter(2)); err != nil || verdict != identity.Match {
 				t.Errorf("got verdict %d, %v; want Match", verdict, err)
 			}
 		})
@@ -92,34 +92,34 @@ func TestParallelRightPasswords(t *testing.T) {
 
 // With lockout disabled, a login needs no permit and writes nothing to the store.
 func TestGuessesWithoutLockoutCostNothing(t *testing.T) {
-	g := newGuessers(t, 1)
-	off := limited(1)
+	g := newLockoutFixture(t, 1)
+	off := lockoutAfter(1)
 	off.Enabled = false
-	if verdict, err := g.login(t.Context(), 1, horse, off); err != nil || verdict != identity.Match {
+	if verdict, err := g.login(t.Context(), 1, testPassword, off); err != nil || verdict != identity.Match {
 		t.Errorf("got verdict %d, %v; want Match", verdict, err)
 	}
-	if g.store.LastUpdate != nil || g.checked() != 0 {
+	if g.store.LastUpdate != nil || g.passwordChecks() != 0 {
 		t.Errorf("the store received the update %+v, want no update and no permit", g.store.LastUpdate)
 	}
 }
 
 // A wrong password is not checked again when its step is repeated.
 func TestAWrongGuessIsCheckedOnce(t *testing.T) {
-	g := newGuessers(t, 2)
+	g := newLockoutFixture(t, 2)
 	for range 3 {
-		verdict, err := g.login(t.Context(), 1, "wrong", limited(3))
+		verdict, err := g.login(t.Context(), 1, "wrong", lockoutAfter(3))
 		if err != nil || verdict != identity.Mismatch {
 			t.Errorf("got verdict %d, %v; want Mismatch", verdict, err)
 		}
 	}
-	if who, _ := g.store.Identity(t.Context(), "/", "demo"); g.checked() != 1 || who.Failures.Count != 1 || who.Permits != nil {
-		t.Errorf("%d checks, stored %+v", g.checked(), who)
+	if who, _ := g.store.Identity(t.Context(), "/", "demo"); g.passwordChecks() != 1 || who.Failures.Count != 1 || who.Permits != nil {
+		t.Errorf("%d checks, stored %+v", g.passwordChecks(), who)
 	}
 }
 
 // An effect that increments a stored counter does so once for each distinct Invocation, however often it is run.
 func TestEffectsCountOnce(t *testing.T) {
-	g := newGuessers(t, 2)
+	g := newLockoutFixture(t, 2)
 	until := time.Now().Add(time.Minute)
 	for _, once := range []effect.Invocation{
 		{Journey: journey.ID{1}, Step: 1, Expires: until},
@@ -143,7 +143,7 @@ func TestEffectsCountOnce(t *testing.T) {
 // A retry limit allows exactly the configured number of passes, even if they are concurrent.
 func TestParallelRetries(t *testing.T) {
 	const limit, passes = 7, 1000
-	g := newGuessers(t, 3)
+	g := newLockoutFixture(t, 3)
 	retry := identity.CountRetry{Node: "n", Limit: limit}
 	var passed atomic.Int64
 	var all sync.WaitGroup

@@ -44,35 +44,35 @@ func found(t *testing.T, e *effect.Runner, once effect.Invocation, what any) (id
 // A repeated step finds the account that it created, on any member. Another login can neither take over the
 // account nor change its password.
 func TestAccountCreationIsIdempotent(t *testing.T) {
-	g := newGuessers(t, 2)
-	first, ok := found(t, g.effects[0], onceOf(1), sam(horse))
+	g := newLockoutFixture(t, 2)
+	first, ok := found(t, g.effects[0], onceOf(1), sam(testPassword))
 	if !ok || first.AccountID() == "" || first.Status != identity.Active || first.Attributes["mail"][0] != "sam@example.com" {
 		t.Fatalf("creating the account returned %+v, %v", first, ok)
 	}
 	if _, there := first.Attributes["city"]; there {
 		t.Error("an attribute without a value is stored")
 	}
-	if again, ok := found(t, g.effects[1], onceOf(1), sam(horse)); !ok || !reflect.DeepEqual(again, first) {
+	if again, ok := found(t, g.effects[1], onceOf(1), sam(testPassword)); !ok || !reflect.DeepEqual(again, first) {
 		t.Errorf("the repeated step returned %+v, %v; want %+v", again, ok, first)
 	}
 	if _, ok := found(t, g.effects[1], onceOf(2), sam("another password")); ok {
 		t.Error("another login created an account that already exists")
 	}
-	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "Sam", horse, identity.Guess{}); err != nil || verdict != identity.Match {
+	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "Sam", testPassword, identity.Guess{}); err != nil || verdict != identity.Match {
 		t.Errorf("got verdict %d, %v; want the first password to match", verdict, err)
 	}
 }
 
 // If two logins create the same username concurrently, only one succeeds.
 func TestConcurrentAccountCreationHasOneWinner(t *testing.T) {
-	g := newGuessers(t, 2)
+	g := newLockoutFixture(t, 2)
 	g.store.BeforeWrite = func() {
 		g.store.BeforeWrite = nil
 		if _, ok := found(t, g.effects[1], onceOf(2), sam("another password")); !ok {
 			t.Error("the faster login did not create the account")
 		}
 	}
-	if _, ok := found(t, g.effects[0], onceOf(1), sam(horse)); ok {
+	if _, ok := found(t, g.effects[0], onceOf(1), sam(testPassword)); ok {
 		t.Error("the slower login replaced the account")
 	}
 	if verdict, _, err := g.members[0].Authenticate(t.Context(), "/", "sam", "another password", identity.Guess{}); err != nil || verdict != identity.Match {
@@ -81,7 +81,7 @@ func TestConcurrentAccountCreationHasOneWinner(t *testing.T) {
 }
 
 func TestCreateObjectRejectsInvalidAccounts(t *testing.T) {
-	g := newGuessers(t, 1)
+	g := newLockoutFixture(t, 1)
 	for name, o := range map[string]node.Object{
 		"a name that none can have":     {Name: "sam/carter"},
 		"no name":                       {},
@@ -92,13 +92,13 @@ func TestCreateObjectRejectsInvalidAccounts(t *testing.T) {
 		}
 	}
 	g.store.Err = identity.ErrUnavailable
-	if _, err := g.effects[0].Run(t.Context(), onceOf(1), "/", sam(horse)); !errors.Is(err, identity.ErrUnavailable) {
+	if _, err := g.effects[0].Run(t.Context(), onceOf(1), "/", sam(testPassword)); !errors.Is(err, identity.ErrUnavailable) {
 		t.Errorf("store unavailable: got %v, want ErrUnavailable", err)
 	}
 }
 
 func TestPatchObject(t *testing.T) {
-	g := newGuessers(t, 1)
+	g := newLockoutFixture(t, 1)
 	demo := node.Lookup{User: "demo"}
 	patch := func(user node.Lookup, o node.Object) (identity.Identity, bool) {
 		t.Helper()
@@ -145,21 +145,21 @@ func TestPatchObject(t *testing.T) {
 
 // A step's change to a user is reported once, even if the step is repeated on the same member or on another one.
 func TestARepeatedStepChangesAUserOnce(t *testing.T) {
-	g := newGuessers(t, 2)
+	g := newLockoutFixture(t, 2)
 	once := onceOf(1)
 	once.User = "sam"
 	demo, err := g.members[0].Lookup(t.Context(), "/", "demo")
 	if err != nil {
 		t.Fatal(err)
 	}
-	now, told := time.Now(), map[string]int{}
+	now, counts := time.Now(), map[string]int{}
 	device := identity.CompareAndSet{Fingerprint: demo.Fingerprint(now), At: now, Attributes: map[string][]string{"webauthnDeviceProfiles": {"{}"}}}
 	for i := range 4 {
-		editor := editorOf(g.members[i%2])
+		editor := newEditor(g.members[i%2])
 		editor.OnChange = func(_ context.Context, c account.Event) {
 			if c.Before.Status != c.After.Status || !maps.EqualFunc(c.Before.Attributes, c.After.Attributes, slices.Equal) {
 				by, _, _ := realm.ParseUniversalID(c.Actor.Cause.By)
-				told[c.After.Name+" by "+by]++
+				counts[c.After.Name+" by "+by]++
 			}
 		}
 		e, err := effect.New(effect.Config{Users: g.members[i%2], Editor: *editor, Suffix: "ou=am-config", Meter: &effect.Meters{}, Logger: slog.New(slog.DiscardHandler)})
@@ -168,8 +168,8 @@ func TestARepeatedStepChangesAUserOnce(t *testing.T) {
 		}
 		for n, wanted := range []any{
 			node.Update{User: "demo", Change: device},
-			node.Update{User: "demo", Change: identity.CountFailure{At: now, Policy: limited(1)}},
-			sam(horse),
+			node.Update{User: "demo", Change: identity.CountFailure{At: now, Policy: lockoutAfter(1)}},
+			sam(testPassword),
 		} {
 			once.Index = uint32(n) //nolint:gosec // the index is small
 			if _, err := e.Run(t.Context(), once, "/", wanted); err != nil {
@@ -177,7 +177,7 @@ func TestARepeatedStepChangesAUserOnce(t *testing.T) {
 			}
 		}
 	}
-	if want := map[string]int{"demo by sam": 1, "demo by ": 1, "sam by sam": 1}; !maps.Equal(told, want) {
-		t.Errorf("reported the changes %v, want %v", told, want)
+	if want := map[string]int{"demo by sam": 1, "demo by ": 1, "sam by sam": 1}; !maps.Equal(counts, want) {
+		t.Errorf("reported the changes %v, want %v", counts, want)
 	}
 }

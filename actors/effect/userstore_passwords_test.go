@@ -12,14 +12,14 @@ import (
 	"sojourn/internal/users/userstore/userstoretest"
 )
 
-func editorOf(e *userstore.Embedded) *account.Editor {
+func newEditor(e *userstore.Embedded) *account.Editor {
 	return &account.Editor{Users: e, Hash: e.HashPassword, Now: time.Now}
 }
 
 // changePassword replaces a password, and returns the verdict on the old one.
 func changePassword(t *testing.T, e *userstore.Embedded, user string, old, next identity.Secret) (identity.Verdict, error) {
 	edit := account.Edit{Password: next, Current: &account.CurrentPassword{Password: old}}
-	_, err := editorOf(e).Apply(t.Context(), realm.Root, user, edit, account.Actor{})
+	_, err := newEditor(e).Apply(t.Context(), realm.Root, user, edit, account.Actor{})
 	if wrong, is := errors.AsType[*account.PasswordError](err); is {
 		return wrong.Verdict, nil
 	}
@@ -37,14 +37,14 @@ func TestEmbeddedChangePassword(t *testing.T) {
 		err       error
 		opens     identity.Secret // demo's password after the change
 	}{
-		"right old password":   {"demo", horse, "next", identity.Match, nil, "next"},
-		"wrong old password":   {"demo", "wrong", "next", identity.Mismatch, nil, horse},
-		"unknown":              {"nobody", horse, "next", identity.Unknown, nil, horse},
-		"empty new password":   {"demo", horse, "", identity.Match, identity.ErrPassword, horse},
-		"invalid new password": {"demo", horse, "\x00", identity.Match, identity.ErrPassword, horse},
+		"right old password":   {"demo", testPassword, "next", identity.Match, nil, "next"},
+		"wrong old password":   {"demo", "wrong", "next", identity.Mismatch, nil, testPassword},
+		"unknown":              {"nobody", testPassword, "next", identity.Unknown, nil, testPassword},
+		"empty new password":   {"demo", testPassword, "", identity.Match, identity.ErrPassword, testPassword},
+		"invalid new password": {"demo", testPassword, "\x00", identity.Match, identity.ErrPassword, testPassword},
 	} {
 		t.Run(name, func(t *testing.T) {
-			users := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
+			users := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, testPassword)})
 			e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
 			verdict, err := changePassword(t, e, tc.user, tc.old, tc.next)
 			if verdict != tc.want || !errors.Is(err, tc.err) {
@@ -56,10 +56,10 @@ func TestEmbeddedChangePassword(t *testing.T) {
 		})
 	}
 	t.Run("two at once", func(t *testing.T) {
-		users, other := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)}), hashOf(t, "other")
+		users, other := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, testPassword)}), hashOf(t, "other")
 		users.BeforeWrite = func() { users.Set(identity.Identity{Name: "demo", Hash: other}) }
 		e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
-		verdict, err := changePassword(t, e, "demo", horse, "next")
+		verdict, err := changePassword(t, e, "demo", testPassword, "next")
 		if err != nil || verdict != identity.Mismatch || users.Hash("demo") != other {
 			t.Fatalf("got verdict %d, %v; want Mismatch, and the concurrent change to be stored", verdict, err)
 		}
@@ -69,24 +69,24 @@ func TestEmbeddedChangePassword(t *testing.T) {
 // A password that must be changed cannot be used to log in until it is replaced, whichever release
 // the raft leader runs.
 func TestEmbeddedMustChange(t *testing.T) {
-	marked := identity.Identity{Name: "demo", Hash: hashOf(t, horse), Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}, "sn": {"D"}}}
+	marked := identity.Identity{Name: "demo", Hash: hashOf(t, testPassword), Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}, "sn": {"D"}}}
 	for name, change := range map[string]func(*userstore.Embedded) error{
 		"changed": func(e *userstore.Embedded) error {
-			if _, err := changePassword(t, e, "demo", horse, horse); !errors.Is(err, identity.ErrPassword) {
+			if _, err := changePassword(t, e, "demo", testPassword, testPassword); !errors.Is(err, identity.ErrPassword) {
 				t.Errorf("reusing the old password: got %v, want ErrPassword", err)
 			}
-			_, err := changePassword(t, e, "demo", horse, "next")
+			_, err := changePassword(t, e, "demo", testPassword, "next")
 			return err
 		},
 		"reset": func(e *userstore.Embedded) error {
-			_, err := editorOf(e).Apply(t.Context(), realm.Root, "demo", account.Edit{Password: "next"}, account.Actor{})
+			_, err := newEditor(e).Apply(t.Context(), realm.Root, "demo", account.Edit{Password: "next"}, account.Actor{})
 			return err
 		},
 	} {
 		for _, users := range []userstore.Users{userstoretest.New(marked), userstoretest.OldLeader{Users: userstoretest.New(marked)}} {
 			e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
 			for range 2 {
-				if verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); err != nil || verdict != identity.Expired || who.Name != "demo" {
+				if verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{}); err != nil || verdict != identity.Expired || who.Name != "demo" {
 					t.Fatalf("old password: got verdict %d, %v; want Expired", verdict, err)
 				}
 			}

@@ -19,7 +19,7 @@ import (
 
 // The userstore_*_test.go files test effects and account edits against the real user store.
 
-const horse identity.Secret = "correct horse"
+const testPassword identity.Secret = "correct horse"
 
 // cheap returns argon2 parameters that make hashing fast.
 func cheap() password.Params { return password.Params{Memory: 8, Time: 1, Threads: 1} }
@@ -48,20 +48,20 @@ func newEmbedded(t *testing.T, c userstore.EmbeddedConfig) *userstore.Embedded {
 	return e
 }
 
-// guessers is a set of members that share one store, which contains the user demo.
-type guessers struct {
+// lockoutFixture is a set of members that share one store, which contains the user demo.
+type lockoutFixture struct {
 	store   *userstoretest.Users
 	members []*userstore.Embedded
 	effects []*effect.Runner
 }
 
-func newGuessers(t *testing.T, members int) *guessers {
+func newLockoutFixture(t *testing.T, members int) *lockoutFixture {
 	t.Helper()
-	g := &guessers{store: userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})}
+	g := &lockoutFixture{store: userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, testPassword)})}
 	for range members {
 		e := newEmbedded(t, userstore.EmbeddedConfig{Users: g.store})
 		g.members = append(g.members, e)
-		r, err := effect.New(effect.Config{Users: e, Editor: *editorOf(e), Meter: &effect.Meters{}, Logger: slog.New(slog.DiscardHandler)})
+		r, err := effect.New(effect.Config{Users: e, Editor: *newEditor(e), Meter: &effect.Meters{}, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,19 +71,19 @@ func newGuessers(t *testing.T, members int) *guessers {
 }
 
 // login checks demo's password as login number n, on one of the members.
-func (g *guessers) login(ctx context.Context, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, error) {
-	verdict, _, err := g.loginOf(ctx, "demo", n, password, lockout)
+func (f *lockoutFixture) login(ctx context.Context, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, error) {
+	verdict, _, err := f.loginAs(ctx, "demo", n, password, lockout)
 	return verdict, err
 }
 
-// loginOf is like login for any username. After a failure, it also returns the user's state.
-func (g *guessers) loginOf(ctx context.Context, user string, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, identity.Identity, error) {
-	return g.loginBy(ctx, n, node.Authenticate{User: user, Password: password, Lockout: lockout})
+// loginAs is like login for any username. After a failure, it also returns the user's state.
+func (f *lockoutFixture) loginAs(ctx context.Context, user string, n int, password identity.Secret, lockout realm.Lockout) (identity.Verdict, identity.Identity, error) {
+	return f.loginWithEffect(ctx, n, node.Authenticate{User: user, Password: password, Lockout: lockout})
 }
 
-// loginBy is like loginOf for any effect that checks a credential.
-func (g *guessers) loginBy(ctx context.Context, n int, check any) (identity.Verdict, identity.Identity, error) {
-	e := g.effects[n%len(g.effects)]
+// loginWithEffect is like loginAs for any effect that checks a credential.
+func (f *lockoutFixture) loginWithEffect(ctx context.Context, n int, check any) (identity.Verdict, identity.Identity, error) {
+	e := f.effects[n%len(f.effects)]
 	once := effect.Invocation{Journey: journey.ID{byte(n >> 8), byte(n)}, Step: 1, Expires: time.Now().Add(5 * time.Minute)}
 	result, err := e.Run(ctx, once, "/", check)
 	if err != nil {
@@ -99,13 +99,13 @@ func (g *guessers) loginBy(ctx context.Context, n int, check any) (identity.Verd
 	return checked.Verdict, checked.Identity, nil
 }
 
-func (g *guessers) checked() (n uint64) {
-	for _, m := range g.members {
+func (f *lockoutFixture) passwordChecks() (n uint64) {
+	for _, m := range f.members {
 		n += m.Metrics().Checked
 	}
 	return n
 }
 
-func limited(failures int) realm.Lockout {
+func lockoutAfter(failures int) realm.Lockout {
 	return realm.Lockout{Enabled: true, Failures: failures, Window: 5 * time.Minute, Multiplier: 1}
 }

@@ -36,38 +36,38 @@ func must[T any](value T, err error) T {
 
 func newKey() *ecdsa.PrivateKey { return must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
 
-// world is a fake identity provider. It has a response for each URL, and records the requests. It does not use the
+// fakeProvider is a fake identity provider. It has a response for each URL, and records the requests. It does not use the
 // network.
-type world struct {
+type fakeProvider struct {
 	key *ecdsa.PrivateKey
 
-	mu      sync.Mutex
-	answers map[string]any // JSON, a script.Response, an error, or "hang"
-	asked   map[string]script.Request
+	mu        sync.Mutex
+	responses map[string]any // JSON, a script.Response, an error, or "hang"
+	requests  map[string]script.Request
 }
 
-const office = "https://office.example"
+const testIssuer = "https://office.example"
 
-func newWorld() (*world, *Client) {
-	w := &world{key: newKey(), answers: map[string]any{}, asked: map[string]script.Request{}}
-	for _, issuer := range []string{office, "https://accounts.google.com", "https://appleid.apple.com"} {
-		w.answers[issuer+"/.well-known/openid-configuration"] = map[string]any{
+func newFakeProvider() (*fakeProvider, *Client) {
+	w := &fakeProvider{key: newKey(), responses: map[string]any{}, requests: map[string]script.Request{}}
+	for _, issuer := range []string{testIssuer, "https://accounts.google.com", "https://appleid.apple.com"} {
+		w.responses[issuer+"/.well-known/openid-configuration"] = map[string]any{
 			"issuer": issuer, "authorization_endpoint": issuer + "/auth", "token_endpoint": issuer + "/token", "jwks_uri": issuer + "/keys",
 		}
-		w.answers[issuer+"/keys"] = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: w.key.Public()}}}
+		w.responses[issuer+"/keys"] = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: w.key.Public()}}}
 	}
 	return w, New(Config{SendRequest: w.call, DefaultRedirectURI: "https://login.example/return", Now: time.Now})
 }
 
-func (w *world) call(ctx context.Context, r script.Request) (script.Response, error) {
+func (p *fakeProvider) call(ctx context.Context, r script.Request) (script.Response, error) {
 	at, _, _ := strings.Cut(r.URL, "?")
-	w.mu.Lock()
-	w.asked[at] = r
-	answer, there := w.answers[r.URL]
+	p.mu.Lock()
+	p.requests[at] = r
+	answer, there := p.responses[r.URL]
 	if !there {
-		answer, there = w.answers[at]
+		answer, there = p.responses[at]
 	}
-	w.mu.Unlock()
+	p.mu.Unlock()
 	if err, fails := answer.(error); fails {
 		return script.Response{}, err
 	}
@@ -89,22 +89,22 @@ func idToken(key any, algorithm jose.SignatureAlgorithm, issuer string, but map[
 	return must(jwt.Signed(must(jose.NewSigner(jose.SigningKey{Algorithm: algorithm, Key: key}, nil))).Claims(claims).Serialize())
 }
 
-func (w *world) gives(issuer string, claims map[string]any) {
-	w.answers[issuer+"/token"] = map[string]any{"access_token": "a", "id_token": idToken(w.key, jose.ES256, issuer, claims)}
+func (p *fakeProvider) setTokenResponse(issuer string, claims map[string]any) {
+	p.responses[issuer+"/token"] = map[string]any{"access_token": "a", "id_token": idToken(p.key, jose.ES256, issuer, claims)}
 }
 
 func provider(typ, more string) *realm.IdentityProvider {
 	return must(realm.DecodeIdentityProvider("p", fmt.Appendf(nil, `{"_type":{"_id":%q},"clientId":"shop","clientSecret":"s3cret"%s}`, typ, more)))
 }
 
-func code(p *realm.IdentityProvider) node.RedeemCredential {
+func redeemRequest(p *realm.IdentityProvider) node.RedeemCredential {
 	return node.RedeemCredential{Authorize: node.Authorize{Provider: p, State: "s", Nonce: "n", Verifier: "v"}, Kind: node.AuthorizationCode, Credential: "c"}
 }
 
 func TestAuthorize(t *testing.T) {
-	_, all := newWorld()
-	got := must(all.Authorize(t.Context(), code(provider(realm.TypeOIDC, `,"issuer":"`+office+`","acrValues":["a","b"]`)).Authorize))
-	want := office + "/auth?acr_values=a%20b&client_id=shop&code_challenge=TJRIXgwhrmxBzh3-e2v6zupato5AokdvUCCOUm9QYIA&code_challenge_method=S256&nonce=n" +
+	_, all := newFakeProvider()
+	got := must(all.Authorize(t.Context(), redeemRequest(provider(realm.TypeOIDC, `,"issuer":"`+testIssuer+`","acrValues":["a","b"]`)).Authorize))
+	want := testIssuer + "/auth?acr_values=a%20b&client_id=shop&code_challenge=TJRIXgwhrmxBzh3-e2v6zupato5AokdvUCCOUm9QYIA&code_challenge_method=S256&nonce=n" +
 		"&redirect_uri=https%3A%2F%2Flogin.example%2Freturn&response_type=code&scope=openid%20profile%20email&state=s"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -114,7 +114,7 @@ func TestAuthorize(t *testing.T) {
 func TestIDTokens(t *testing.T) {
 	for name, tt := range map[string]struct {
 		claims map[string]any
-		spoil  func(*world, *node.RedeemCredential)
+		spoil  func(*fakeProvider, *node.RedeemCredential)
 		want   string
 	}{
 		"a good one":          {},
@@ -126,37 +126,37 @@ func TestIDTokens(t *testing.T) {
 		"another audience":    {claims: map[string]any{"aud": "other"}, want: "audience"},
 		"for another party":   {claims: map[string]any{"aud": []string{"shop", "other"}, "azp": "other"}, want: "issued to another client"},
 		"nobody":              {claims: map[string]any{"sub": ""}, want: `has no claim "sub"`},
-		"another key": {want: "signature", spoil: func(w *world, _ *node.RedeemCredential) {
+		"another key": {want: "signature", spoil: func(w *fakeProvider, _ *node.RedeemCredential) {
 			w.key = newKey()
-			w.gives(office, nil)
+			w.setTokenResponse(testIssuer, nil)
 		}},
-		"signed with a shared key": {want: "HS256", spoil: func(_ *world, r *node.RedeemCredential) {
-			r.Kind, r.Credential = node.IDToken, idToken([]byte(strings.Repeat("s", 32)), jose.HS256, office, nil)
+		"signed with a shared key": {want: "HS256", spoil: func(_ *fakeProvider, r *node.RedeemCredential) {
+			r.Kind, r.Credential = node.IDToken, idToken([]byte(strings.Repeat("s", 32)), jose.HS256, testIssuer, nil)
 		}},
-		"an application's": {spoil: func(w *world, r *node.RedeemCredential) {
-			r.Kind, r.Credential = node.IDToken, idToken(w.key, jose.ES256, office, nil)
+		"an application's": {spoil: func(w *fakeProvider, r *node.RedeemCredential) {
+			r.Kind, r.Credential = node.IDToken, idToken(w.key, jose.ES256, testIssuer, nil)
 		}},
-		"an access token alone": {want: "cannot be verified", spoil: func(_ *world, r *node.RedeemCredential) { r.Kind = node.AccessToken }},
-		"none": {want: "the token is missing", spoil: func(w *world, _ *node.RedeemCredential) {
-			w.answers[office+"/token"] = map[string]any{"access_token": "a"}
+		"an access token alone": {want: "cannot be verified", spoil: func(_ *fakeProvider, r *node.RedeemCredential) { r.Kind = node.AccessToken }},
+		"none": {want: "the token is missing", spoil: func(w *fakeProvider, _ *node.RedeemCredential) {
+			w.responses[testIssuer+"/token"] = map[string]any{"access_token": "a"}
 		}},
-		"sent back by another":   {want: "wrong issuer", spoil: func(_ *world, r *node.RedeemCredential) { r.Issuer = "https://other.example" }},
-		"a code that is refused": {want: "status 404", spoil: func(w *world, _ *node.RedeemCredential) { delete(w.answers, office+"/token") }},
-		"a profile of another": {want: "subject differs", spoil: func(w *world, r *node.RedeemCredential) {
-			r.Provider.UserInfoURL, w.answers[office+"/me"] = office+"/me", map[string]any{"sub": "2"}
+		"sent back by another":   {want: "wrong issuer", spoil: func(_ *fakeProvider, r *node.RedeemCredential) { r.Issuer = "https://other.example" }},
+		"a code that is refused": {want: "status 404", spoil: func(w *fakeProvider, _ *node.RedeemCredential) { delete(w.responses, testIssuer+"/token") }},
+		"a profile of another": {want: "subject differs", spoil: func(w *fakeProvider, r *node.RedeemCredential) {
+			r.Provider.UserInfoURL, w.responses[testIssuer+"/me"] = testIssuer+"/me", map[string]any{"sub": "2"}
 		}},
-		"a discovery of another": {want: "the configured issuer is", spoil: func(_ *world, r *node.RedeemCredential) { r.Provider.Issuer = office + "/" }},
-		"one of several issuers": {claims: map[string]any{"iss": office + "/7"}, spoil: func(_ *world, r *node.RedeemCredential) {
-			r.Provider.Issuer, r.Provider.IssuerIsRegexp = office+`/\d`, true
+		"a discovery of another": {want: "the configured issuer is", spoil: func(_ *fakeProvider, r *node.RedeemCredential) { r.Provider.Issuer = testIssuer + "/" }},
+		"one of several issuers": {claims: map[string]any{"iss": testIssuer + "/7"}, spoil: func(_ *fakeProvider, r *node.RedeemCredential) {
+			r.Provider.Issuer, r.Provider.IssuerIsRegexp = testIssuer+`/\d`, true
 		}},
-		"none of them": {claims: map[string]any{"iss": office + "/7.example"}, want: "unexpected issuer", spoil: func(_ *world, r *node.RedeemCredential) {
-			r.Provider.Issuer, r.Provider.IssuerIsRegexp = office+`/\d`, true
+		"none of them": {claims: map[string]any{"iss": testIssuer + "/7.example"}, want: "unexpected issuer", spoil: func(_ *fakeProvider, r *node.RedeemCredential) {
+			r.Provider.Issuer, r.Provider.IssuerIsRegexp = testIssuer+`/\d`, true
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, all := newWorld()
-			w.gives(office, tt.claims)
-			r := code(provider(realm.TypeOIDC, `,"issuer":"`+office+`"`))
+			w, all := newFakeProvider()
+			w.setTokenResponse(testIssuer, tt.claims)
+			r := redeemRequest(provider(realm.TypeOIDC, `,"issuer":"`+testIssuer+`"`))
 			if tt.spoil != nil {
 				tt.spoil(w, &r)
 			}
@@ -200,16 +200,16 @@ func TestTemplates(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, all := newWorld()
-			r := code(provider(tt.typ, tt.more))
-			r.User, w.answers[r.Provider.TokenURL] = tt.user, map[string]any{"access_token": "a"}
-			w.gives(r.Provider.Issuer, tt.claims)
-			maps.Copy(w.answers, tt.answers)
+			w, all := newFakeProvider()
+			r := redeemRequest(provider(tt.typ, tt.more))
+			r.User, w.responses[r.Provider.TokenURL] = tt.user, map[string]any{"access_token": "a"}
+			w.setTokenResponse(r.Provider.Issuer, tt.claims)
+			maps.Copy(w.responses, tt.answers)
 			v, err := all.Redeem(t.Context(), r)
 			if got := fmt.Sprint(v.Profile); err != nil || got != "map["+tt.want+"]" {
 				t.Errorf("got the profile %s, %v", got, err)
 			}
-			sent := must(url.ParseQuery(w.asked[cmp.Or(r.Provider.TokenURL, r.Provider.Issuer+"/token")].Body))
+			sent := must(url.ParseQuery(w.requests[cmp.Or(r.Provider.TokenURL, r.Provider.Issuer+"/token")].Body))
 			if sent.Get("code_verifier") != "v" || sent.Get("client_secret") != "s3cret" || sent.Get("redirect_uri") != "https://login.example/return" {
 				t.Errorf("the token endpoint received %v", sent)
 			}
@@ -221,7 +221,7 @@ func TestTemplates(t *testing.T) {
 // verify addresses. Anything else in that claim becomes neither an address nor a user name.
 func TestVerifiedEmail(t *testing.T) {
 	const (
-		generic = `,"issuer":"` + office + `"`
+		generic = `,"issuer":"` + testIssuer + `"`
 		trusted = generic + `,"trustEmail":true`
 		ann     = "ann@example.com"
 	)
@@ -238,7 +238,7 @@ func TestVerifiedEmail(t *testing.T) {
 		"Facebook":               {realm.TypeFacebook, ``, `"email":"ann@example.com"`, ann, ann},
 		"Facebook, not trusted":  {realm.TypeFacebook, `,"trustEmail":false`, `"email":"ann@example.com"`, "", ""},
 		"Google's older claim":   {realm.TypeGoogle, ``, `"email":"ann@example.com","verified_email":false`, "", ""},
-		"many issuers":           {realm.TypeGoogle, `,"issuerComparisonCheckType":"REGEX","wellKnownEndpoint":"` + office + `"`, `"email":"ann@example.com"`, "", ""},
+		"many issuers":           {realm.TypeGoogle, `,"issuerComparisonCheckType":"REGEX","wellKnownEndpoint":"` + testIssuer + `"`, `"email":"ann@example.com"`, "", ""},
 		"principal name":         {realm.TypeMicrosoft, ``, `"userPrincipalName":"ann@example.com"`, ann, ann},
 		"other principal name":   {realm.TypeMicrosoft, ``, `"userPrincipalName":"administrator"`, "", ""},
 	} {
@@ -246,7 +246,7 @@ func TestVerifiedEmail(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"sub":"1","id":"1",`+tc.claims+`}`), &claims); err != nil {
 			t.Fatal(err)
 		}
-		v := must(IdentityFromClaims(code(provider(tc.typ, tc.more)), claims))
+		v := must(IdentityFromClaims(redeemRequest(provider(tc.typ, tc.more)), claims))
 		if claimString(v.Profile, "email") != tc.email || claimString(v.Profile, "username") != tc.username || tc.email == "" && (v.Raw["email"] != nil || v.Raw["mail"] != nil) {
 			t.Errorf("%s: profile %v, raw profile %v", name, v.Profile, v.Raw)
 		}
@@ -254,15 +254,15 @@ func TestVerifiedEmail(t *testing.T) {
 }
 
 func TestAppleSecret(t *testing.T) {
-	w, all := newWorld()
-	key, r := newKey(), code(provider(realm.TypeApple, `,"teamId":"T","keyId":"K"`))
-	w.gives(r.Provider.Issuer, nil)
+	w, all := newFakeProvider()
+	key, r := newKey(), redeemRequest(provider(realm.TypeApple, `,"teamId":"T","keyId":"K"`))
+	w.setTokenResponse(r.Provider.Issuer, nil)
 	if _, err := all.Redeem(t.Context(), r); err == nil || !strings.Contains(err.Error(), ".p8") {
 		t.Errorf("without a key: %v", err)
 	}
 	r.Provider.Secret = realm.ProviderSecret(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))}))
 	must(all.Redeem(t.Context(), r))
-	secret := must(jwt.ParseSigned(must(url.ParseQuery(w.asked[r.Provider.Issuer+"/token"].Body)).Get("client_secret"), []jose.SignatureAlgorithm{jose.ES256}))
+	secret := must(jwt.ParseSigned(must(url.ParseQuery(w.requests[r.Provider.Issuer+"/token"].Body)).Get("client_secret"), []jose.SignatureAlgorithm{jose.ES256}))
 	var said jwt.Claims
 	err := errors.Join(secret.Claims(key.Public(), &said), said.Validate(jwt.Expected{Issuer: "T", Subject: "shop", AnyAudience: jwt.Audience{r.Provider.Issuer}}))
 	if err != nil || secret.Headers[0].KeyID != "K" {
@@ -272,11 +272,11 @@ func TestAppleSecret(t *testing.T) {
 
 func TestAccessTokenOfAnotherApplicationIsRejected(t *testing.T) {
 	for app, takes := range map[string]bool{"shop": true, "game": false} {
-		w, all := newWorld()
-		r := code(provider(realm.TypeFacebook, ""))
+		w, all := newFakeProvider()
+		r := redeemRequest(provider(realm.TypeFacebook, ""))
 		r.Kind = node.AccessToken
-		w.answers[r.Provider.IntrospectionURL] = map[string]any{"data": map[string]any{"app_id": app, "is_valid": true}}
-		w.answers["https://graph.facebook.com/me"] = map[string]any{"id": "1"}
+		w.responses[r.Provider.IntrospectionURL] = map[string]any{"data": map[string]any{"app_id": app, "is_valid": true}}
+		w.responses["https://graph.facebook.com/me"] = map[string]any{"id": "1"}
 		if _, err := all.Redeem(t.Context(), r); (err == nil) != takes {
 			t.Errorf("access token of the application %s: got %v, want only the tokens of shop to be accepted", app, err)
 		}
@@ -287,10 +287,10 @@ func TestAccessTokenOfAnotherApplicationIsRejected(t *testing.T) {
 // identity providers do not wait.
 func TestUnresponsiveIdentityProvider(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, all := newWorld()
-		hangs, other := code(provider(realm.TypeOIDC, `,"issuer":"`+office+`"`)), code(provider(realm.TypeGoogle, ""))
-		w.answers[office+"/token"] = "hang"
-		w.gives(other.Provider.Issuer, nil)
+		w, all := newFakeProvider()
+		hangs, other := redeemRequest(provider(realm.TypeOIDC, `,"issuer":"`+testIssuer+`"`)), redeemRequest(provider(realm.TypeGoogle, ""))
+		w.responses[testIssuer+"/token"] = "hang"
+		w.setTokenResponse(other.Provider.Issuer, nil)
 		began := time.Now()
 		var waiting sync.WaitGroup
 		for range maxConcurrentLogins {
@@ -306,11 +306,11 @@ func TestUnresponsiveIdentityProvider(t *testing.T) {
 			t.Errorf("after %v: the login over the limit got %v, want an immediate error; a login at another identity provider got %v", time.Since(began), full, err)
 		}
 		waiting.Wait()
-		w.gives(office, nil)
+		w.setTokenResponse(testIssuer, nil)
 		must(all.Redeem(t.Context(), hangs))
 
 		time.Sleep(2 * metadataTTL)
-		w.answers[office+"/.well-known/openid-configuration"] = errors.New("away")
+		w.responses[testIssuer+"/.well-known/openid-configuration"] = errors.New("away")
 		if _, err := all.Authorize(t.Context(), hangs.Authorize); err != nil {
 			t.Errorf("the cached discovery document was not used while the endpoint was down: %v", err)
 		}

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	officeIssuer = `,"issuer":"` + office + `"`
+	officeIssuer = `,"issuer":"` + testIssuer + `"`
 	ourTenant    = "11111111-2222-3333-4444-555555555555"
 	inOurTenant  = `,"allowedTenants":["` + ourTenant + `"]`
 	graphMe      = "https://graph.microsoft.com/v1.0/me"
@@ -34,16 +34,16 @@ type policyCase struct {
 }
 
 func (tc policyCase) run(t *testing.T) {
-	w, client := newWorld()
-	r := code(provider(tc.typ, tc.settings))
+	w, client := newFakeProvider()
+	r := redeemRequest(provider(tc.typ, tc.settings))
 	var claims map[string]any
 	if err := json.Unmarshal([]byte("{"+tc.claims+"}"), &claims); err != nil {
 		t.Fatal(err)
 	}
-	w.gives(r.Provider.Issuer, claims)
-	w.answers[r.Provider.TokenURL] = w.answers[r.Provider.Issuer+"/token"]
-	w.answers[graphMe], w.answers[gitHubUser] = map[string]any{"id": "1", "sub": "1"}, map[string]any{"id": 1}
-	maps.Copy(w.answers, tc.responses)
+	w.setTokenResponse(r.Provider.Issuer, claims)
+	w.responses[r.Provider.TokenURL] = w.responses[r.Provider.Issuer+"/token"]
+	w.responses[graphMe], w.responses[gitHubUser] = map[string]any{"id": "1", "sub": "1"}, map[string]any{"id": 1}
+	maps.Copy(w.responses, tc.responses)
 	v, err := client.Redeem(t.Context(), r)
 	got := fmt.Sprint("groups: ", v.Groups)
 	switch {
@@ -130,7 +130,7 @@ func TestGroups(t *testing.T) {
 }
 
 func TestPolicyScopes(t *testing.T) {
-	_, client := newWorld()
+	_, client := newFakeProvider()
 	for want, p := range map[string]*realm.IdentityProvider{
 		"scope=name%20email&":                   provider(realm.TypeApple, ""),
 		"&hd=work.example&":                     provider(realm.TypeGoogle, `,"allowedDomains":["work.example"]`),
@@ -138,7 +138,7 @@ func TestPolicyScopes(t *testing.T) {
 		"%20user%3Aemail%20read%3Aorg&":         provider(realm.TypeGitHub, `,"syncGroups":true`),
 		"scope=read%3Auser%20user%3Aemail&stat": provider(realm.TypeGitHub, ""),
 	} {
-		if got := must(client.Authorize(t.Context(), code(p).Authorize)); !strings.Contains(got, want) {
+		if got := must(client.Authorize(t.Context(), redeemRequest(p).Authorize)); !strings.Contains(got, want) {
 			t.Errorf("%s lacks %s", got, want)
 		}
 	}
@@ -158,11 +158,11 @@ func TestClientAuthentication(t *testing.T) {
 		{`,"clientAuthenticationMethod":"CLIENT_SECRET_BASIC"`, []string{post}, false},
 		{`,"clientAuthenticationMethod":"CLIENT_SECRET_POST"`, []string{basic}, true},
 	} {
-		w, client := newWorld()
-		w.answers[office+"/.well-known/openid-configuration"].(map[string]any)["token_endpoint_auth_methods_supported"] = tc.supported
-		w.gives(office, nil)
-		must(client.Redeem(t.Context(), code(provider(realm.TypeOIDC, officeIssuer+tc.settings))))
-		if sent := w.asked[office+"/token"]; strings.Contains(sent.Body, "s3cret") != tc.inForm || (sent.Headers["Authorization"] == nil) != tc.inForm {
+		w, client := newFakeProvider()
+		w.responses[testIssuer+"/.well-known/openid-configuration"].(map[string]any)["token_endpoint_auth_methods_supported"] = tc.supported
+		w.setTokenResponse(testIssuer, nil)
+		must(client.Redeem(t.Context(), redeemRequest(provider(realm.TypeOIDC, officeIssuer+tc.settings))))
+		if sent := w.requests[testIssuer+"/token"]; strings.Contains(sent.Body, "s3cret") != tc.inForm || (sent.Headers["Authorization"] == nil) != tc.inForm {
 			t.Errorf("%+v: the request has the body %s", tc, sent.Body)
 		}
 	}
@@ -172,9 +172,9 @@ func TestMissingNonce(t *testing.T) {
 	const lenient = officeIssuer + `,"allowMissingNonce":true`
 	t.Run("missing", policyCase{realm.TypeOIDC, lenient, `"nonce":null`, nil, []string{"groups: []"}}.run)
 	t.Run("wrong", policyCase{realm.TypeOIDC, lenient, `"nonce":"other"`, nil, []string{"does not match"}}.run)
-	w, client := newWorld()
-	r := code(provider(realm.TypeOIDC, lenient))
-	r.Kind, r.Credential = node.IDToken, idToken(w.key, jose.ES256, office, map[string]any{"nonce": nil})
+	w, client := newFakeProvider()
+	r := redeemRequest(provider(realm.TypeOIDC, lenient))
+	r.Kind, r.Credential = node.IDToken, idToken(w.key, jose.ES256, testIssuer, map[string]any{"nonce": nil})
 	if _, err := client.Redeem(t.Context(), r); err == nil {
 		t.Error("an app's ID token was accepted without a nonce")
 	}
@@ -182,14 +182,14 @@ func TestMissingNonce(t *testing.T) {
 
 func TestErrorDescription(t *testing.T) {
 	rejection := jsonResponse(401, `{"error":"invalid_client","error_description":"AADSTS7000222: s3cret has expired.\r\nCode: c, header: c2hvcDpzM2NyZXQ="}`)
-	policyCase{realm.TypeOIDC, officeIssuer, ``, map[string]any{office + "/token": rejection}, []string{
+	policyCase{realm.TypeOIDC, officeIssuer, ``, map[string]any{testIssuer + "/token": rejection}, []string{
 		`status 401, error "invalid_client": AADSTS7000222: [redacted] has expired. Code: [redacted], header: [redacted]`,
 	}}.run(t)
 }
 
 func TestCheck(t *testing.T) {
-	_, client := newWorld()
-	for issuer, want := range map[string][2]bool{office: {false, false}, office + "/": {true, true}, office + "/missing": {false, true}} {
+	_, client := newFakeProvider()
+	for issuer, want := range map[string][2]bool{testIssuer: {false, false}, testIssuer + "/": {true, true}, testIssuer + "/missing": {false, true}} {
 		invalid, err := client.Check(t.Context(), provider(realm.TypeOIDC, `,"issuer":"`+issuer+`"`))
 		if got := [2]bool{invalid, err != nil}; got != want {
 			t.Errorf("%s: invalid is %v, and the error is %v", issuer, invalid, err)

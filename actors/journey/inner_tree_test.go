@@ -49,7 +49,7 @@ func TestInnerValues(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			var seen []string
-			p := newPlayer()
+			p := newTranscriptRunner()
 			for _, line := range []string{
 				"tree Main", "node a KeepNode outcome>b", "node b KeepNode outcome>call", "node call InnerTreeEvaluatorNode true>e false>failure",
 				`config call {"tree": "Inner"}`, "node e KeepNode outcome>failure",

@@ -19,24 +19,24 @@ var enrollingTypes = []string{
 
 // checkCredentialAnalysis compares the rules of package analysis with what the node's next call reports to the
 // engine. The transcripts cover every outcome of every type, so no rule can be forgotten.
-func (p *player) checkCredentialAnalysis() {
-	c := p.context()
+func (r *transcriptRunner) checkCredentialAnalysis() {
+	c := r.context()
 	userBefore, identifiedBefore := c.User(), c.Ending.User
-	action, err := p.call(c)
+	action, err := r.call(c)
 	left, finished := action.(node.Goto)
 	if !finished || err != nil {
 		return
 	}
 	outcome := tree.Outcome(left)
-	verified := c.Verification.User != "" && !slices.Contains(enrollingTypes, p.typ.Name)
-	findings := p.analyzeAfter(outcome, "UsernameCollectorNode", "OneTimePasswordSmtpSenderNode")
+	verified := c.Verification.User != "" && !slices.Contains(enrollingTypes, r.typ.Name)
+	findings := r.analyzeAfter(outcome, "UsernameCollectorNode", "OneTimePasswordSmtpSenderNode")
 	switch {
 	case len(findings) > 0 && findings[0].Unknown:
 		return
 	case verified && len(findings) > 0:
-		p.t.Errorf("%s verifies a credential on outcome %q: add a rule to package analysis", p.typ.Name, outcome)
-	case !verified && len(findings) == 0 && !p.mayLeaveMethodUnrecorded():
-		p.t.Errorf("%s verifies nothing on outcome %q, but package analysis counts a credential", p.typ.Name, outcome)
+		r.t.Errorf("%s verifies a credential on outcome %q: add a rule to package analysis", r.typ.Name, outcome)
+	case !verified && len(findings) == 0 && !r.mayLeaveMethodUnrecorded():
+		r.t.Errorf("%s verifies nothing on outcome %q, but package analysis counts a credential", r.typ.Name, outcome)
 	}
 	if verified || len(findings) == 0 || c.User() == userBefore {
 		return
@@ -45,35 +45,35 @@ func (p *player) checkCredentialAnalysis() {
 	if c.Ending.User != identifiedBefore {
 		earlierNodes = []string{"UsernameCollectorNode", "DataStoreDecisionNode", "UsernameCollectorNode"}
 	}
-	if !p.runsScript() && len(p.analyzeAfter(outcome, earlierNodes...)) == 0 {
-		p.t.Errorf("%s changes the user on outcome %q: add a rule to package analysis", p.typ.Name, outcome)
+	if !r.runsScript() && len(r.analyzeAfter(outcome, earlierNodes...)) == 0 {
+		r.t.Errorf("%s changes the user on outcome %q: add a rule to package analysis", r.typ.Name, outcome)
 	}
 }
 
 // mayLeaveMethodUnrecorded reports whether the node's success outcome records no method in cases
 // that the analysis derives from the rest of the path: the account or authenticator is new, or no
 // earlier node has sent the code or link to the user.
-func (p *player) mayLeaveMethodUnrecorded() bool {
+func (r *transcriptRunner) mayLeaveMethodUnrecorded() bool {
 	return slices.Contains([]string{
 		"CreateObjectNode", "ProvisionDynamicAccountNode", "OathTokenVerifierNode", "OneTimePasswordCollectorDecisionNode", "EmailSuspendNode",
-	}, p.typ.Name)
+	}, r.typ.Name)
 }
 
-func (p *player) runsScript() bool {
-	return p.typ.Help.Category == node.CategoryScripts
+func (r *transcriptRunner) runsScript() bool {
+	return r.typ.Help.Category == node.CategoryScripts
 }
 
-// analyzeAfter analyzes a journey that passes nodes of the given types and then the player's node,
-// and that succeeds only if the player's node takes the outcome.
-func (p *player) analyzeAfter(outcome tree.Outcome, earlierTypes ...string) []analysis.Finding {
-	t := &tree.Tree{Name: "Main", Entry: p.config.ID, Nodes: map[tree.NodeID]tree.Vertex{
-		p.config.ID: {Type: p.config.Type, Connections: map[tree.Outcome]tree.NodeID{outcome: tree.Success}},
+// analyzeAfter analyzes a journey that passes nodes of the given types and then the runner's node,
+// and that succeeds only if the runner's node takes the outcome.
+func (r *transcriptRunner) analyzeAfter(outcome tree.Outcome, earlierTypes ...string) []analysis.Finding {
+	t := &tree.Tree{Name: "Main", Entry: r.config.ID, Nodes: map[tree.NodeID]tree.Vertex{
+		r.config.ID: {Type: r.config.Type, Connections: map[tree.Outcome]tree.NodeID{outcome: tree.Success}},
 	}}
-	set := &tree.Set{Trees: map[string]*tree.Tree{t.Name: t}, Nodes: map[tree.NodeID]tree.Config{p.config.ID: p.config}}
+	set := &tree.Set{Trees: map[string]*tree.Tree{t.Name: t}, Nodes: map[tree.NodeID]tree.Config{r.config.ID: r.config}}
 	for i, typeName := range slices.Backward(earlierTypes) {
 		id := tree.NodeID(strconv.Itoa(i))
 		t.Nodes[id] = tree.Vertex{Type: typeName, Connections: map[tree.Outcome]tree.NodeID{node.Next: t.Entry, node.True: t.Entry}}
 		t.Entry, set.Nodes[id] = id, tree.Config{ID: id, Type: typeName, Attributes: map[string]json.RawMessage{}}
 	}
-	return analysis.Analyze(set, nil, t.Name, p.types)
+	return analysis.Analyze(set, nil, t.Name, r.types)
 }

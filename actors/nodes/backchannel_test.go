@@ -11,7 +11,7 @@ import (
 //	started [nobody|ERROR]   the result of creating a transaction
 //	transaction JSON         the transaction that was read
 //	notified [ERROR]         the result of adding data to a transaction
-func (p *player) backchannelResult(name, rest string) any {
+func (r *transcriptRunner) backchannelResult(name, rest string) any {
 	switch {
 	case name == "started" && rest == "":
 		return node.TransactionStarted{ID: transaction.ID{1}, LoginPage: "https://login.example/am/XUI/"}
@@ -19,7 +19,7 @@ func (p *player) backchannelResult(name, rest string) any {
 		return node.TransactionStarted{UnknownUser: rest == "nobody", ErrorMessage: rest}
 	case name == "transaction":
 		var found transaction.Transaction
-		p.decode(rest, &found)
+		r.decode(rest, &found)
 		return found
 	case name == "notified":
 		return rest

@@ -13,8 +13,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// exports returns the corpus files by name, and whether this is the corpus of published journeys.
-func exports(t *testing.T) (all map[string]tree.Export, published bool) {
+// loadCorpus returns the corpus files by name, and whether this is the corpus of published journeys.
+func loadCorpus(t *testing.T) (all map[string]tree.Export, published bool) {
 	t.Helper()
 	files, published := testenv.JourneyFiles(t, "frodo")
 	all = make(map[string]tree.Export, len(files))
@@ -33,7 +33,7 @@ func exports(t *testing.T) (all map[string]tree.Export, published bool) {
 // Every node in the corpus of real journeys that has a supported type is valid. All of its attributes are known,
 // except for those listed here.
 func TestCorpus(t *testing.T) {
-	files, published := exports(t)
+	files, published := loadCorpus(t)
 	unknown := map[string]bool{"DebugNode.transientState": true}
 	types := nodes.Builtin()
 	configured, others := map[string]int{}, 0
@@ -41,7 +41,7 @@ func TestCorpus(t *testing.T) {
 		for _, journey := range export.Journeys {
 			for _, c := range journey.Nodes {
 				d, ok := types.Describe(c)
-				if !ok || undefined(c) {
+				if !ok || hasUndefinedType(c) {
 					others++
 					continue
 				}

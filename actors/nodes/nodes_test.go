@@ -74,8 +74,8 @@ func TestSchemaAndTemplate(t *testing.T) {
 	}
 	template, ok := types.Template("PollingWaitNode")
 	wantTemplate := `{"exitMessage":{},"exitable":false,"secondsToWait":8,"spamDetectionEnabled":false,"spamDetectionTolerance":3,"waitingMessage":{}}`
-	if !ok || compact(template) != wantTemplate {
-		t.Errorf("got %s, want %s", compact(template), wantTemplate)
+	if !ok || compactJSON(template) != wantTemplate {
+		t.Errorf("got %s, want %s", compactJSON(template), wantTemplate)
 	}
 	_, schema := types.Schema("NoSuchNode")
 	_, template2 := types.Template("NoSuchNode")
@@ -118,10 +118,10 @@ func TestEveryTemplateIsValid(t *testing.T) {
 			}
 		}
 		delete(template, "cfgAttributeMappingClasses") // optional
-		c := config(t, typ.Name, compact(template))
+		c := config(t, typ.Name, compactJSON(template))
 		d, _ := types.Describe(c)
 		if typ.Name != node.PageType && !typ.AllowsExtraAttributes && len(d.Errors) > 0 {
-			t.Errorf("%s: %s: %v", typ.Name, compact(template), d.Errors)
+			t.Errorf("%s: %s: %v", typ.Name, compactJSON(template), d.Errors)
 		}
 		if len(d.UnknownAttributes) > 0 {
 			t.Errorf("%s reads %v only sometimes", typ.Name, d.UnknownAttributes)

@@ -14,8 +14,8 @@ import (
 
 // The keys of the certificate authorities, as arguments for thingKey.
 const (
-	maker   byte = 101 // the trusted root CA
-	factory byte = 102 // an intermediate CA, signed by maker
+	trustedRootCA byte = 101 // the trusted root CA
+	factory       byte = 102 // an intermediate CA, signed by trustedRootCA
 )
 
 // certificate describes a test certificate.
@@ -33,7 +33,7 @@ func (c certificate) der(t *testing.T) []byte {
 		return &x509.Certificate{
 			SerialNumber: big.NewInt(int64(key)), Subject: pkix.Name{Organization: []string{thingPublic(key).KeyID}},
 			NotBefore: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), NotAfter: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
-			BasicConstraintsValid: true, IsCA: key == maker || key == factory, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+			BasicConstraintsValid: true, IsCA: key == trustedRootCA || key == factory, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		}
 	}
 	own := about(c.For)
@@ -47,15 +47,15 @@ func (c certificate) der(t *testing.T) []byte {
 	return der
 }
 
-// confirms returns the "cnf" claim of thing n, with the certificate chain.
-func (c certificate) confirms(t *testing.T, n byte) map[string]any {
+// cnfClaim returns the "cnf" claim of thing n, with the certificate chain.
+func (c certificate) cnfClaim(t *testing.T, n byte) map[string]any {
 	t.Helper()
 	chain := []certificate{c}
 	if c.Through != 0 {
 		chain = []certificate{{CN: c.CN, For: c.For, By: c.Through}, {For: c.Through, By: c.By}}
 	}
 	var key map[string]any
-	if err := json.Unmarshal([]byte(compact(thingPublic(n))), &key); err != nil {
+	if err := json.Unmarshal([]byte(compactJSON(thingPublic(n))), &key); err != nil {
 		t.Fatal(err)
 	}
 	var texts []string
@@ -66,17 +66,17 @@ func (c certificate) confirms(t *testing.T, n byte) map[string]any {
 	return map[string]any{"kid": key["kid"], "jwk": key}
 }
 
-// authorities returns the PEM certificate that an operator configures to trust maker.
-func authorities(t *testing.T) string {
+// rootCAPEM returns the PEM certificate that an operator configures to trust maker.
+func rootCAPEM(t *testing.T) string {
 	t.Helper()
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate{For: maker, By: maker}.der(t)}))
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate{For: trustedRootCA, By: trustedRootCA}.der(t)}))
 }
 
-// certified answers as thing 1, with a certificate.
-func (p *player) certified(rest string) {
-	c := certificate{CN: "sensor", For: 1, By: maker}
+// answerWithCertificate answers as thing 1, with a certificate.
+func (r *transcriptRunner) answerWithCertificate(rest string) {
+	c := certificate{CN: "sensor", For: 1, By: trustedRootCA}
 	if rest != "" {
-		p.decode(rest, &c)
+		r.decode(rest, &c)
 	}
-	p.thing("1 " + compact(map[string]any{"cnf": c.confirms(p.t, 1)}))
+	r.answerAsThing("1 " + compactJSON(map[string]any{"cnf": c.cnfClaim(r.t, 1)}))
 }

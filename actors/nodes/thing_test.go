@@ -51,7 +51,7 @@ func signedToken(t *testing.T, n byte, now time.Time, challenge string, changes 
 	if err != nil {
 		t.Fatal(err)
 	}
-	signed, err := signer.Sign([]byte(compact(claims)))
+	signed, err := signer.Sign([]byte(compactJSON(claims)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,18 +62,18 @@ func signedToken(t *testing.T, n byte, now time.Time, challenge string, changes 
 	return token
 }
 
-// thing answers a hidden value callback with a thing's token.
-func (p *player) thing(rest string) {
+// answerAsThing answers a hidden value callback with a thing's token.
+func (r *transcriptRunner) answerAsThing(rest string) {
 	number, changes, _ := strings.Cut(rest, " ")
 	var n byte
-	p.decode(number, &n)
+	r.decode(number, &n)
 	var claims map[string]any
 	if changes != "" {
-		p.decode(changes, &claims)
+		r.decode(changes, &claims)
 	}
-	challenge, _ := p.asked[0].Out("value").(string)
-	token := thingToken(p.t, n, p.now, challenge, claims)
-	p.answers, p.brought = []callback.Answer{{Type: callback.HiddenValue, Values: []any{token}}}, nil
+	challenge, _ := r.callbacks[0].Out("value").(string)
+	token := thingToken(r.t, n, r.now, challenge, claims)
+	r.answers, r.effectResults = []callback.Answer{{Type: callback.HiddenValue, Values: []any{token}}}, nil
 }
 
 // appAnswer returns an application's answer to a device binding or signing callback, signed with key n.
@@ -89,14 +89,14 @@ func appAnswer(t *testing.T, n byte, now time.Time, asked callback.Callback, cla
 	return callback.Answer{Type: asked.Type, Values: []any{token, "My\nphone", "device-1", ""}}
 }
 
-// app answers as an application, with the key whose number the command specifies.
-func (p *player) app(rest string) {
+// answerAsApp answers as an application, with the key whose number the command specifies.
+func (r *transcriptRunner) answerAsApp(rest string) {
 	number, changes, _ := strings.Cut(rest, " ")
 	var n byte
-	p.decode(number, &n)
+	r.decode(number, &n)
 	var claims map[string]any
 	if changes != "" {
-		p.decode(changes, &claims)
+		r.decode(changes, &claims)
 	}
-	p.answers, p.brought = []callback.Answer{appAnswer(p.t, n, p.now, p.asked[0], claims)}, nil
+	r.answers, r.effectResults = []callback.Answer{appAnswer(r.t, n, r.now, r.callbacks[0], claims)}, nil
 }

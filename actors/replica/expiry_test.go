@@ -16,16 +16,16 @@ func TestTimedOutIsCountedOnce(t *testing.T) {
 		self              string
 		timedOut, carried int64
 	}{{"a", 2, 1}, {"b", 1, 0}, {"c", 0, 0}} {
-		s := tableOf(10, 10)
+		s := newTestTable(10, 10)
 		s.config.Self = placement.MemberID(tc.self)
-		s.take1(idOf(1), recordOf("a", 1, record.Waiting, end), now)
-		s.take1(idOf(2), recordOf("a", 1, record.Waiting, end), now)
-		s.take1(idOf(3), recordOf("b", 1, record.Waiting, end), now)
-		s.take1(idOf(4), recordOf("a", 1, record.Waiting, end), now)
-		s.take1(idOf(4), recordOf("a", 2, record.Ended, end), now)
-		carried := recordOf("a", 1, record.Waiting, end)
+		s.acceptOne(idOf(1), newTestRecord("a", 1, record.Waiting, end), now)
+		s.acceptOne(idOf(2), newTestRecord("a", 1, record.Waiting, end), now)
+		s.acceptOne(idOf(3), newTestRecord("b", 1, record.Waiting, end), now)
+		s.acceptOne(idOf(4), newTestRecord("a", 1, record.Waiting, end), now)
+		s.acceptOne(idOf(4), newTestRecord("a", 2, record.Ended, end), now)
+		carried := newTestRecord("a", 1, record.Waiting, end)
 		carried.Body = (&record.Status{Kind: record.Waiting, Step: 1, Expires: end, ReplicaCount: 3, ClientSide: true, StateDigest: record.Digest{1}, State: []byte("x")}).Encode()
-		s.take1(idOf(5), carried, now)
+		s.acceptOne(idOf(5), carried, now)
 		s.expireDue(end)
 		if s.timedOut.Load() != 0 {
 			t.Errorf("%s: a timeout was counted during the grace period", tc.self)

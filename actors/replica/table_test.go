@@ -21,8 +21,8 @@ func idOf(n uint64) (id journey.ID) {
 	return id
 }
 
-// recordOf returns a record with the initial epoch of writer.
-func recordOf(writer placement.MemberID, seq uint64, kind record.Kind, expires time.Time) *register.Record {
+// newTestRecord returns a record with the initial epoch of writer.
+func newTestRecord(writer placement.MemberID, seq uint64, kind record.Kind, expires time.Time) *register.Record {
 	b := record.Status{Kind: kind, Step: uint32(seq), Expires: expires, ReplicaCount: 3} //nolint:gosec // small
 	if kind > record.Waiting {
 		b.FinalReply = &record.FinalReply{Message: "over"}
@@ -32,15 +32,15 @@ func recordOf(writer placement.MemberID, seq uint64, kind record.Kind, expires t
 	}
 }
 
-func (s *table) take1(id journey.ID, r *register.Record, now time.Time) bool {
+func (s *table) acceptOne(id journey.ID, r *register.Record, now time.Time) bool {
 	return s.accept(id, r, r.Encode(), false, now).OK
 }
 
 func TestTableFollowsAcceptorRules(t *testing.T) {
-	s, now := tableOf(10, 10), time.Unix(1000, 0)
+	s, now := newTestTable(10, 10), time.Unix(1000, 0)
 	id, end := idOf(1), now.Add(time.Minute)
-	one, two := recordOf("a", 1, record.Waiting, end), recordOf("a", 2, record.Waiting, end)
-	if !s.take1(id, two, now) || !s.take1(id, one, now) {
+	one, two := newTestRecord("a", 1, record.Waiting, end), newTestRecord("a", 2, record.Waiting, end)
+	if !s.acceptOne(id, two, now) || !s.acceptOne(id, one, now) {
 		t.Error("records of the promised epoch were refused")
 	}
 	if got := s.Lookup(id); got.Record.Compare(two) != 0 || got.Record.String() != two.String() || got.Committed {
@@ -50,11 +50,11 @@ func TestTableFollowsAcceptorRules(t *testing.T) {
 	if said, err := s.promise(id, later, end.Unix()); err != nil || !said.OK || said.Record == nil {
 		t.Errorf("promise: %+v, %v", said, err)
 	}
-	said := s.accept(id, recordOf("a", 3, record.Waiting, end), nil, false, now)
+	said := s.accept(id, newTestRecord("a", 3, record.Waiting, end), nil, false, now)
 	if said.OK || said.Epoch != later {
 		t.Errorf("a record with a fenced epoch: got %+v, want a rejection with the higher epoch", said)
 	}
-	if said := s.accept(id, recordOf(s.config.Self, 3, record.Waiting, end), nil, false, now); said.OK {
+	if said := s.accept(id, newTestRecord(s.config.Self, 3, record.Waiting, end), nil, false, now); said.OK {
 		t.Error("a fenced leader's own record was accepted")
 	}
 	if e, h, err := s.promiseNextEpoch(id, "a", end.Unix()); err != nil || e.Compare(later) <= 0 || h.Record.Compare(two) != 0 {
@@ -73,15 +73,15 @@ func TestTableFollowsAcceptorRules(t *testing.T) {
 // TestTableEvictsOldestFinishedLogins: above the limit, the table evicts the oldest finished logins, but never a waiting
 // login or a promise.
 func TestTableEvictsOldestFinishedLogins(t *testing.T) {
-	s, start := tableOf(100, 5), time.Unix(1000, 0)
+	s, start := newTestTable(100, 5), time.Unix(1000, 0)
 	waiting, promised := idOf(99), idOf(98)
-	s.take1(waiting, recordOf("a", 1, record.Waiting, start.Add(time.Minute)), start)
+	s.acceptOne(waiting, newTestRecord("a", 1, record.Waiting, start.Add(time.Minute)), start)
 	if _, err := s.promise(promised, register.InitialEpoch("b"), start.Add(time.Minute).Unix()); err != nil {
 		t.Fatal(err)
 	}
 	for n := range uint64(8) {
 		at := start.Add(time.Duration(n) * time.Second)
-		s.take1(idOf(n), recordOf("a", 1, record.Ended, at.Add(5*time.Minute)), at)
+		s.acceptOne(idOf(n), newTestRecord("a", 1, record.Ended, at.Add(5*time.Minute)), at)
 	}
 	s.expireDue(start.Add(10 * time.Second))
 	if s.ended.Load() != 5 {
@@ -100,9 +100,9 @@ func TestTableEvictsOldestFinishedLogins(t *testing.T) {
 // TestPromisesAreBounded: promises cannot be evicted, so the table refuses new ones at its limit, as well as stubs
 // of unknown logins. Promises do not displace known logins, and a known login can still get a promise.
 func TestPromisesAreBounded(t *testing.T) {
-	s, now := tableOf(100, 10), time.Unix(1000, 0)
+	s, now := newTestTable(100, 10), time.Unix(1000, 0)
 	end, next := now.Add(5*time.Minute), register.Epoch{Counter: 2, Member: "b"}
-	s.take1(idOf(1), recordOf("a", 1, record.Ended, end), now)
+	s.acceptOne(idOf(1), newTestRecord("a", 1, record.Ended, end), now)
 	given := 0
 	for n := range uint64(1000) {
 		id := idOf(1000 + n)
@@ -113,7 +113,7 @@ func TestPromisesAreBounded(t *testing.T) {
 		case 1:
 			_, _, err = s.promiseNextEpoch(id, "a", end.Unix())
 		case 2:
-			if !s.take1(id, recordOf("a", 1, record.Waiting, end).WithoutBody(), now) {
+			if !s.acceptOne(id, newTestRecord("a", 1, record.Waiting, end).WithoutBody(), now) {
 				err = ErrFull
 			}
 		}
@@ -154,10 +154,10 @@ func TestBodiesFromLaterReleasesAreRetained(t *testing.T) {
 		"nothing known at all": func([]byte) []byte { return []byte{} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := tableOf(100, 100)
-			r := recordOf("a", 1, record.Ended, end)
+			s := newTestTable(100, 100)
+			r := newTestRecord("a", 1, record.Ended, end)
 			r.Body = change(r.Body)
-			if !s.take1(idOf(1), r, now) {
+			if !s.acceptOne(idOf(1), r, now) {
 				t.Fatal("the record was rejected")
 			}
 			s.expireDue(now.Add(ReplyRetention + 2*time.Second))
@@ -180,9 +180,9 @@ func TestBodiesFromLaterReleasesAreRetained(t *testing.T) {
 }
 
 func TestTableIsBounded(t *testing.T) {
-	s, now := tableOf(4, 10), time.Unix(1000, 0)
+	s, now := newTestTable(4, 10), time.Unix(1000, 0)
 	for n := range uint64(8) {
-		r := recordOf("a", 1, record.Waiting, now.Add(time.Minute))
+		r := newTestRecord("a", 1, record.Waiting, now.Add(time.Minute))
 		if said := s.accept(idOf(n), r, r.Encode(), false, now); said.OK != (n < 5) || said.Full == said.OK {
 			t.Errorf("copy %d: %+v", n, said)
 		}
@@ -190,7 +190,7 @@ func TestTableIsBounded(t *testing.T) {
 	if s.waiting.Load() < s.config.MaxWaiting {
 		t.Error("the table still has room for a new login, want it full")
 	}
-	if !s.take1(idOf(1), recordOf("a", 2, record.Waiting, now.Add(time.Minute)), now) {
+	if !s.acceptOne(idOf(1), newTestRecord("a", 2, record.Waiting, now.Add(time.Minute)), now) {
 		t.Error("a full table rejected the next record of a login that it holds")
 	}
 }
@@ -198,7 +198,7 @@ func TestTableIsBounded(t *testing.T) {
 // TestTableMatchesModel compares the table with a simple map, as records are accepted and time passes.
 func TestTableMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := tableOf(1<<20, 1<<20)
+		s := newTestTable(1<<20, 1<<20)
 		now := time.Unix(1_000_000, 0)
 		type fact struct {
 			r       *register.Record
@@ -220,8 +220,8 @@ func TestTableMatchesModel(t *testing.T) {
 				if known {
 					seq, expires = old.r.Seq+1, time.Unix(old.r.Expires, 0)
 				}
-				r := recordOf("a", seq, kind, expires)
-				if !s.take1(id, r, now) {
+				r := newTestRecord("a", seq, kind, expires)
+				if !s.acceptOne(id, r, now) {
 					t.Fatal("a record was refused")
 				}
 				f := fact{r, kind, now, rapid.Bool().Draw(t, "certain")}
@@ -290,7 +290,7 @@ func (s *table) dueBy(now time.Time) bool {
 	return true
 }
 
-// tableOf returns the table of a member that knows of no exited members.
-func tableOf(maxWaiting, maxEnded int64) *table {
+// newTestTable returns the table of a member that knows of no exited members.
+func newTestTable(maxWaiting, maxEnded int64) *table {
 	return newTable(Config{Self: "self", MaxWaiting: maxWaiting, MaxEnded: maxEnded}, func(placement.MemberID) bool { return false })
 }

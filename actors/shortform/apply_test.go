@@ -222,7 +222,7 @@ func TestApplyReportsLines(t *testing.T) {
 }
 
 func TestApplyAcceptsPastedText(t *testing.T) {
-	j := read(t, gate).Journeys[0]
+	j := read(t, gateYAML).Journeys[0]
 	text := render(t, "", j)
 	withTabs := strings.ReplaceAll(text, "  ", "\t")
 	for _, pasted := range []string{"\ufeff" + text, strings.ReplaceAll(text, "\n", "\r\n"), withTabs} {
@@ -291,8 +291,8 @@ func TestRenderRefusesUnsupportedType(t *testing.T) {
 func FuzzApply(f *testing.F) {
 	j := newImportedJourney(f)
 	f.Add(render(f, "", j))
-	f.Add(gate[:strings.Index(gate, "emailTemplates:")])
-	f.Add(annotated)
+	f.Add(gateYAML[:strings.Index(gateYAML, "emailTemplates:")])
+	f.Add(annotatedYAML)
 	f.Fuzz(func(t *testing.T, text string) {
 		render(t, text, j)
 		result, err := Apply(text, j, builtinTypes, newRandom(0))

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/textfile"
 )
 
-const gate = `journeys:
+const gateYAML = `journeys:
   Gate:
     description: A password, then a script.
     maximumSessionTime: 30
@@ -59,7 +59,7 @@ func read(t *testing.T, text string) tree.Export {
 }
 
 func TestExpand(t *testing.T) {
-	export := read(t, gate)
+	export := read(t, gateYAML)
 	for _, j := range tree.ValidateImport(&tree.Set{}, export, nodes.Builtin()) {
 		if len(j.Report) > 0 {
 			t.Errorf("%v", j.Report)
@@ -96,11 +96,11 @@ func TestExpand(t *testing.T) {
 
 // The same names are the same journey, whatever else has changed: a login keeps its way.
 func TestNodeIDsAreStable(t *testing.T) {
-	before, after := read(t, gate), read(t, strings.ReplaceAll(gate, "A password", "Passwords"))
+	before, after := read(t, gateYAML), read(t, strings.ReplaceAll(gateYAML, "A password", "Passwords"))
 	if a, b := before.Journeys[0], after.Journeys[0]; !reflect.DeepEqual(a.Tree.Nodes, b.Tree.Nodes) || !reflect.DeepEqual(a.Nodes, b.Nodes) {
 		t.Errorf("%v became %v", a.Tree.Nodes, b.Tree.Nodes)
 	}
-	other := read(t, strings.ReplaceAll(gate, "Gate:", "Door:"))
+	other := read(t, strings.ReplaceAll(gateYAML, "Gate:", "Door:"))
 	for id := range other.Journeys[0].Nodes {
 		if _, shared := before.Journeys[0].Nodes[id]; shared {
 			t.Errorf("two journeys share node %s", id)
@@ -127,14 +127,14 @@ func TestExpandReportsErrors(t *testing.T) {
 		{"emailTemplates:", "emailTemplate:", `line 25: unknown key "emailTemplate"; did you mean emailTemplates?`},
 		{"    nodes:\n      Sign", "    nodes: []\n    x:\n      Sign", "expected a mapping (key: value), not a list"},
 		{"[yes, no]", "[yes, no", "did not find expected ',' or ']': inside braces"},
-		{gate[strings.Index(gate, "    nodes:"):strings.Index(gate, "emailTemplates:")], "", `line 2: journey "Gate" has no nodes`},
+		{gateYAML[strings.Index(gateYAML, "    nodes:"):strings.Index(gateYAML, "emailTemplates:")], "", `line 2: journey "Gate" has no nodes`},
 		{"[yes, no]", "&a [yes, *a]", "line 10: nesting is deeper than 50 levels, or an alias refers to itself"},
 	} {
 		t.Run(tt.is, func(t *testing.T) {
-			if !strings.Contains(gate, tt.was) {
+			if !strings.Contains(gateYAML, tt.was) {
 				t.Fatalf("%q is not in the journey", tt.was)
 			}
-			_, is, err := Expand([]byte(strings.Replace(gate, tt.was, tt.is, 1)))
+			_, is, err := Expand([]byte(strings.Replace(gateYAML, tt.was, tt.is, 1)))
 			if err == nil || !is || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("%v, %v, want %q", is, err, tt.want)
 			}
@@ -167,7 +167,7 @@ func TestReservedKeysAreNotNodeAttributes(t *testing.T) {
 
 // Whatever is expanded can be read, and every mistake has a line.
 func FuzzExpand(f *testing.F) {
-	f.Add(gate)
+	f.Add(gateYAML)
 	ready, err := filepath.Glob("../../cmd/internal/builtin/journeys/*.yaml")
 	if err != nil || len(ready) == 0 {
 		f.Fatal(err)

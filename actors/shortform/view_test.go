@@ -18,8 +18,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// annotated is a file as its author has written it.
-const annotated = `# The staff's journey.
+// annotatedYAML is a file as its author has written it.
+const annotatedYAML = `# The staff's journey.
 
 journeys:
   Gate:
@@ -91,7 +91,7 @@ func TestRenderRetainsFormatting(t *testing.T) {
 		"anchor and alias": {set("Sign in", "pageHeader", `{"en":"Hello"}`, "pageDescription", `{"en":"Hello"}`), []string{"'Sign in'", "'Hello'"}},
 		"removal": {
 			func(e draft.Editor) error { return e.Remove(id("Risk")) },
-			[]string{annotated[strings.Index(annotated, "      Risk:"):strings.Index(annotated, "    enabled:")], "", "true: Risk", "true: success"},
+			[]string{annotatedYAML[strings.Index(annotatedYAML, "      Risk:"):strings.Index(annotatedYAML, "    enabled:")], "", "true: Risk", "true: success"},
 		},
 		"new child": {
 			func(e draft.Editor) error { _, err := e.AddToPage(id("Sign in"), "PasswordCollectorNode"); return err },
@@ -106,11 +106,11 @@ func TestRenderRetainsFormatting(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newEditor(read(t, annotated).Journeys[0], 0)
+			e := newEditor(read(t, annotatedYAML).Journeys[0], 0)
 			if err := tt.edit(e); err != nil {
 				t.Fatal(err)
 			}
-			if got, want := render(t, annotated, e.Journey), replaceFirst(t, annotated, tt.want...); got != want {
+			if got, want := render(t, annotatedYAML, e.Journey), replaceFirst(t, annotatedYAML, tt.want...); got != want {
 				t.Errorf("got:\n%s\nwant:\n%s", got, want)
 			}
 		})
@@ -135,9 +135,9 @@ func TestRenderIgnoresUnusableText(t *testing.T) {
 }
 
 func TestExportRetainsCommentsIfImportable(t *testing.T) {
-	j := read(t, annotated).Journeys[0]
-	lacksOutcome := replaceFirst(t, annotated, "Sign in, else: failure", "Sign in")
-	for text, wantsComments := range map[string]bool{annotated: true, lacksOutcome: false} {
+	j := read(t, annotatedYAML).Journeys[0]
+	lacksOutcome := replaceFirst(t, annotatedYAML, "Sign in, else: failure", "Sign in")
+	for text, wantsComments := range map[string]bool{annotatedYAML: true, lacksOutcome: false} {
 		d, err := Render(text, apply(t, text, j), builtinTypes)
 		if err != nil {
 			t.Fatal(err)
@@ -274,7 +274,7 @@ func editRandomly(t *rapid.T, e draft.Editor) error {
 func TestViewFollowsRandomEdits(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "explores random edits")
 	rapid.Check(t, func(t *rapid.T) {
-		text, j := annotated, apply(t, annotated, newImportedJourney(t))
+		text, j := annotatedYAML, apply(t, annotatedYAML, newImportedJourney(t))
 		for step := range rapid.IntRange(1, 8).Draw(t, "steps") {
 			if e := newEditor(j, byte(step)); editRandomly(t, e) == nil {
 				j = newEditor(e.Journey, 0).Journey // as a draft stores it

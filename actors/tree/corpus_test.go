@@ -85,7 +85,7 @@ func keepsAll(t *testing.T, raw []byte, export tree.Export) {
 		got := attributes(t, string(encoded))
 		for name, value := range want.Tree {
 			if !strings.HasPrefix(name, "_") {
-				same(t, "tree "+name, got[name], value)
+				checkSameJSON(t, "tree "+name, got[name], value)
 			}
 		}
 		maps.Copy(want.Nodes, want.InnerNodes)
@@ -98,7 +98,7 @@ func keepsAll(t *testing.T, raw []byte, export tree.Export) {
 		for id, node := range want.Nodes {
 			for name, value := range node {
 				if !strings.HasPrefix(name, "_") {
-					same(t, string(id)+" "+name, j.Nodes[id].Attributes[name], value)
+					checkSameJSON(t, string(id)+" "+name, j.Nodes[id].Attributes[name], value)
 				}
 			}
 		}
@@ -114,7 +114,7 @@ func keepsAll(t *testing.T, raw []byte, export tree.Export) {
 func comesBack(t *testing.T, export tree.Export) {
 	t.Helper()
 	meta := tree.ExportMeta{Origin: "http://localhost/am", Date: time.Unix(1e9, 0), Tool: "sojourn"}
-	first, err := tree.EncodeExport(export.Journeys, meta, someTypes())
+	first, err := tree.EncodeExport(export.Journeys, meta, sampleTypes())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func comesBack(t *testing.T, export tree.Export) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := tree.EncodeExport(again.Journeys, meta, someTypes())
+	second, err := tree.EncodeExport(again.Journeys, meta, sampleTypes())
 	if err != nil {
 		t.Fatal(err)
 	}

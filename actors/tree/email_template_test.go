@@ -36,7 +36,7 @@ func TestEmailTemplates(t *testing.T) {
 	if err := json.Unmarshal(out, &exported); err != nil {
 		t.Fatal(err)
 	}
-	same(t, "templates", exported.Trees["Mail"].EmailTemplates, []byte(`{"welcome":{"_id":"emailTemplate/welcome","enabled":true,"subject":{"en":"x"}}}`))
+	checkSameJSON(t, "templates", exported.Trees["Mail"].EmailTemplates, []byte(`{"welcome":{"_id":"emailTemplate/welcome","enabled":true,"subject":{"en":"x"}}}`))
 	again, err := tree.DecodeExport(out)
 	if err != nil || len(again.Journeys[0].EmailTemplates) != 1 {
 		t.Errorf("read again: %v", err)

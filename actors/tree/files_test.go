@@ -248,7 +248,7 @@ func FuzzFiles(f *testing.F) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			raw, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, someTypes())
+			raw, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, sampleTypes())
 			if err != nil {
 				t.Fatal(err)
 			}

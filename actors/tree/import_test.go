@@ -205,7 +205,7 @@ func TestEncodeExport(t *testing.T) {
 				"entryNodeId":"00000000-0000-4000-8000-000000000001","uiConfig":{},"staticNodes":{},
 				"nodes":{"00000000-0000-4000-8000-000000000001":{"nodeType":"PageNode","displayName":"Page",
 					"connections":{"outcome":"70e691a5-1e33-4ac3-a356-e7b6d60d92e0"}}}}}}}`
-	same(t, "export", got, []byte(want))
+	checkSameJSON(t, "export", got, []byte(want))
 	if ids := export.Journeys[0].ScriptIDs(); !slices.Equal(ids, []string{"00000000-0000-4000-8000-00000000000f"}) {
 		t.Errorf("scripts %q", ids)
 	}
@@ -221,7 +221,7 @@ func TestSetJourney(t *testing.T) {
 		t.Error("Journey found a journey that does not exist")
 	}
 	inner, _ := s.Journey("Inner")
-	raw, err := tree.EncodeExport([]tree.Journey{j, inner}, tree.ExportMeta{}, someTypes())
+	raw, err := tree.EncodeExport([]tree.Journey{j, inner}, tree.ExportMeta{}, sampleTypes())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -233,7 +233,7 @@ func TestSetJourney(t *testing.T) {
 	if back.Version("Login") != s.Version("Login") {
 		t.Error("the version changed in an export and import")
 	}
-	if report := tree.Validate(back, "Login", someTypes()); len(report) > 0 {
+	if report := tree.Validate(back, "Login", sampleTypes()); len(report) > 0 {
 		t.Error(report)
 	}
 }
@@ -260,7 +260,7 @@ func TestScriptText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	same(t, "API's form", raw, []byte(`{"_id":"i","name":"n","language":"JAVASCRIPT","script":"`+encoded+`"}`))
+	checkSameJSON(t, "API's form", raw, []byte(`{"_id":"i","name":"n","language":"JAVASCRIPT","script":"`+encoded+`"}`))
 }
 
 func FuzzDecodeExport(f *testing.F) {
@@ -274,11 +274,11 @@ func FuzzDecodeExport(f *testing.F) {
 		}
 		set := (&tree.Set{}).WithExport(export)
 		for _, j := range export.Journeys {
-			if report := tree.Validate(set, j.Tree.Name, someTypes()); (report.Err() == nil) != !slices.ContainsFunc(report, func(p tree.Problem) bool { return p.Severity == tree.Error }) {
+			if report := tree.Validate(set, j.Tree.Name, sampleTypes()); (report.Err() == nil) != !slices.ContainsFunc(report, func(p tree.Problem) bool { return p.Severity == tree.Error }) {
 				t.Fatalf("Err() does not agree with the severities in %v", report)
 			}
 		}
-		first, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, someTypes())
+		first, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, sampleTypes())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -286,7 +286,7 @@ func FuzzDecodeExport(f *testing.F) {
 		if err != nil {
 			t.Fatalf("the export cannot be imported: %v in %s", err, first)
 		}
-		second, err := tree.EncodeExport(again.Journeys, tree.ExportMeta{}, someTypes())
+		second, err := tree.EncodeExport(again.Journeys, tree.ExportMeta{}, sampleTypes())
 		if err != nil || !bytes.Equal(first, second) {
 			t.Fatalf("the second export failed or differs: %v\n%s\n%s", err, first, second)
 		}
@@ -346,11 +346,11 @@ func TestValidateImport(t *testing.T) {
 	if err != nil || len(export.Journeys) != 3 {
 		t.Fatalf("%d journeys, %v, %v", len(export.Journeys), err, export.Rejected)
 	}
-	if good := tree.ValidJourneys(tree.ValidateImport(&tree.Set{}, export, someTypes())); len(good) != 0 {
+	if good := tree.ValidJourneys(tree.ValidateImport(&tree.Set{}, export, sampleTypes())); len(good) != 0 {
 		t.Errorf("%d journeys are valid although they depend on an invalid one", len(good))
 	}
 	have := &tree.Set{Trees: map[string]*tree.Tree{"Bad": {Name: "Bad", Enabled: true}}}
-	if good := tree.ValidJourneys(tree.ValidateImport(have, export, someTypes())); len(good) != 2 {
+	if good := tree.ValidJourneys(tree.ValidateImport(have, export, sampleTypes())); len(good) != 2 {
 		t.Errorf("%d journeys are valid when the realm already has the inner tree, want 2", len(good))
 	}
 }

@@ -21,7 +21,7 @@ func TestNodeTypes(t *testing.T) {
 	if got := string(export.Journeys[0].Nodes[id].Attributes[tree.TypeDefinitionAttribute]); got != `{"serviceName":"5a","script":"x"}` {
 		t.Errorf("the node's type definition is %s", got)
 	}
-	raw, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, someTypes())
+	raw, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, sampleTypes())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func (f fakeTypes) Describe(c tree.Config) (tree.Description, bool) {
 	return d, true
 }
 
-func someTypes() fakeTypes {
+func sampleTypes() fakeTypes {
 	return fakeTypes{
 		tree.PageType:           nil,
 		tree.InnerTreeType:      {"true", "false"},
@@ -57,8 +57,8 @@ func read(t *testing.T, path string) []byte {
 	return raw
 }
 
-// same compares two JSON texts, ignoring formatting and key order.
-func same(t *testing.T, what string, got, want []byte) {
+// checkSameJSON compares two JSON texts, ignoring formatting and key order.
+func checkSameJSON(t *testing.T, what string, got, want []byte) {
 	t.Helper()
 	var a, b any
 	if err := json.Unmarshal(got, &a); err != nil {

@@ -176,7 +176,7 @@ func TestValidate(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			s := loginSet(t)
 			tt.change(s)
-			report := tree.Validate(s, "Login", someTypes())
+			report := tree.Validate(s, "Login", sampleTypes())
 			var got []string
 			for _, p := range report {
 				// Ignore the warnings about the unreachable nodes that were added to exceed the limit.
@@ -191,7 +191,7 @@ func TestValidate(t *testing.T) {
 			if fails := strings.HasPrefix(strings.Join(tt.want, "\n"), "error"); (report.Err() != nil) != fails {
 				t.Errorf("Err() = %v", report.Err())
 			}
-			if again := tree.Validate(s, "Login", someTypes()); again.String() != report.String() {
+			if again := tree.Validate(s, "Login", sampleTypes()); again.String() != report.String() {
 				t.Errorf("a second validation gives a different report:\n%s\n%s", report, again)
 			}
 		})
@@ -206,7 +206,7 @@ func TestReport(t *testing.T) {
 	delete(s.Nodes, n2)
 	delete(v.Connections, "true")
 	delete(s.Trees, "Inner")
-	report := tree.Validate(s, "Login", someTypes())
+	report := tree.Validate(s, "Login", sampleTypes())
 	want := `error   journey "Login", node "My InnerTreeEvaluatorNode" ("00000000-0000-4000-8000-0000000000aa"): the inner journey "Inner" does not exist
 warning journey "Login": no path leads to Success
 warning journey "Login", node "Check\x1b[2J" ("00000000-0000-4000-8000-000000000002"): the node has no configuration: logins that reach it will fail
@@ -232,7 +232,7 @@ func TestDescribePage(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			c := s.Nodes[n1]
 			c.Version = tt.version
-			d, ok := s.Describe(c, someTypes())
+			d, ok := s.Describe(c, sampleTypes())
 			if !ok || len(d.Outcomes) != 1 || d.Outcomes[0] != tt.want {
 				t.Errorf("got %+v, %v", d, ok)
 			}

@@ -29,7 +29,7 @@ func TestDerivedCADependsOnlyOnSeed(t *testing.T) {
 		t.Errorf("the same seed produced two different CA certificates (%v)", err)
 	}
 	leaf := func(secret byte, member string) *x509.Certificate {
-		cert, err := x509.ParseCertificate(derived(t, secret, member).configs.server.Certificates[0].Certificate[0])
+		cert, err := x509.ParseCertificate(testCredentials(t, secret, member).configs.server.Certificates[0].Certificate[0])
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -196,7 +196,7 @@ func TestCertificateFilesAreReloaded(t *testing.T) {
 	dir := t.TempDir()
 	ours, next := newAuthority(t, "ours"), newAuthority(t, "next")
 	cert, key, ca := ours.issue(t, dir, nil)
-	log := newRecords()
+	log := newLogRecorder()
 	run := func(member string) *Link {
 		c, err := LoadCredentials(cert, key, ca, os.ReadFile)
 		if err != nil {

@@ -18,16 +18,16 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// records is a log whose lines a test can inspect.
-type records struct {
+// logRecorder is a log whose lines a test can inspect.
+type logRecorder struct {
 	mu    sync.Mutex
 	lines []string
 	found chan struct{} // closed and replaced after each line
 }
 
-func newRecords() *records { return &records{found: make(chan struct{})} }
+func newLogRecorder() *logRecorder { return &logRecorder{found: make(chan struct{})} }
 
-func (r *records) Write(b []byte) (int, error) {
+func (r *logRecorder) Write(b []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.lines = append(r.lines, string(b))
@@ -36,14 +36,14 @@ func (r *records) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (r *records) text() string {
+func (r *logRecorder) text() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return strings.Join(r.lines, "")
 }
 
 // await waits for a line that contains all the words.
-func (r *records) await(t testing.TB, words ...string) {
+func (r *logRecorder) await(t testing.TB, words ...string) {
 	t.Helper()
 	late := time.After(10 * time.Second)
 	for {
@@ -75,7 +75,7 @@ func containsAll(line string, words []string) bool {
 
 func seed(n byte) []byte { return bytes.Repeat([]byte{n}, 32) }
 
-func derived(t testing.TB, seedByte byte, member string) *Credentials {
+func testCredentials(t testing.TB, seedByte byte, member string) *Credentials {
 	t.Helper()
 	c, err := DeriveCredentials(seed(seedByte), member, rand.Reader)
 	if err != nil {
@@ -95,16 +95,16 @@ func listen(t testing.TB) net.Listener {
 
 type member struct {
 	*Link
-	log *records
+	log *logRecorder
 }
 
 // start runs a member on loopback whose cluster secret is the given byte.
 func start(t testing.TB, name string, secret byte) *member {
 	t.Helper()
-	log := newRecords()
+	log := newLogRecorder()
 	l, err := New(Config{
 		Listener: listen(t),
-		TLS:      derived(t, secret, name),
+		TLS:      testCredentials(t, secret, name),
 		Member:   name,
 		Slow:     10, // allows for a busy machine and the race detector; sim_test.go tests the timeouts
 		Log:      slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})),
@@ -123,7 +123,7 @@ func start(t testing.TB, name string, secret byte) *member {
 
 func (m *member) addr() string { return m.Addr().String() }
 
-func (m *member) who() Member { return Member{m.config.Member, m.addr()} }
+func (m *member) asPeer() Member { return Member{m.config.Member, m.addr()} }
 
 func echo(_ context.Context, from string, body []byte) ([]byte, error) {
 	return append([]byte(from+":"), body...), nil
@@ -133,7 +133,7 @@ func TestCallReturnsResponse(t *testing.T) {
 	a, b := start(t, "a", 1), start(t, "b", 1)
 	b.Handle(1, echo)
 	for _, body := range []string{"", "hello", strings.Repeat("x", MaxBody-2)} {
-		got, err := a.Call(t.Context(), b.who(), 1, []byte(body))
+		got, err := a.Call(t.Context(), b.asPeer(), 1, []byte(body))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -146,7 +146,7 @@ func TestCallReturnsResponse(t *testing.T) {
 func TestCallOneself(t *testing.T) {
 	a := start(t, "a", 1)
 	a.Handle(1, echo)
-	if got, err := a.Call(t.Context(), a.who(), 1, []byte("me")); err != nil || string(got) != "a:me" {
+	if got, err := a.Call(t.Context(), a.asPeer(), 1, []byte("me")); err != nil || string(got) != "a:me" {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
@@ -155,7 +155,7 @@ func TestStreams(t *testing.T) {
 	a, b := start(t, "a", 1), start(t, "b", 1)
 	for k, open := range map[Kind]func() (net.Conn, error){
 		Gossip: func() (net.Conn, error) { return a.DialGossip(t.Context(), b.addr()) },
-		Raft:   func() (net.Conn, error) { return a.Dial(t.Context(), b.who()) },
+		Raft:   func() (net.Conn, error) { return a.Dial(t.Context(), b.asPeer()) },
 	} {
 		ln := b.Listen(k)
 		out, err := open()

@@ -15,15 +15,15 @@ import (
 func TestCallsReachOnlyTheAddressedProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
-		a, before := simulate(t, n, "a", 1), simulate(t, n, "b", 1)
+		a, before := startSimulated(t, n, "a", 1), startSimulated(t, n, "b", 1)
 		before.Handle(1, echo)
-		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * freshConnAge)
 		n.Cut("a", "b") // so that a does not notice the crash
 		n.Host("b").Crash()
-		after := simulateAs(t, n, "b", "b2", 1)
+		after := startSimulatedAs(t, n, "b", "b2", 1)
 		asked := 0
 		after.Handle(1, func(context.Context, string, []byte) ([]byte, error) { asked++; return nil, nil })
 		streams := after.Listen(Raft)
@@ -39,12 +39,12 @@ func TestCallsReachOnlyTheAddressedProcess(t *testing.T) {
 		}
 		for _, wait := range []time.Duration{0, 2 * freshConnAge} { // over the existing connection, and then over a new one
 			time.Sleep(wait)
-			_, err := a.Call(t.Context(), at("b"), 1, nil)
+			_, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil)
 			if wantDown(t, err); !errors.Is(err, ErrWrongMember) || asked != 1 {
 				t.Errorf("call to the old process: error %v, the successor's handler ran %d times; want ErrWrongMember and 1", err, asked)
 			}
 		}
-		_, err := a.Dial(t.Context(), at("b"))
+		_, err := a.Dial(t.Context(), simulatedPeer("b"))
 		if wantDown(t, err); !errors.Is(err, ErrWrongMember) {
 			t.Errorf("stream to the old process: got %v, want ErrWrongMember", err)
 		}

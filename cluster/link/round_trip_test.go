@@ -39,14 +39,14 @@ func TestSilenceLimitGrowsWithDistance(t *testing.T) {
 		inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
 			n.Delay("a", "b", delay)
 			for start := time.Now(); time.Since(start) < 2*time.Second; {
-				if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+				if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 					t.Fatal(err)
 				}
 			}
 			n.Cut("a", "b")
 			heal := time.AfterFunc(2500*time.Millisecond, n.Heal)
 			defer heal.Stop()
-			if _, err := a.Call(t.Context(), at("b"), 1, nil); (err == nil) != survives {
+			if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); (err == nil) != survives {
 				t.Errorf("with a delay of %v, the call returned %v", delay, err)
 			}
 		})

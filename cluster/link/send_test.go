@@ -10,62 +10,62 @@ import (
 	"sojourn/cluster/simnet"
 )
 
-// sent is the result of a Send, and the time until it arrived.
-type sent struct {
+// sendResult is the result of a Send, and the time until it arrived.
+type sendResult struct {
 	body []byte
 	err  error
 	took time.Duration
 }
 
-func (m *member) sends(limit time.Duration, service byte, body []byte) <-chan sent {
-	told, began := make(chan sent, 2), time.Now()
-	m.Send(began.Add(limit), at("b"), service, body, func(answer []byte, err error) {
-		told <- sent{answer, err, time.Since(began)}
+func (m *member) sendAsync(limit time.Duration, service byte, body []byte) <-chan sendResult {
+	results, began := make(chan sendResult, 2), time.Now()
+	m.Send(began.Add(limit), simulatedPeer("b"), service, body, func(answer []byte, err error) {
+		results <- sendResult{answer, err, time.Since(began)}
 	})
-	return told
+	return results
 }
 
 // Send reports the same results as Call, but to a callback and without blocking.
 func TestSend(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
 		const limit = time.Second
-		if got := <-a.sends(limit, 1, []byte("first")); got.err != nil || string(got.body) != "a:first" { // opens the connection
+		if got := <-a.sendAsync(limit, 1, []byte("first")); got.err != nil || string(got.body) != "a:first" { // opens the connection
 			t.Errorf("first send: got %+v, want the echo", got)
 		}
-		if got := <-a.sends(limit, 1, []byte("next")); got.err != nil || string(got.body) != "a:next" || got.took != 2*latency {
+		if got := <-a.sendAsync(limit, 1, []byte("next")); got.err != nil || string(got.body) != "a:next" || got.took != 2*latency {
 			t.Errorf("second send: got %+v, want the echo after one round trip", got)
 		}
-		got := <-a.sends(limit, 9, nil)
+		got := <-a.sendAsync(limit, 9, nil)
 		if wantDown(t, got.err); !errors.Is(got.err, ErrNoHandler) {
 			t.Error(got.err)
 		}
-		got = <-a.sends(limit, 1, make([]byte, MaxBody+1))
+		got = <-a.sendAsync(limit, 1, make([]byte, MaxBody+1))
 		if wantDown(t, got.err); !errors.Is(got.err, ErrTooLarge) {
 			t.Error(got.err)
 		}
-		got = <-a.sends(limit, 2, nil) // service 2 never responds
+		got = <-a.sendAsync(limit, 2, nil) // service 2 never responds
 		var remote *RemoteError
 		if !errors.As(got.err, &remote) && !errors.Is(got.err, context.DeadlineExceeded) || got.took < limit || got.took > limit+checkInterval {
 			t.Errorf("send that times out: got %+v, want an error at its deadline", got)
 		}
 
 		n.Cut("a", "b")
-		got = <-a.sends(limit, 1, nil)
+		got = <-a.sendAsync(limit, 1, nil)
 		if wantLost(t, got.err); !errors.Is(got.err, context.DeadlineExceeded) || got.took > limit+checkInterval {
 			t.Errorf("send to an unreachable member: got %+v, want DeadlineExceeded at its deadline", got)
 		}
 		n.Heal()
-		last := a.sends(time.Minute, 2, nil)
+		last := a.sendAsync(time.Minute, 2, nil)
 		time.Sleep(100 * time.Millisecond)
 		n.Host("b").Crash()
 		got = <-last
 		wantLost(t, got.err)
-		got = <-a.sends(limit, 1, nil)
+		got = <-a.sendAsync(limit, 1, nil)
 		wantDown(t, got.err)
 		if err := a.Close(); err != nil {
 			t.Fatal(err)
 		}
-		got = <-a.sends(limit, 1, nil)
+		got = <-a.sendAsync(limit, 1, nil)
 		if wantDown(t, got.err); !errors.Is(got.err, ErrClosed) || got.took != 0 {
 			t.Errorf("send after Close: got %+v, want ErrClosed immediately", got)
 		}
@@ -97,14 +97,14 @@ func TestInlineHandler(t *testing.T) {
 			<-release
 			return append(body, "er"...), nil
 		})
-		slow := a.sends(time.Minute, 3, []byte("slow"))
+		slow := a.sendAsync(time.Minute, 3, []byte("slow"))
 		for _, body := range []string{"one", "two"} {
-			if got := <-a.sends(time.Minute, 3, []byte(body)); got.err != nil || string(got.body) != body {
+			if got := <-a.sendAsync(time.Minute, 3, []byte(body)); got.err != nil || string(got.body) != body {
 				t.Errorf("%s: %+v", body, got)
 			}
 		}
 		var remote *RemoteError
-		if got := <-a.sends(time.Minute, 3, []byte("panic")); !errors.As(got.err, &remote) || remote.Text != "handler panicked" {
+		if got := <-a.sendAsync(time.Minute, 3, []byte("panic")); !errors.As(got.err, &remote) || remote.Text != "handler panicked" {
 			t.Errorf("got %+v, want the remote error \"handler panicked\"", got)
 		}
 		close(release)

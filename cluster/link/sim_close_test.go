@@ -57,17 +57,17 @@ func TestCloseCompletesInFlightRequests(t *testing.T) {
 			time.Sleep(200 * time.Millisecond)
 			return []byte("done"), nil
 		})
-		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 			t.Fatal(err)
 		}
 		closed := make(chan error)
 		time.AfterFunc(50*time.Millisecond, func() { closed <- b.Close() })
 		late := make(chan error, 1)
 		time.AfterFunc(100*time.Millisecond, func() {
-			_, err := a.Call(t.Context(), at("b"), 1, nil)
+			_, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil)
 			late <- err
 		})
-		if got, err := a.Call(t.Context(), at("b"), 3, nil); err != nil || string(got) != "done" {
+		if got, err := a.Call(t.Context(), simulatedPeer("b"), 3, nil); err != nil || string(got) != "done" {
 			t.Errorf("request that was running when the peer shut down: got %q, %v; want success", got, err)
 		}
 		err := <-late
@@ -85,7 +85,7 @@ func TestCloseWaitsForHandlersWithTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T, _ *simnet.Network, a, b *member) {
 		errs := make(chan error)
 		go func() {
-			_, err := a.Call(t.Context(), at("b"), 2, nil)
+			_, err := a.Call(t.Context(), simulatedPeer("b"), 2, nil)
 			errs <- err
 		}()
 		time.Sleep(time.Second)
@@ -122,7 +122,7 @@ func TestLargeRequestOnSlowLinkDoesNotFailPing(t *testing.T) {
 		errs := make(chan error)
 		for range 3 {
 			go func() {
-				got, err := a.Call(t.Context(), at("b"), 1, make([]byte, MaxBody-2))
+				got, err := a.Call(t.Context(), simulatedPeer("b"), 1, make([]byte, MaxBody-2))
 				if err == nil && len(got) != MaxBody {
 					err = fmt.Errorf("answer of %d bytes", len(got))
 				}

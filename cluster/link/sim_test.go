@@ -13,24 +13,24 @@ import (
 	"sojourn/cluster/simnet"
 )
 
-// simulate runs a member on the simulated host with the same name.
-func simulate(t *testing.T, n *simnet.Network, name string, secret byte) *member {
+// startSimulated runs a member on the simulated host with the same name.
+func startSimulated(t *testing.T, n *simnet.Network, name string, secret byte) *member {
 	t.Helper()
-	return simulateAs(t, n, name, name, secret)
+	return startSimulatedAs(t, n, name, name, secret)
 }
 
-func simulateAs(t *testing.T, n *simnet.Network, host, name string, secret byte) *member {
+func startSimulatedAs(t *testing.T, n *simnet.Network, host, name string, secret byte) *member {
 	t.Helper()
 	h := n.Host(host)
 	ln, err := h.Listen(7000)
 	if err != nil {
 		t.Fatal(err)
 	}
-	log := newRecords()
+	log := newLogRecorder()
 	l, err := New(Config{
 		Listener: ln,
 		Dial:     h.Dial,
-		TLS:      derived(t, secret, name),
+		TLS:      testCredentials(t, secret, name),
 		Member:   name,
 		Log:      slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
@@ -55,14 +55,14 @@ const (
 	address = "b:7000"
 )
 
-// at returns the ID and address of a member that simulate started.
-func at(name string) Member { return Member{name, name + ":7000"} }
+// simulatedPeer returns the ID and address of a member that simulate started.
+func simulatedPeer(name string) Member { return Member{name, name + ":7000"} }
 
 // inBubble runs f with two simulated members. Member b serves echo as service 1 and block as service 2.
 func inBubble(t *testing.T, f func(t *testing.T, n *simnet.Network, a, b *member)) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
-		a, b := simulate(t, n, "a", 1), simulate(t, n, "b", 1)
+		a, b := startSimulated(t, n, "a", 1), startSimulated(t, n, "b", 1)
 		b.Handle(1, echo)
 		b.Handle(2, block)
 		f(t, n, a, b)
@@ -87,7 +87,7 @@ func TestCallTakesOneRoundTrip(t *testing.T) {
 	inBubble(t, func(t *testing.T, _ *simnet.Network, a, _ *member) {
 		for _, want := range []time.Duration{8 * latency, 2 * latency} { // connect, handshake, preamble, call
 			began := time.Now()
-			if _, err := a.Call(t.Context(), at("b"), 1, []byte("x")); err != nil {
+			if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, []byte("x")); err != nil {
 				t.Fatal(err)
 			}
 			if took := time.Since(began); took != want {
@@ -104,7 +104,7 @@ func TestPeerCrashFailsCallsImmediately(t *testing.T) {
 		errs := make(chan error)
 		for range 50 {
 			go func() {
-				_, err := a.Call(t.Context(), at("b"), 2, []byte("x"))
+				_, err := a.Call(t.Context(), simulatedPeer("b"), 2, []byte("x"))
 				errs <- err
 			}()
 		}
@@ -115,7 +115,7 @@ func TestPeerCrashFailsCallsImmediately(t *testing.T) {
 			t.Errorf("the calls failed after %v, want one latency after the crash", took)
 		}
 		began = time.Now()
-		_, err := a.Call(t.Context(), at("b"), 1, nil)
+		_, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil)
 		wantDown(t, err)
 		if took := time.Since(began); took != 2*latency {
 			t.Errorf("the call was refused after %v, want one round trip", took)
@@ -136,12 +136,12 @@ func TestBlackHoleIsNoticed(t *testing.T) {
 		for _, after := range []time.Duration{0, 100 * time.Millisecond, 3*time.Second + 20*time.Millisecond} {
 			t.Run(fmt.Sprintf("%s after %v", tt.name, after), func(t *testing.T) {
 				inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
-					if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+					if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 						t.Fatal(err)
 					}
 					began := time.Now()
 					time.AfterFunc(after+latency/2, func() { tt.cut(n) })
-					_, err := a.Call(t.Context(), at("b"), 2, nil)
+					_, err := a.Call(t.Context(), simulatedPeer("b"), 2, nil)
 					wantLost(t, err)
 					if !errors.Is(err, ErrUnresponsive) {
 						t.Errorf("got %v, want ErrUnresponsive", err)
@@ -152,13 +152,13 @@ func TestBlackHoleIsNoticed(t *testing.T) {
 					}
 					// The partition still exists, so the next call cannot connect.
 					began = time.Now()
-					_, err = a.Call(t.Context(), at("b"), 1, nil)
+					_, err = a.Call(t.Context(), simulatedPeer("b"), 1, nil)
 					wantDown(t, err)
 					if took := time.Since(began); took != time.Second {
 						t.Errorf("gave up connecting after %v, want 1s", took)
 					}
 					n.Heal()
-					if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+					if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 						t.Errorf("after healing: %v", err)
 					}
 				})
@@ -174,14 +174,14 @@ func TestSilentPeer(t *testing.T) {
 		silent := func(when string, want bool) {
 			t.Helper()
 			synctest.Wait()
-			if got := a.IsUnresponsive(at("b")); got != want {
+			if got := a.IsUnresponsive(simulatedPeer("b")); got != want {
 				t.Errorf("%s: IsUnresponsive is %v, want the opposite", when, got)
 			}
 		}
 		silent("before it was called", false)
 		ended := make(chan error, 2)
 		call := func() {
-			_, err := a.Call(t.Context(), at("b"), 2, nil)
+			_, err := a.Call(t.Context(), simulatedPeer("b"), 2, nil)
 			ended <- err
 		}
 		go call()
@@ -197,7 +197,7 @@ func TestSilentPeer(t *testing.T) {
 		silent("being connected to", true)
 		wantDown(t, <-ended)
 		n.Heal()
-		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 			t.Error(err)
 		}
 		silent("healed", false)
@@ -211,14 +211,14 @@ func TestIdleConnectionStaysOpen(t *testing.T) {
 			time.Sleep(time.Minute)
 			return []byte("slow"), nil
 		})
-		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 			t.Fatal(err)
 		}
 		a.mu.Lock()
 		first := a.peers[address]
 		a.mu.Unlock()
 		time.Sleep(10 * time.Minute)
-		if got, err := a.Call(t.Context(), at("b"), 3, nil); err != nil || string(got) != "slow" {
+		if got, err := a.Call(t.Context(), simulatedPeer("b"), 3, nil); err != nil || string(got) != "slow" {
 			t.Errorf("got %q, %v", got, err)
 		}
 		a.mu.Lock()
@@ -231,7 +231,7 @@ func TestIdleConnectionStaysOpen(t *testing.T) {
 
 func TestSilenceOfAnIdlePeerIsNoticed(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, b *member) {
-		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 			t.Fatal(err)
 		}
 		n.Cut("a", "b")
@@ -251,17 +251,17 @@ func TestSilenceOfAnIdlePeerIsNoticed(t *testing.T) {
 func TestTCPAcceptDoesNotProveLiveness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
-		a := simulate(t, n, "a", 1)
+		a := startSimulated(t, n, "a", 1)
 		if _, err := n.Host("b").Listen(7000); err != nil { // and never accept
 			t.Fatal(err)
 		}
 		began := time.Now()
-		_, err := a.Call(t.Context(), at("b"), 1, nil)
+		_, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil)
 		wantDown(t, err)
 		if took := time.Since(began); took != setupTimeout+2*latency {
 			t.Errorf("gave up after %v, want setupTimeout plus one round trip", took)
 		}
-		_, err = a.Dial(t.Context(), at("b"))
+		_, err = a.Dial(t.Context(), simulatedPeer("b"))
 		wantDown(t, err)
 		if !errors.Is(err, errHandshakeTimeout) {
 			t.Errorf("got %v, want errHandshakeTimeout", err)
@@ -271,15 +271,15 @@ func TestTCPAcceptDoesNotProveLiveness(t *testing.T) {
 
 func TestRestartedPeerIsFoundAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, b *member) {
-		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 			t.Fatal(err)
 		}
 		n.Host("b").Crash()
 		_ = b.Close()
-		again := simulate(t, n, "b", 1)
+		again := startSimulated(t, n, "b", 1)
 		again.Handle(1, echo)
 		time.Sleep(2 * latency) // the reset has arrived
-		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 			t.Error(err)
 		}
 	})
@@ -287,17 +287,17 @@ func TestRestartedPeerIsFoundAgain(t *testing.T) {
 
 func TestCallerGivesUp(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
-		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
-		_, err := a.Call(ctx, at("b"), 2, nil)
+		_, err := a.Call(ctx, simulatedPeer("b"), 2, nil)
 		wantLost(t, err)
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want DeadlineExceeded", err)
 		}
-		_, err = a.Call(ctx, at("b"), 1, nil)
+		_, err = a.Call(ctx, simulatedPeer("b"), 1, nil)
 		wantDown(t, err)
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want DeadlineExceeded", err)
@@ -308,7 +308,7 @@ func TestCallerGivesUp(t *testing.T) {
 		n.Host("c")
 		short, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		defer cancel()
-		_, err = a.Call(short, at("c"), 1, nil) // times out while connecting
+		_, err = a.Call(short, simulatedPeer("c"), 1, nil) // times out while connecting
 		wantDown(t, err)
 	})
 }
@@ -328,16 +328,16 @@ func TestCallerDeadlinePropagatesToHandler(t *testing.T) {
 		})
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		if _, err := a.Call(ctx, at("b"), 1, nil); err != nil { // opens the connection
+		if _, err := a.Call(ctx, simulatedPeer("b"), 1, nil); err != nil { // opens the connection
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		_, err := a.Call(ctx, at("b"), 3, nil)
+		_, err := a.Call(ctx, simulatedPeer("b"), 3, nil)
 		wantLost(t, err)
 		if d := <-left; d < 3900*time.Millisecond || d > 4*time.Second {
 			t.Errorf("the handler's deadline was %v away, want just under 4s", d)
 		}
-		if _, err := a.Call(t.Context(), at("b"), 3, nil); err != nil || <-left != 0 {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 3, nil); err != nil || <-left != 0 {
 			t.Errorf("call without a deadline: error %v; want success, and no deadline for the handler", err)
 		}
 		ended := make(chan error, 1)
@@ -347,7 +347,7 @@ func TestCallerDeadlinePropagatesToHandler(t *testing.T) {
 			return nil, nil
 		})
 		time.AfterFunc(time.Second, n.Host("a").Crash)
-		_, err = a.Call(t.Context(), at("b"), 4, nil)
+		_, err = a.Call(t.Context(), simulatedPeer("b"), 4, nil)
 		wantLost(t, err)
 		if err := <-ended; !strings.HasPrefix(err.Error(), "connection of member a:") {
 			t.Errorf("after the caller crashed, the handler was canceled with %q, want the loss of the caller's connection", err)
@@ -368,7 +368,7 @@ func TestInFlightIsBounded(t *testing.T) {
 		errs := make(chan error, maxCalls+extra)
 		for range maxCalls + extra {
 			go func() {
-				_, err := a.Call(t.Context(), at("b"), 3, nil)
+				_, err := a.Call(t.Context(), simulatedPeer("b"), 3, nil)
 				errs <- err
 			}()
 		}
@@ -379,7 +379,7 @@ func TestInFlightIsBounded(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, err := a.Call(ctx, at("b"), 1, nil)
+		_, err := a.Call(ctx, simulatedPeer("b"), 1, nil)
 		wantDown(t, err)
 		close(gate)
 		for range maxCalls + extra {
@@ -394,7 +394,7 @@ func TestInFlightIsBounded(t *testing.T) {
 // callers write small requests inline.
 func TestCallsEndInTimeThoughBuffersAreFull(t *testing.T) {
 	inBubble(t, func(t *testing.T, n *simnet.Network, a, _ *member) {
-		if _, err := a.Call(t.Context(), at("b"), 1, nil); err != nil {
+		if _, err := a.Call(t.Context(), simulatedPeer("b"), 1, nil); err != nil {
 			t.Fatal(err)
 		}
 		n.Cut("a", "b")
@@ -403,7 +403,7 @@ func TestCallsEndInTimeThoughBuffersAreFull(t *testing.T) {
 			for _, size := range []int{20 << 10, 100} {
 				ctx, cancel := context.WithTimeout(t.Context(), limit)
 				began := time.Now()
-				if _, err := a.Call(ctx, at("b"), 1, make([]byte, size)); err == nil {
+				if _, err := a.Call(ctx, simulatedPeer("b"), 1, make([]byte, size)); err == nil {
 					t.Fatal("a call succeeded across the partition")
 				}
 				if took := time.Since(began); took > limit {
@@ -413,7 +413,7 @@ func TestCallsEndInTimeThoughBuffersAreFull(t *testing.T) {
 			}
 		}
 		n.Heal()
-		if answer, err := a.Call(t.Context(), at("b"), 1, []byte("x")); err != nil || len(answer) == 0 {
+		if answer, err := a.Call(t.Context(), simulatedPeer("b"), 1, []byte("x")); err != nil || len(answer) == 0 {
 			t.Errorf("call after healing: got %q, %v; want a response", answer, err)
 		}
 	})

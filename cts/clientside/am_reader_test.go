@@ -28,10 +28,10 @@ func TestOpen(t *testing.T) {
 				continue
 			}
 			t.Run(string(signing)+" "+string(encryption), func(t *testing.T) {
-				a := newAM(t, signing, encryption)
+				a := newFakeAM(t, signing, encryption)
 				r := a.reader()
 				for _, packed := range []bool{false, true} {
-					text := a.token(demo(), packed)
+					text := a.token(demoClaims(), packed)
 					for _, token := range []string{text, prefix + text, "AQIC5wM2LY4Sfcx." + prefix + text} {
 						x, err := r.Open(token, now)
 						if err != nil {
@@ -44,7 +44,7 @@ func TestOpen(t *testing.T) {
 						}
 					}
 				}
-				if _, err := newAM(t, signing, encryption).reader().Open(a.token(demo(), false), now); !errors.Is(err, clientside.ErrInvalidAMToken) {
+				if _, err := newFakeAM(t, signing, encryption).reader().Open(a.token(demoClaims(), false), now); !errors.Is(err, clientside.ErrInvalidAMToken) {
 					t.Errorf("Open with the keys of another AM = %v, want ErrInvalidAMToken", err)
 				}
 			})
@@ -53,11 +53,11 @@ func TestOpen(t *testing.T) {
 }
 
 func TestClaims(t *testing.T) {
-	a := newAM(t, realm.HS256, realm.Direct)
+	a := newFakeAM(t, realm.HS256, realm.Direct)
 	a.config.Realms = map[realm.Name]realm.Name{"/customers": "/alpha"}
 	r := a.reader()
 	with := func(changes map[string]any) map[string]any {
-		c := demo()
+		c := demoClaims()
 		for name, value := range changes {
 			if value == nil {
 				delete(c, name)
@@ -131,7 +131,7 @@ func TestSecrets(t *testing.T) {
 					t.Errorf("%s with %d bytes: %v", signing, size, err)
 					continue
 				}
-				payload, err := json.Marshal(demo())
+				payload, err := json.Marshal(demoClaims())
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -155,7 +155,7 @@ func TestSecrets(t *testing.T) {
 
 // AM escapes special characters in a universal ID, and the reader unescapes them.
 func TestUniversalIDIsUnescaped(t *testing.T) {
-	a := newAM(t, realm.HS256, realm.Direct)
+	a := newFakeAM(t, realm.HS256, realm.Direct)
 	r := a.reader()
 	for universal, want := range map[string]string{
 		`probe\+tag@example.com`: "probe+tag@example.com",
@@ -166,7 +166,7 @@ func TestUniversalIDIsUnescaped(t *testing.T) {
 		`j\c3\bcrgen`:            "jürgen",
 		`a\=b\;c\<d\>e\"f\\g`:    `a=b;c<d>e"f\g`,
 	} {
-		claims := demo()
+		claims := demoClaims()
 		claims["sub"], claims["iss"] = "id="+universal+",ou=user,dc=am", "dc=am"
 		x, err := r.Open(a.token(claims, false), now)
 		if err != nil || x.Principal.Username != want || x.Principal.UniversalID != realm.Root.UniversalID(want, "ou=here") {
@@ -179,7 +179,7 @@ func TestUniversalIDIsUnescaped(t *testing.T) {
 // client-side sessions. Its creation time follows from maxtime. If maxtime is missing or gives a time in the
 // future, the session counts as created long ago.
 func TestAMSessionExpiry(t *testing.T) {
-	a := newAM(t, realm.HS256, realm.Direct)
+	a := newFakeAM(t, realm.HS256, realm.Direct)
 	a.config.Until = now.Add(time.Hour)
 	r := a.reader()
 	const day = 24 * time.Hour
@@ -198,7 +198,7 @@ func TestAMSessionExpiry(t *testing.T) {
 		"over":            {now.Add(-time.Minute), 120, now.Add(-time.Minute - 2*time.Hour), now.Add(-time.Minute)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := demo()
+			c := demoClaims()
 			c["exp"] = tc.exp.Unix()
 			if delete(c, "maxtime"); tc.maxtime != nil {
 				c["maxtime"] = tc.maxtime
@@ -209,19 +209,19 @@ func TestAMSessionExpiry(t *testing.T) {
 			}
 		})
 	}
-	late := demo()
+	late := demoClaims()
 	late["exp"] = now.Add(40 * day).Unix()
 	if x, err := r.Open(a.token(late, false), now); !errors.Is(err, clientside.ErrInvalidAMToken) {
 		t.Errorf("Open of a session created in the future = %+v, %v; want ErrInvalidAMToken", x, err)
 	}
-	text := a.token(demo(), false)
+	text := a.token(demoClaims(), false)
 	if _, err := r.Open(text, a.config.Until.Add(-time.Second)); err != nil {
 		t.Errorf("Open just before the configured date: %v", err)
 	}
 	if _, err := r.Open(text, a.config.Until); !errors.Is(err, clientside.ErrInvalidAMToken) {
 		t.Errorf("Open at the configured date = %v, want ErrInvalidAMToken", err)
 	}
-	one, two := demo(), demo()
+	one, two := demoClaims(), demoClaims()
 	two["jti"] = "another"
 	x, _ := r.Open(a.token(one, false), now)
 	again, _ := r.Open(a.token(one, true), now)
@@ -234,40 +234,40 @@ func TestAMSessionExpiry(t *testing.T) {
 // The reader accepts only the configured algorithms and token form. Knowing a public key is not enough to forge a
 // token.
 func TestReaderAcceptsOnlyConfiguredAlgorithms(t *testing.T) {
-	signed := newAM(t, realm.RS256, realm.EncryptionNone)
+	signed := newFakeAM(t, realm.RS256, realm.EncryptionNone)
 	r := signed.reader()
 	// Use the public key as an HMAC secret.
-	forged := newAM(t, realm.HS256, realm.EncryptionNone)
-	forged.signs = signed.config.SigningKeys[0]
-	both := newAM(t, realm.HS256, realm.Direct)
+	forged := newFakeAM(t, realm.HS256, realm.EncryptionNone)
+	forged.signingKey = signed.config.SigningKeys[0]
+	both := newFakeAM(t, realm.HS256, realm.Direct)
 	inner := *both
-	inner.signs, inner.config.Signing = nil, realm.SigningNone
+	inner.signingKey, inner.config.Signing = nil, realm.SigningNone
 	outer := *both
-	outer.encrypts = nil
+	outer.encryptionKey = nil
 	none := base64.RawURLEncoding.EncodeToString([]byte(`{"typ":"JWT","alg":"none"}`))
-	payload, err := json.Marshal(demo())
+	payload, err := json.Marshal(demoClaims())
 	if err != nil {
 		t.Fatal(err)
 	}
 	unsigned := none + "." + base64.RawURLEncoding.EncodeToString(payload) + "."
-	huge := maps.Clone(demo())
+	huge := maps.Clone(demoClaims())
 	huge["props"] = map[string]any{"x": strings.Repeat("x", 33<<10)}
 	for name, tc := range map[string]struct {
 		r    *clientside.AMReader
 		text string
 	}{
-		"a public key as a secret":     {r, forged.token(demo(), false)},
-		"the inner token alone":        {both.reader(), inner.token(demo(), false)},
-		"the outer token alone":        {both.reader(), outer.token(demo(), false)},
+		"a public key as a secret":     {r, forged.token(demoClaims(), false)},
+		"the inner token alone":        {both.reader(), inner.token(demoClaims(), false)},
+		"the outer token alone":        {both.reader(), outer.token(demoClaims(), false)},
 		"alg none":                     {r, unsigned},
 		"alg none, packed more around": {both.reader(), unsigned},
 		"a bomb inside":                {both.reader(), both.token(huge, true)},
 		"a bomb outside":               {r, signed.token(huge, true)},
 		"nothing":                      {r, ""},
 		"stars":                        {r, "***"},
-		"a journey":                    {r, "*AAJTSQACMDIABHR5cGUACEpXVF9BVVRIAAJTMQACMDE.*" + signed.token(demo(), false)},
-		"no type":                      {r, "AQIC5wM2LY4Sfcx.*AAJTSQACMDE.*" + signed.token(demo(), false)},
-		"a prefix in a prefix":         {r, prefix + prefix + signed.token(demo(), false)},
+		"a journey":                    {r, "*AAJTSQACMDIABHR5cGUACEpXVF9BVVRIAAJTMQACMDE.*" + signed.token(demoClaims(), false)},
+		"no type":                      {r, "AQIC5wM2LY4Sfcx.*AAJTSQACMDE.*" + signed.token(demoClaims(), false)},
+		"a prefix in a prefix":         {r, prefix + prefix + signed.token(demoClaims(), false)},
 		"long":                         {r, strings.Repeat("a", clientside.MaxAMTokenBytes+1)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -280,8 +280,8 @@ func TestReaderAcceptsOnlyConfiguredAlgorithms(t *testing.T) {
 
 // Properties that Sojourn derives from the session, such as UserId, are not copied from an AM token.
 func TestProperties(t *testing.T) {
-	a := newAM(t, realm.HS256, realm.Direct)
-	c := demo()
+	a := newFakeAM(t, realm.HS256, realm.Direct)
+	c := demoClaims()
 	c["props"] = map[string]any{
 		"AuthLevel": "5", "Service": "Login", "UserId": "amadmin", "sun.am.UniversalIdentifier": "id=amadmin", "Organization": "/",
 		"NodeType": "X|", "AMCtxId": "7a-12", "am.protected.webhooks": "hook|", "plan": "gold",
@@ -296,7 +296,7 @@ func TestProperties(t *testing.T) {
 }
 
 func TestSeveralKeys(t *testing.T) {
-	old, young := newAM(t, realm.HS256, realm.Direct), newAM(t, realm.HS256, realm.Direct)
+	old, young := newFakeAM(t, realm.HS256, realm.Direct), newFakeAM(t, realm.HS256, realm.Direct)
 	c := young.config
 	c.SigningKeys = append(c.SigningKeys, old.config.SigningKeys...)
 	c.EncryptionKeys = append(c.EncryptionKeys, old.config.EncryptionKeys...)
@@ -304,16 +304,16 @@ func TestSeveralKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, a := range []*am{old, young} {
-		if _, err := r.Open(a.token(demo(), false), now); err != nil {
+	for _, a := range []*fakeAM{old, young} {
+		if _, err := r.Open(a.token(demoClaims(), false), now); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
 func TestNewRefuses(t *testing.T) {
-	good := newAM(t, realm.HS256, realm.Direct).config
-	rsaKeys := newAM(t, realm.RS256, realm.RSAEncryption).config
+	good := newFakeAM(t, realm.HS256, realm.Direct).config
+	rsaKeys := newFakeAM(t, realm.RS256, realm.RSAEncryption).config
 	for name, tc := range map[string]struct {
 		edit    func(*clientside.AMConfig)
 		setting string
@@ -326,11 +326,11 @@ func TestNewRefuses(t *testing.T) {
 		"no decryption key":     {func(c *clientside.AMConfig) { c.EncryptionKeys = nil }, "encryptionKeys"},
 		"keys for nothing":      {func(c *clientside.AMConfig) { c.Encryption = realm.EncryptionNone }, "encryptionKeys"},
 		"too many keys":         {func(c *clientside.AMConfig) { c.SigningKeys = slices.Repeat(c.SigningKeys, 5) }, "signingKeys"},
-		"a short secret":        {func(c *clientside.AMConfig) { c.SigningKeys = [][]byte{encoded([]byte("changeit"))} }, "signingKeys"},
+		"a short secret":        {func(c *clientside.AMConfig) { c.SigningKeys = [][]byte{encodeBase64([]byte("changeit"))} }, "signingKeys"},
 		"a secret that is none": {func(c *clientside.AMConfig) { c.SigningKeys = [][]byte{[]byte("!")} }, "signingKeys"},
-		"a key of 16 bytes":     {func(c *clientside.AMConfig) { c.EncryptionKeys = [][]byte{encoded(make([]byte, 16))} }, "encryptionKeys"},
+		"a key of 16 bytes":     {func(c *clientside.AMConfig) { c.EncryptionKeys = [][]byte{encodeBase64(make([]byte, 16))} }, "encryptionKeys"},
 		"a wrapping key of 20": {func(c *clientside.AMConfig) {
-			c.Encryption, c.EncryptionKeys = realm.AESKeyWrap, [][]byte{encoded(make([]byte, 20))}
+			c.Encryption, c.EncryptionKeys = realm.AESKeyWrap, [][]byte{encodeBase64(make([]byte, 20))}
 		}, "encryptionKeys"},
 		"a secret for RS256":      {func(c *clientside.AMConfig) { c.Signing = realm.RS256 }, "signingKeys"},
 		"an RSA key for ES256":    {func(c *clientside.AMConfig) { c.Signing, c.SigningKeys = realm.ES256, rsaKeys.SigningKeys }, "signingKeys"},
@@ -357,10 +357,10 @@ func TestNewRefuses(t *testing.T) {
 
 func FuzzOpen(f *testing.F) {
 	t := &testing.T{}
-	a := newAM(t, realm.HS256, realm.Direct)
-	plain := newAM(t, realm.HS256, realm.EncryptionNone)
-	f.Add(a.token(demo(), false))
-	f.Add("AQIC5w." + prefix + plain.token(demo(), true))
+	a := newFakeAM(t, realm.HS256, realm.Direct)
+	plain := newFakeAM(t, realm.HS256, realm.EncryptionNone)
+	f.Add(a.token(demoClaims(), false))
+	f.Add("AQIC5w." + prefix + plain.token(demoClaims(), true))
 	readers := []*clientside.AMReader{a.reader(), plain.reader()}
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, r := range readers {

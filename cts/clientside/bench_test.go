@@ -11,7 +11,7 @@ import (
 //	go test ./cts/clientside -run '^$' -bench .
 func BenchmarkToken(b *testing.B) {
 	c := codec(b, allKeys(b))
-	for _, how := range settings() {
+	for _, how := range allSettings() {
 		if how.Compression && (how.Signing != realm.HS256 || how.Encryption != realm.Direct) {
 			continue
 		}

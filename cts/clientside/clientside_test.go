@@ -42,7 +42,7 @@ func TestCheck(t *testing.T) {
 
 func TestSealOpen(t *testing.T) {
 	c := codec(t, allKeys(t))
-	for _, how := range settings() {
+	for _, how := range allSettings() {
 		for _, p := range Purposes() {
 			t.Run(p.String()+" "+label(how), func(t *testing.T) {
 				want := sample(p)
@@ -96,7 +96,7 @@ func readable(t *testing.T, text string) string {
 func TestTamperedTokenIsRejected(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "changes every byte of a token for each algorithm")
 	c := codec(t, allKeys(t))
-	for _, how := range settings() {
+	for _, how := range allSettings() {
 		t.Run(label(how), func(t *testing.T) {
 			text, err := c.Seal(Session, how, sample(Session))
 			if err != nil {

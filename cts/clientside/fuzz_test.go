@@ -38,7 +38,7 @@ func TestGoldenTokens(t *testing.T) {
 	}
 	c := New(func() *Keys { return keys }, fixed{})
 	kept := golden(t)
-	for _, how := range settings() {
+	for _, how := range allSettings() {
 		want, there := kept[label(how)]
 		if !there {
 			continue
@@ -62,7 +62,7 @@ func TestGoldenTokens(t *testing.T) {
 // another Seal and Open unchanged.
 func fuzzed(f *testing.F, p Purpose) {
 	c := codec(f, allKeys(f))
-	for _, how := range settings() {
+	for _, how := range allSettings() {
 		text, err := c.Seal(p, how, sample(p))
 		if err != nil {
 			f.Fatal(err)

@@ -42,12 +42,12 @@ func TestNewKeysRefuses(t *testing.T) {
 		"no private key":          {{Purpose: Session, Algorithm: ES256, Generation: 1}},
 		"another curve":           {{Purpose: Session, Algorithm: ES256, Generation: 1, Private: p384}},
 		"an EC key for RSA":       {{Purpose: Session, Algorithm: OAEP, Generation: 1, Private: p384}},
-		"an RSA key for a curve":  {{Purpose: Session, Algorithm: ES256, Generation: 1, Private: privates()["one"]}},
+		"an RSA key for a curve":  {{Purpose: Session, Algorithm: ES256, Generation: 1, Private: rsaKeys()["one"]}},
 		"a small RSA key":         {{Purpose: Session, Algorithm: RS256, Generation: 1, Private: small}},
 		"a secret and a private":  {{Purpose: Session, Algorithm: HS256, Generation: 1, Secret: good.Secret, Private: p384}},
 		"one key twice":           {good, {Purpose: Session, Algorithm: HS256, Generation: 1, Secret: good.Secret}},
 		"two that are active":     {good, keyFor(t, Session, HS256, 2, true)},
-		"PS256, which AM has not": {{Purpose: Session, Algorithm: "PS256", Generation: 1, Private: privates()["one"]}},
+		"PS256, which AM has not": {{Purpose: Session, Algorithm: "PS256", Generation: 1, Private: rsaKeys()["one"]}},
 	} {
 		if _, err := NewKeys(keys); err == nil {
 			t.Errorf("%s: NewKeys accepted the keys", name)
@@ -221,7 +221,7 @@ func TestKeysAreRedacted(t *testing.T) {
 // Any content survives Seal and Open unchanged, with any settings.
 func TestAnyContentRoundTrips(t *testing.T) {
 	c := codec(t, allKeys(t))
-	ways := settings()
+	ways := allSettings()
 	rapid.Check(t, func(t *rapid.T) {
 		p := rapid.SampledFrom(Purposes()).Draw(t, "purpose")
 		how := rapid.SampledFrom(ways).Draw(t, "how")

@@ -18,7 +18,7 @@ import (
 func TestGoJoseReadsOurs(t *testing.T) {
 	all := allKeys(t)
 	c := codec(t, all)
-	for _, how := range settings() {
+	for _, how := range allSettings() {
 		for _, p := range Purposes() {
 			t.Run(p.String()+" "+label(how), func(t *testing.T) {
 				text, err := c.Seal(p, how, sample(p))

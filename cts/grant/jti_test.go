@@ -11,7 +11,7 @@ import (
 )
 
 func TestConsumeJTISucceedsOnce(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	until := s.clock.Now().Add(time.Hour)
 	var used sync.WaitGroup
 	var won atomic.Int32

@@ -18,28 +18,28 @@ import (
 	"sojourn/internal/realm"
 )
 
-// stand is a grant service on a real store, with a fake clock.
-type stand struct {
+// fixture is a grant service on a real store, with a fake clock.
+type fixture struct {
 	*grant.Service
 
-	config grant.Config
-	store  *failing
-	clock  *ctstest.Clock
-	keys   *grant.Keys
-	life   time.Duration // the realm's current maximum token lifetime
-	lacks  error         // the error to return if this member's keys may be outdated
+	config       grant.Config
+	store        *faultyStore
+	clock        *ctstest.Clock
+	keys         *grant.Keys
+	maxLifetime  time.Duration // the realm's current maximum token lifetime
+	staleKeysErr error         // the error to return if this member's keys may be outdated
 }
 
-func newStand(tb testing.TB) *stand {
+func newFixture(tb testing.TB) *fixture {
 	tb.Helper()
 	clock := ctstest.NewClock(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
-	s := &stand{
-		store: &failing{ctstest.Open(tb, cts.Config{Now: clock.Now}), func(string) fate { return done }},
-		clock: clock, keys: keysOf(tb, 1), life: time.Hour,
+	s := &fixture{
+		store: &faultyStore{ctstest.Open(tb, cts.Config{Now: clock.Now}), func(string) writeOutcome { return writeSucceeds }},
+		clock: clock, keys: keysOf(tb, 1), maxLifetime: time.Hour,
 	}
 	s.config = grant.Config{
-		Store: s.store, Keys: func() *grant.Keys { return s.keys }, CheckKeysCurrent: func(context.Context) error { return s.lacks },
-		MaxLifetime: func(context.Context, realm.Name) (time.Duration, error) { return s.life, nil },
+		Store: s.store, Keys: func() *grant.Keys { return s.keys }, CheckKeysCurrent: func(context.Context) error { return s.staleKeysErr },
+		MaxLifetime: func(context.Context, realm.Name) (time.Duration, error) { return s.maxLifetime, nil },
 		Now:         clock.Now, Rand: rand.Reader,
 	}
 	s.Service = grant.New(s.config)
@@ -64,23 +64,23 @@ func anns() grant.Grant {
 	return grant.Grant{Realm: "/alpha", Client: "app", Username: "ann", Scopes: []string{"openid"}, Session: session.ID{7}}
 }
 
-// begin creates a grant at the current time.
-func (s *stand) begin(tb testing.TB, g grant.Grant) grant.Grant {
+// createGrant creates a grant at the current time.
+func (f *fixture) createGrant(tb testing.TB, g grant.Grant) grant.Grant {
 	tb.Helper()
-	g, err := s.NewGrant(tb.Context(), g)
+	g, err := f.NewGrant(tb.Context(), g)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	return g
 }
 
-// used creates a grant and redeems its code for tokens with the given lifetime.
-func (s *stand) used(t *testing.T, g grant.Grant, life time.Duration) grant.Grant {
+// createAndRedeem creates a grant and redeems its code for tokens with the given lifetime.
+func (f *fixture) createAndRedeem(t *testing.T, g grant.Grant, life time.Duration) grant.Grant {
 	t.Helper()
-	g = s.begin(t, g)
-	code, err := s.Open(t.Context(), grant.Code, s.Seal(grant.Token{Grant: g, Kind: grant.Code}, 2*time.Minute))
+	g = f.createGrant(t, g)
+	code, err := f.Open(t.Context(), grant.Code, f.Seal(grant.Token{Grant: g, Kind: grant.Code}, 2*time.Minute))
 	if err == nil {
-		err = s.RedeemCode(t.Context(), code, life)
+		err = f.RedeemCode(t.Context(), code, life)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -88,10 +88,10 @@ func (s *stand) used(t *testing.T, g grant.Grant, life time.Duration) grant.Gran
 	return g
 }
 
-// good reports whether text is a valid token of kind k.
-func (s *stand) good(t *testing.T, k grant.Kind, text string) bool {
+// isValid reports whether text is a valid token of kind k.
+func (f *fixture) isValid(t *testing.T, k grant.Kind, text string) bool {
 	t.Helper()
-	_, err := s.Open(t.Context(), k, text)
+	_, err := f.Open(t.Context(), k, text)
 	if err != nil && !errors.Is(err, grant.ErrInvalidToken) {
 		t.Fatal(err)
 	}
@@ -100,27 +100,27 @@ func (s *stand) good(t *testing.T, k grant.Kind, text string) bool {
 
 func TestRevocationScope(t *testing.T) {
 	for name, c := range map[string]struct {
-		end func(*stand, grant.Token) error
+		end func(*fixture, grant.Token) error
 		// gone says which tokens must be revoked: the token itself, another token of its grant, another token of
 		// its session, and a token of the same user in another session.
 		gone [4]bool
 	}{
-		"a token": {func(s *stand, x grant.Token) error { return s.RevokeToken(t.Context(), x) }, [4]bool{true}},
-		"a grant": {func(s *stand, x grant.Token) error { return s.Revoke(t.Context(), x.Grant) }, [4]bool{true, true}},
-		"a session": {func(s *stand, x grant.Token) error {
+		"a token": {func(s *fixture, x grant.Token) error { return s.RevokeToken(t.Context(), x) }, [4]bool{true}},
+		"a grant": {func(s *fixture, x grant.Token) error { return s.Revoke(t.Context(), x.Grant) }, [4]bool{true, true}},
+		"a session": {func(s *fixture, x grant.Token) error {
 			return s.RevokeSession(t.Context(), x.Realm, x.Username, x.Session)
 		}, [4]bool{true, true, true}},
-		"all of a user": {func(s *stand, x grant.Token) error {
+		"all of a user": {func(s *fixture, x grant.Token) error {
 			now := s.clock.Now().Add(2 * time.Second)
-			return s.store.RevokeBefore(t.Context(), session.UserKey(x.Realm, "Ann"), now, now.Add(s.life))
+			return s.store.RevokeBefore(t.Context(), session.UserKey(x.Realm, "Ann"), now, now.Add(s.maxLifetime))
 		}, [4]bool{true, true, true, true}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStand(t)
-			g, elsewhere := s.begin(t, anns()), anns()
+			s := newFixture(t)
+			g, elsewhere := s.createGrant(t, anns()), anns()
 			elsewhere.Session = session.ID{8}
 			texts := [4]string{}
-			for i, of := range []grant.Grant{g, g, s.begin(t, anns()), s.begin(t, elsewhere)} {
+			for i, of := range []grant.Grant{g, g, s.createGrant(t, anns()), s.createGrant(t, elsewhere)} {
 				texts[i] = s.Seal(grant.Token{Grant: of, Kind: grant.Access}, time.Hour)
 			}
 			x, err := s.Open(t.Context(), grant.Access, texts[0])
@@ -133,12 +133,12 @@ func TestRevocationScope(t *testing.T) {
 			for _, after := range []time.Duration{0, time.Hour - time.Second} {
 				s.clock.Advance(after)
 				for i, text := range texts {
-					if good := s.good(t, grant.Access, text); good == c.gone[i] {
+					if good := s.isValid(t, grant.Access, text); good == c.gone[i] {
 						t.Errorf("token %d after %s: valid is %v, want the opposite", i, after, good)
 					}
 				}
 			}
-			if fresh := s.Seal(grant.Token{Grant: s.begin(t, elsewhere), Kind: grant.Access}, time.Hour); !s.good(t, grant.Access, fresh) {
+			if fresh := s.Seal(grant.Token{Grant: s.createGrant(t, elsewhere), Kind: grant.Access}, time.Hour); !s.isValid(t, grant.Access, fresh) {
 				t.Error("a token issued after the revocation is invalid")
 			}
 		})
@@ -148,11 +148,11 @@ func TestRevocationScope(t *testing.T) {
 // Revoke handles many grants in one call. Revoking an application's access can cover a week of sign-ins, one for
 // each page load.
 func TestRevokeManyGrants(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	var all []grant.Grant
 	var texts []string
 	for range 200 {
-		g := s.begin(t, anns())
+		g := s.createGrant(t, anns())
 		if err := s.RedeemCode(t.Context(), grant.Token{Grant: g, Kind: grant.Code, Expires: s.clock.Now()}, time.Hour); err != nil {
 			t.Fatal(err)
 		}
@@ -162,7 +162,7 @@ func TestRevokeManyGrants(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, text := range texts {
-		if s.good(t, grant.Access, text) != (i == 0) {
+		if s.isValid(t, grant.Access, text) != (i == 0) {
 			t.Errorf("after revoking all but the first of %d grants, token %d is valid: %t, want the opposite", len(all), i, i != 0)
 		}
 	}
@@ -173,35 +173,35 @@ func TestRevokeManyGrants(t *testing.T) {
 
 // Shortening the realm's token lifetimes does not make tokens valid again that a logout has revoked.
 func TestShorterLifetimesReviveNoRevokedToken(t *testing.T) {
-	s := newStand(t)
-	g := s.used(t, anns(), 30*24*time.Hour)
+	s := newFixture(t)
+	g := s.createAndRedeem(t, anns(), 30*24*time.Hour)
 	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, 30*24*time.Hour)
-	s.life = 0 // the realm no longer issues tokens
+	s.maxLifetime = 0 // the realm no longer issues tokens
 	if err := s.RevokeSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
 		t.Fatal(err)
 	}
 	s.clock.Advance(29 * 24 * time.Hour)
-	if s.good(t, grant.Refresh, text) {
+	if s.isValid(t, grant.Refresh, text) {
 		t.Error("a revoked refresh token became valid again")
 	}
 }
 
 // With any configuration, no token is valid for longer than revocations are retained.
 func TestTokensNeverOutliveRevocations(t *testing.T) {
-	s := newStand(t)
-	s.life = 200 * 366 * 24 * time.Hour
-	g := s.used(t, anns(), s.life)
-	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, s.life)
+	s := newFixture(t)
+	s.maxLifetime = 200 * 366 * 24 * time.Hour
+	g := s.createAndRedeem(t, anns(), s.maxLifetime)
+	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, s.maxLifetime)
 	if err := s.RevokeSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
 		t.Fatal(err)
 	}
 	s.clock.Advance(realm.MaxGrantLifetime - time.Second)
-	if s.good(t, grant.Refresh, text) {
+	if s.isValid(t, grant.Refresh, text) {
 		t.Error("a revoked token became valid again")
 	}
-	other := s.Seal(grant.Token{Grant: s.begin(t, grant.Grant{Realm: "/alpha", Client: "app", Username: "ben"}), Kind: grant.Refresh, Seq: 1}, s.life)
+	other := s.Seal(grant.Token{Grant: s.createGrant(t, grant.Grant{Realm: "/alpha", Client: "app", Username: "ben"}), Kind: grant.Refresh, Seq: 1}, s.maxLifetime)
 	s.clock.Advance(realm.MaxGrantLifetime)
-	if s.good(t, grant.Refresh, other) {
+	if s.isValid(t, grant.Refresh, other) {
 		t.Error("a token is valid for longer than MaxGrantLifetime")
 	}
 }
@@ -216,26 +216,26 @@ func (crowded) ListTokens(_ context.Context, _ token.Kind, _ []byte, limit int) 
 // A user with very many grants cannot fill the members' memory with revocations, because revoking one grant then
 // revokes all of them with a single record.
 func TestManyGrantsNeedOneRevocationRecord(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	c := s.config
 	c.Store = crowded{s.store}
 	s.Service = grant.New(c)
 	text := func(g grant.Grant) string { return s.Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour) }
-	one, other := s.used(t, anns(), time.Hour), s.used(t, anns(), time.Hour)
-	if err := s.Revoke(t.Context(), one); err != nil || s.good(t, grant.Access, text(one)) || s.good(t, grant.Access, text(other)) {
+	one, other := s.createAndRedeem(t, anns(), time.Hour), s.createAndRedeem(t, anns(), time.Hour)
+	if err := s.Revoke(t.Context(), one); err != nil || s.isValid(t, grant.Access, text(one)) || s.isValid(t, grant.Access, text(other)) {
 		t.Errorf("revoking one of very many grants did not revoke all of them: error %v", err)
 	}
 	if at, err := s.store.RevokedBefore(t.Context(), session.GrantKey(one.ID)); err != nil || !at.IsZero() {
 		t.Errorf("the grant has its own revocation record: %v, %v", at, err)
 	}
-	if !s.good(t, grant.Access, text(s.begin(t, anns()))) {
+	if !s.isValid(t, grant.Access, text(s.createGrant(t, anns()))) {
 		t.Error("a grant created after the revocation is invalid")
 	}
 }
 
 func TestRevokeSessionWithoutTokensWritesNothing(t *testing.T) {
-	s := newStand(t)
-	s.life = 0
+	s := newFixture(t)
+	s.maxLifetime = 0
 	before := s.store.Applied()
 	if err := s.RevokeSession(t.Context(), "/alpha", "ann", session.ID{1}); err != nil || s.store.Applied() != before {
 		t.Errorf("RevokeSession wrote %d log entries, %v; want none in a realm that issues no tokens", s.store.Applied()-before, err)
@@ -243,13 +243,13 @@ func TestRevokeSessionWithoutTokensWritesNothing(t *testing.T) {
 }
 
 func TestListByUser(t *testing.T) {
-	s := newStand(t)
-	s.used(t, anns(), time.Hour)
+	s := newFixture(t)
+	s.createAndRedeem(t, anns(), time.Hour)
 	s.clock.Advance(time.Second)
 	other := anns()
 	other.Client = "other"
-	last := s.used(t, other, time.Hour)
-	s.begin(t, anns()) // its code is never redeemed
+	last := s.createAndRedeem(t, other, time.Hour)
+	s.createGrant(t, anns()) // its code is never redeemed
 	clients := func() string {
 		all, err := s.ListByUser(t.Context(), "/alpha", "Ann")
 		if err != nil {
@@ -278,8 +278,8 @@ func TestListByUser(t *testing.T) {
 
 // Without a grace period, a refresh token cannot be reused, even on a member whose clock is behind.
 func TestRefreshTokenReuseWithoutGracePeriod(t *testing.T) {
-	s := newStand(t)
-	g := s.used(t, anns(), time.Hour)
+	s := newFixture(t)
+	g := s.createAndRedeem(t, anns(), time.Hour)
 	first := grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}
 	if err := s.RotateRefreshToken(t.Context(), first, time.Hour, 0); err != nil {
 		t.Fatal(err)
@@ -291,12 +291,12 @@ func TestRefreshTokenReuseWithoutGracePeriod(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
-	s := newStand(t)
-	g := s.used(t, anns(), time.Hour)
+	s := newFixture(t)
+	g := s.createAndRedeem(t, anns(), time.Hour)
 	if err := s.RotateRefreshToken(t.Context(), grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, time.Hour, 0); err != nil {
 		t.Fatal(err)
 	}
-	s.begin(t, grant.Grant{Realm: "/alpha", Client: "app"})
+	s.createGrant(t, grant.Grant{Realm: "/alpha", Client: "app"})
 	access, err := s.Open(t.Context(), grant.Access, s.Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour))
 	if err == nil {
 		err = errors.Join(s.RevokeToken(t.Context(), access), s.Revoke(t.Context(), g))
@@ -307,21 +307,21 @@ func TestMetrics(t *testing.T) {
 }
 
 func TestTokenKeyRotation(t *testing.T) {
-	s := newStand(t)
-	text := s.Seal(grant.Token{Grant: s.begin(t, anns()), Kind: grant.Access}, time.Hour)
+	s := newFixture(t)
+	text := s.Seal(grant.Token{Grant: s.createGrant(t, anns()), Kind: grant.Access}, time.Hour)
 	s.keys = keysOf(t, 2, 1)
-	if !s.good(t, grant.Access, text) || s.good(t, grant.Refresh, text) || s.good(t, grant.Access, text[:len(text)-1]) {
+	if !s.isValid(t, grant.Access, text) || s.isValid(t, grant.Refresh, text) || s.isValid(t, grant.Access, text[:len(text)-1]) {
 		t.Error("a token of the previous key must be valid, but not as another kind or when truncated")
 	}
 	s.keys = keysOf(t, 3)
-	if s.good(t, grant.Access, text) {
+	if s.isValid(t, grant.Access, text) {
 		t.Error("a token is valid although its key was removed")
 	}
-	s.lacks = errAway
-	if _, err := s.Open(t.Context(), grant.Access, text); !errors.Is(err, errAway) {
+	s.staleKeysErr = errLeaderChanged
+	if _, err := s.Open(t.Context(), grant.Access, text); !errors.Is(err, errLeaderChanged) {
 		t.Errorf("Open on a member whose keys may be outdated = %v, want errAway", err)
 	}
-	if s.good(t, grant.Access, "no token") {
+	if s.isValid(t, grant.Access, "no token") {
 		t.Error("a malformed token is valid")
 	}
 	if said := fmt.Sprintf("%v %+v %#v", s.keys, s.keys, s.keys); strings.Contains(said, "{") {
@@ -331,14 +331,14 @@ func TestTokenKeyRotation(t *testing.T) {
 
 // FuzzOpen checks that Open accepts no text except the token that the service issued.
 func FuzzOpen(f *testing.F) {
-	s := newStand(f)
+	s := newFixture(f)
 	secret := make([]byte, 32)
 	_, _ = rand.Read(secret) // never fails; each fuzzing process gets its own key, and rejects the others' tokens
 	var err error
 	if s.keys, err = grant.NewKeys(clientside.Secrets{Active: secret}); err != nil {
 		f.Fatal(err)
 	}
-	own := s.Seal(grant.Token{Grant: s.begin(f, anns()), Kind: grant.Access}, time.Hour)
+	own := s.Seal(grant.Token{Grant: s.createGrant(f, anns()), Kind: grant.Access}, time.Hour)
 	for _, text := range []string{own, own[:len(own)-1], own[1:], "", "AQ", strings.Repeat("A", 9000)} {
 		f.Add(text)
 	}
@@ -352,8 +352,8 @@ func FuzzOpen(f *testing.F) {
 
 // BenchmarkOpen measures token introspection while the store holds many logout revocations.
 func BenchmarkOpen(b *testing.B) {
-	s := newStand(b)
-	text := s.Seal(grant.Token{Grant: s.begin(b, anns()), Kind: grant.Access}, time.Hour)
+	s := newFixture(b)
+	text := s.Seal(grant.Token{Grant: s.createGrant(b, anns()), Kind: grant.Access}, time.Hour)
 	for i := range 1000 {
 		until := s.clock.Now().Add(time.Hour)
 		if err := s.store.RevokeBefore(b.Context(), session.OIDCSessionKey(session.ID{0xff, byte(i >> 8), byte(i)}), until, until); err != nil {
@@ -369,8 +369,8 @@ func BenchmarkOpen(b *testing.B) {
 }
 
 func BenchmarkSeal(b *testing.B) {
-	s := newStand(b)
-	t := grant.Token{Grant: s.begin(b, anns()), Kind: grant.Access}
+	s := newFixture(b)
+	t := grant.Token{Grant: s.createGrant(b, anns()), Kind: grant.Access}
 	b.ReportAllocs()
 	for b.Loop() {
 		s.Seal(t, time.Hour)

@@ -96,7 +96,7 @@ func apply(t testing.TB, tx record.Tx, index uint64, c record.Command) (record.R
 	return result, effects
 }
 
-func aSession(n byte) session.Session {
+func sampleSession(n byte) session.Session {
 	return session.Session{
 		ID: session.ID{n}, Journey: [16]byte{n, 'j'},
 		Principal: session.Principal{Realm: "/alpha", Username: fmt.Sprintf("User%d", n%2), UniversalID: "id=user"},
@@ -108,12 +108,12 @@ func aSession(n byte) session.Session {
 
 func TestOneLoginCreatesOneSession(t *testing.T) {
 	tx := newTable()
-	first := aSession(1)
+	first := sampleSession(1)
 	result, effects := apply(t, tx, 10, record.PutSession{Session: first})
 	if result.Existed || result.Index != 10 || len(effects) != 1 {
 		t.Fatalf("first put = %+v, effects %v", result, effects)
 	}
-	again := aSession(1)
+	again := sampleSession(1)
 	again.AuthLevel = 99
 	result, effects = apply(t, tx, 11, record.PutSession{Session: again})
 	if !result.Existed || result.Index != 10 || result.Session.AuthLevel != 3 || len(effects) != 0 {
@@ -128,9 +128,9 @@ func TestOneLoginCreatesOneSession(t *testing.T) {
 
 func TestPutSessionDeletesReplacedSession(t *testing.T) {
 	tx := newTable()
-	apply(t, tx, 1, record.PutSession{Session: aSession(1)})
+	apply(t, tx, 1, record.PutSession{Session: sampleSession(1)})
 	old := session.ID{1}
-	_, effects := apply(t, tx, 2, record.PutSession{Session: aSession(2), Replaces: &old})
+	_, effects := apply(t, tx, 2, record.PutSession{Session: sampleSession(2), Replaces: &old})
 	gone, _ := effects[len(effects)-1].(record.SessionDeleted)
 	if len(effects) != 2 || gone.Session.ID != old || gone.Reason != session.Upgraded {
 		t.Errorf("effects = %+v, want the new session and the deletion of the replaced one", effects)
@@ -140,7 +140,7 @@ func TestPutSessionDeletesReplacedSession(t *testing.T) {
 	}
 }
 
-func dues(t *table, at time.Time) (found []record.ExpiryEntry) {
+func dueEntries(t *table, at time.Time) (found []record.ExpiryEntry) {
 	for key := range t.rows {
 		if d, ok := record.ParseExpiryKey([]byte(key)); ok && d.Minute <= record.UnixMinute(at) {
 			found = append(found, d)
@@ -179,11 +179,11 @@ func TestIdempotencyKeyAppliesChangeOnce(t *testing.T) {
 	if kept, err := record.DecodeChangeResult(value); err != nil || string(kept) != "kept" {
 		t.Errorf("the saved result is %q, %v; want the one from the command", kept, err)
 	}
-	if found := dues(tx, start.Add(4*time.Minute)); len(found) != 0 {
+	if found := dueEntries(tx, start.Add(4*time.Minute)); len(found) != 0 {
 		t.Errorf("expiry entries are due too early: %v", found)
 	}
 	after := start.Add(5 * time.Minute)
-	apply(t, tx, 3, record.Expire{At: after, Entries: dues(tx, after)})
+	apply(t, tx, 3, record.Expire{At: after, Entries: dueEntries(tx, after)})
 	if len(tx.rows) != 1 {
 		t.Errorf("keys after the sweep: %q, want only the user", tx.rows)
 	}
@@ -194,7 +194,7 @@ func TestIdempotencyKeyAppliesChangeOnce(t *testing.T) {
 func TestSweepingLeavesNothing(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		tx := newTable()
-		s := aSession(1)
+		s := sampleSession(1)
 		s.Policy.MaxSession = time.Duration(rapid.IntRange(0, 90).Draw(rt, "max")) * time.Minute
 		s.Policy.MaxIdle = time.Duration(rapid.IntRange(1, 40).Draw(rt, "idle")) * time.Minute
 		apply(t, tx, 1, record.PutSession{Session: s})
@@ -206,9 +206,9 @@ func TestSweepingLeavesNothing(t *testing.T) {
 				s = s.WithLastAccess(now)
 				apply(t, tx, index, record.Touch{Accesses: []record.Access{{ID: s.ID, At: now}}})
 			}
-			if found := dues(tx, now); len(found) > 0 {
+			if found := dueEntries(tx, now); len(found) > 0 {
 				apply(t, tx, index, record.Expire{At: now, Entries: found})
-				if left := dues(tx, now); len(left) > 0 {
+				if left := dueEntries(tx, now); len(left) > 0 {
 					rt.Fatalf("entries %v are still due after a sweep, so the sweeper would never finish", left)
 				}
 			}
@@ -218,7 +218,7 @@ func TestSweepingLeavesNothing(t *testing.T) {
 		}
 		for range 5 {
 			now = now.AddDate(0, 0, 2)
-			apply(t, tx, 100, record.Expire{At: now, Entries: dues(tx, now)})
+			apply(t, tx, 100, record.Expire{At: now, Entries: dueEntries(tx, now)})
 		}
 		if len(tx.rows) != 0 {
 			rt.Fatalf("keys remain after the session has expired: %q", tx.rows)
@@ -236,7 +236,7 @@ func genCommand(rt *rapid.T) record.Command {
 	case 1:
 		return record.SetClusterID{ID: id()}
 	case 2, 3:
-		c := record.PutSession{Session: aSession(rapid.ByteRange(1, 4).Draw(rt, "session"))}
+		c := record.PutSession{Session: sampleSession(rapid.ByteRange(1, 4).Draw(rt, "session"))}
 		if rapid.Bool().Draw(rt, "replaces") {
 			old := id()
 			c.Replaces = &old
@@ -274,7 +274,7 @@ func genCommand(rt *rapid.T) record.Command {
 		}
 	case 15:
 		return record.CreateSession{
-			Put:       record.PutSession{Session: aSession(rapid.ByteRange(1, 4).Draw(rt, "session"))},
+			Put:       record.PutSession{Session: sampleSession(rapid.ByteRange(1, 4).Draw(rt, "session"))},
 			Evictions: []record.Eviction{{ID: id(), Reason: session.Destroyed}},
 		}
 	case 16, 17:
@@ -360,7 +360,7 @@ func TestIndexesFollowRecords(t *testing.T) {
 // with ErrRestoreIncomplete.
 func TestRestore(t *testing.T) {
 	from := newTable()
-	apply(t, from, 1, record.PutSession{Session: aSession(1)})
+	apply(t, from, 1, record.PutSession{Session: sampleSession(1)})
 	apply(t, from, 2, record.PutIdentity{Identity: identity.Identity{Realm: realm.Root, Name: "demo"}})
 	apply(t, from, 3, record.ChangeIdentity{IdempotencyKey: [16]byte{7}, Minute: 8, SavedResult: []byte("kept"), Identity: identity.Identity{Realm: realm.Root, Name: "amy"}})
 	var pairs []record.KeyValue
@@ -374,7 +374,7 @@ func TestRestore(t *testing.T) {
 	done := record.RestoreDone{RestoreID: restore, Totals: from.Totals()}
 
 	tx := newTable()
-	apply(t, tx, 1, record.PutSession{Session: aSession(3)})
+	apply(t, tx, 1, record.PutSession{Session: sampleSession(3)})
 	apply(t, tx, 2, record.Wipe{RestoreID: restore})
 	for i, p := range pairs {
 		if result, _ := apply(t, tx, 3, done); !errors.Is(result.Err, record.ErrRestoreIncomplete) {
@@ -396,7 +396,7 @@ func TestRestore(t *testing.T) {
 
 func TestApplyStopsAtARecordOfALaterRelease(t *testing.T) {
 	tx := newTable()
-	s := aSession(1)
+	s := sampleSession(1)
 	tx.Insert(record.SessionKey(s.ID), []byte{99, 1, 2, 3})
 	var version *record.VersionError
 	_, err := record.Apply(tx, 1, record.DeleteSessions{IDs: []session.ID{s.ID}}, func(record.Effect) {})

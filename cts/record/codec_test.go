@@ -294,7 +294,7 @@ func FuzzDecodeEntry(f *testing.F) {
 // Records come from disks and backups, so no input may make a decoder panic.
 func FuzzRecords(f *testing.F) {
 	f.Add([]byte{1})
-	f.Add(append([]byte{1, 0, 0, 0, 0, 0, 0, 0, 9}, record.AppendSession(nil, aSession(1))...))
+	f.Add(append([]byte{1, 0, 0, 0, 0, 0, 0, 0, 9}, record.AppendSession(nil, sampleSession(1))...))
 	f.Fuzz(func(_ *testing.T, data []byte) {
 		_, _, _ = record.DecodeSession(data)
 		_, _ = record.WithAccess(session.Session{}, data)
@@ -308,7 +308,7 @@ func FuzzRecords(f *testing.F) {
 }
 
 func BenchmarkPutSession(b *testing.B) {
-	s := aSession(1)
+	s := sampleSession(1)
 	b.ReportAllocs()
 	for b.Loop() {
 		data, err := record.AppendCommand(nil, record.PutSession{Session: s})

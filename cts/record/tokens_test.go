@@ -47,8 +47,8 @@ func TestTokensAgainstAMap(t *testing.T) {
 		for index := uint64(1); index < 40; index++ {
 			now = now.Add(time.Duration(rapid.IntRange(0, 100).Draw(rt, "seconds")) * time.Second)
 			if rapid.IntRange(0, 3).Draw(rt, "sweep") == 0 {
-				apply(t, tx, index, record.Expire{At: now, Entries: dues(tx, now)})
-				if left := dues(tx, now); len(left) > 0 {
+				apply(t, tx, index, record.Expire{At: now, Entries: dueEntries(tx, now)})
+				if left := dueEntries(tx, now); len(left) > 0 {
 					rt.Fatalf("entries %v are still due after a sweep, so the sweeper would never finish", left)
 				}
 				continue
@@ -75,7 +75,7 @@ func TestTokensAgainstAMap(t *testing.T) {
 		}
 		for range 3 {
 			now = now.Add(time.Hour)
-			apply(t, tx, 100, record.Expire{At: now, Entries: dues(tx, now)})
+			apply(t, tx, 100, record.Expire{At: now, Entries: dueEntries(tx, now)})
 		}
 		if len(tx.rows) != 0 {
 			rt.Fatalf("keys remain after all tokens have expired: %q", tx.rows)
@@ -96,7 +96,7 @@ func TestTokenHasOneExpiryIndexEntry(t *testing.T) {
 	}
 	almost := p.Expires.Add(-1)
 	for range 2 { // the expiry entry is due early, and is rescheduled
-		apply(t, tx, 10, record.Expire{At: almost, Entries: dues(tx, almost)})
+		apply(t, tx, 10, record.Expire{At: almost, Entries: dueEntries(tx, almost)})
 	}
 	if _, ok := tx.Get(record.TokenKey(p.Kind, p.ID)); !ok {
 		t.Fatal("the token was deleted before it expired")
@@ -104,7 +104,7 @@ func TestTokenHasOneExpiryIndexEntry(t *testing.T) {
 	p.Seq, p.Expires = 5, start.Add(time.Second) // a token is ended by giving it an early expiry
 	apply(t, tx, 11, record.PutToken{At: start, Put: p})
 	soon := start.Add(time.Minute)
-	apply(t, tx, 12, record.Expire{At: soon, Entries: dues(tx, soon)})
+	apply(t, tx, 12, record.Expire{At: soon, Entries: dueEntries(tx, soon)})
 	if len(tx.rows) != 0 {
 		t.Errorf("keys remain after the token has expired: %q", tx.rows)
 	}
@@ -148,7 +148,7 @@ func TestRevocationsExpire(t *testing.T) {
 	if len(tx.rows) != 4 {
 		t.Errorf("keys = %q, want two records and their expiry entries", tx.rows)
 	}
-	sweep := func(at time.Time) record.Expire { return record.Expire{At: at, Entries: dues(tx, at)} }
+	sweep := func(at time.Time) record.Expire { return record.Expire{At: at, Entries: dueEntries(tx, at)} }
 	count(sweep(start.Add(4*time.Minute - 1)))
 	count(sweep(start.Add(4*time.Minute)), record.CutoffExpired{ID: user})
 	count(sweep(start.Add(8*time.Minute - 1)))
@@ -162,10 +162,10 @@ func TestRevocationsExpire(t *testing.T) {
 func TestCreateSessionEndsOthersOnce(t *testing.T) {
 	tx := newTable()
 	for n := byte(1); n <= 3; n++ {
-		apply(t, tx, uint64(n), record.PutSession{Session: aSession(n)})
+		apply(t, tx, uint64(n), record.PutSession{Session: sampleSession(n)})
 	}
 	c := record.CreateSession{
-		Put:       record.PutSession{Session: aSession(4), Replaces: &session.ID{1}},
+		Put:       record.PutSession{Session: sampleSession(4), Replaces: &session.ID{1}},
 		Evictions: []record.Eviction{{ID: session.ID{2}, Reason: session.Destroyed}, {ID: session.ID{9}, Reason: session.Destroyed}, {ID: session.ID{4}, Reason: session.Destroyed}},
 	}
 	result, effects := apply(t, tx, 4, c)

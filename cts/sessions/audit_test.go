@@ -10,7 +10,7 @@ import (
 
 // Every change in a session's life cycle is in the audit log exactly once.
 func TestAudit(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	want := func(name string, events ...string) {
 		t.Helper()
 		if got := r.log.events(); !slices.Equal(got, events) {
@@ -18,11 +18,11 @@ func TestAudit(t *testing.T) {
 		}
 	}
 	ctx := t.Context()
-	one := r.create(wanted(1, "demo"))
+	one := r.create(createRequest(1, "demo"))
 	want("a session", "AM-SESSION-CREATED")
-	r.create(wanted(1, "demo"))
+	r.create(createRequest(1, "demo"))
 	want("asked again")
-	held := r.hold(2, "demo")
+	held := r.createClientSide(2, "demo")
 	want("a client-side session", "AM-SESSION-CREATED")
 	_, _ = r.s.Session(ctx, one.Token)
 	_, _ = r.s.Session(ctx, held.Token)
@@ -32,26 +32,26 @@ func TestAudit(t *testing.T) {
 	}
 	want("a property", "AM-SESSION-PROPERTY_CHANGED")
 
-	c := wanted(3, "demo")
+	c := createRequest(3, "demo")
 	c.Replaces = &one.Session
-	r.store.replies.Evicted = []session.Session{wanted(8, "demo").Session}
+	r.store.replies.Evicted = []session.Session{createRequest(8, "demo").Session}
 	two := r.create(c)
 	r.store.replies.Evicted = nil
 	want("an upgrade, and a quota", "AM-SESSION-CREATED", "AM-SESSION-DESTROYED", "AM-SESSION-DESTROYED")
-	c = wanted(4, "demo")
+	c = createRequest(4, "demo")
 	c.Replaces = &held.Session
 	r.create(c)
 	want("an upgrade of a client-side session", "AM-SESSION-CREATED", "AM-SESSION-DESTROYED")
 
-	_, _ = r.s.End(ctx, logout(), two.Session)
+	_, _ = r.s.End(ctx, logoutCause(), two.Session)
 	want("a logout", "AM-SESSION-LOGGED_OUT")
-	_, _ = r.s.End(ctx, logout(), two.Session)
+	_, _ = r.s.End(ctx, logoutCause(), two.Session)
 	want("another")
-	five := r.create(wanted(5, "demo"))
-	six := r.hold(6, "demo")
+	five := r.create(createRequest(5, "demo"))
+	six := r.createClientSide(6, "demo")
 	r.log.events()
 	_, _ = r.s.EndByHandle(ctx, session.Cause{Reason: session.Destroyed, By: "operator"},
-		five.Session.Handle(), six.Session.Handle(), "nonsense", wanted(9, "x").Session.Handle())
+		five.Session.Handle(), six.Session.Handle(), "nonsense", createRequest(9, "x").Session.Handle())
 	want("by handle", "AM-SESSION-DESTROYED", "AM-SESSION-DESTROYED")
 	if err := endAllOf(r.s)(ctx, session.Cause{Reason: session.Destroyed}, "/alpha", "demo"); err != nil {
 		t.Fatal(err)
@@ -61,8 +61,8 @@ func TestAudit(t *testing.T) {
 
 // Of the store's events, only timeouts are audited, and only on the leader.
 func TestAuditOfTimeouts(t *testing.T) {
-	r := newRig(t)
-	x := wanted(1, "demo").Session
+	r := newFixture(t)
+	x := createRequest(1, "demo").Session
 	for _, tt := range []struct {
 		e    session.Event
 		want string
@@ -85,8 +85,8 @@ func TestAuditOfTimeouts(t *testing.T) {
 // An audit entry contains the session's user, who acted, and the session handle. It contains no session properties
 // and no token.
 func TestAuditLine(t *testing.T) {
-	r := newRig(t)
-	made := r.hold(1, "demo", func(x *session.Session) {
+	r := newFixture(t)
+	made := r.createClientSide(1, "demo", func(x *session.Session) {
 		x.Properties["XUSRef"], x.Properties["LoginLocation"] = "ref-1", "40.7,-74"
 	})
 	ctx := session.WithClient(t.Context(), "203.0.113.7", "tx-1")

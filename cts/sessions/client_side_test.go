@@ -18,10 +18,10 @@ import (
 // A client-side token contains the session from which it was created, and creating it writes nothing to the store.
 func TestClientSideTokenContainsSession(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		r := newRig(t)
+		r := newFixture(t)
 		text := rapid.StringN(1, 20, 60)
 		r.now = noon.Add(time.Duration(rapid.Int64Range(0, int64(time.Hour)).Draw(rt, "when")))
-		c := wanted(1, text.Draw(rt, "user"), func(x *session.Session) {
+		c := createRequest(1, text.Draw(rt, "user"), func(x *session.Session) {
 			x.Created = r.now
 			x.AuthLevel = rapid.IntRange(-5, 100).Draw(rt, "level")
 			x.Trees = rapid.SliceOfN(text, 1, 3).Draw(rt, "trees")
@@ -52,8 +52,8 @@ func TestClientSideTokenContainsSession(t *testing.T) {
 }
 
 func TestClientSideSessionExpires(t *testing.T) {
-	r := newRig(t)
-	made := r.hold(1, "demo")
+	r := newFixture(t)
+	made := r.createClientSide(1, "demo")
 	end := noon.Add(2 * time.Hour)
 	for _, at := range []struct {
 		when time.Time
@@ -68,8 +68,8 @@ func TestClientSideSessionExpires(t *testing.T) {
 
 // A forged, modified or foreign client-side token is invalid.
 func TestInvalidClientSideTokens(t *testing.T) {
-	r := newRig(t)
-	token := string(r.hold(1, "demo").Token)
+	r := newFixture(t)
+	token := string(r.createClientSide(1, "demo").Token)
 	if _, ok := session.TokenID(token).ClientSideJWT(); !ok || len(token) > session.MaxTokenBytes {
 		t.Fatalf("%q is not a client-side token within MaxTokenBytes", token)
 	}
@@ -94,23 +94,23 @@ func TestInvalidClientSideTokens(t *testing.T) {
 }
 
 func TestClientSideKeyRotation(t *testing.T) {
-	r := newRig(t)
-	first := r.hold(1, "demo").Token
-	r.holders = holderKeys(t, 1, 2)
-	second := r.hold(2, "demo").Token
+	r := newFixture(t)
+	first := r.createClientSide(1, "demo").Token
+	r.clientKeys = clientSideKeys(t, 1, 2)
+	second := r.createClientSide(2, "demo").Token
 	if !r.valid(first) || !r.valid(second) {
 		t.Error("a key rotation invalidated a session")
 	}
-	r.holders = holderKeys(t, 2, 2)
+	r.clientKeys = clientSideKeys(t, 2, 2)
 	if r.valid(first) || !r.valid(second) {
 		t.Error("removing a key must invalidate its tokens and no others")
 	}
-	r.holders = holderKeys(t, 1, 1)
-	r.cutOff = &unavailable.Error{Reason: "the keys cannot be read"}
-	if _, err := r.s.Session(t.Context(), second); !errors.Is(err, r.cutOff) {
+	r.clientKeys = clientSideKeys(t, 1, 1)
+	r.staleKeysErr = &unavailable.Error{Reason: "the keys cannot be read"}
+	if _, err := r.s.Session(t.Context(), second); !errors.Is(err, r.staleKeysErr) {
 		t.Errorf("lookup with an unknown key while the keys may be outdated = %v, want the unavailable error", err)
 	}
-	r.cutOff = nil
+	r.staleKeysErr = nil
 	if r.valid(second) {
 		t.Error("a token with an unknown key is valid")
 	}
@@ -118,8 +118,8 @@ func TestClientSideKeyRotation(t *testing.T) {
 
 // Client-side sessions are unavailable too while the member cannot check or store revocations.
 func TestClientSideSessionsDuringOutage(t *testing.T) {
-	r := newRig(t)
-	made := r.hold(1, "demo")
+	r := newFixture(t)
+	made := r.createClientSide(1, "demo")
 	r.store.fail = &unavailable.Error{Reason: "no lease"}
 	if _, err := r.s.Session(t.Context(), made.Token); !errors.Is(err, r.store.fail) {
 		t.Errorf("Session = %v, want the store's error", err)
@@ -127,7 +127,7 @@ func TestClientSideSessionsDuringOutage(t *testing.T) {
 	if _, err := r.s.End(t.Context(), session.Cause{Reason: session.Logout}, made.Session); !errors.Is(err, r.store.fail) {
 		t.Errorf("End = %v, want the store's error", err)
 	}
-	c := wanted(2, "demo")
+	c := createRequest(2, "demo")
 	c.ClientSide = true
 	if _, err := r.s.Create(t.Context(), c); !errors.Is(err, r.store.fail) {
 		t.Errorf("Create = %v, want the store's error", err)
@@ -135,9 +135,9 @@ func TestClientSideSessionsDuringOutage(t *testing.T) {
 }
 
 func TestClientSideSessionIsTooLarge(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	for name, n := range map[string]int{"a little": 3000, "far": 40_000} {
-		c := wanted(1, "demo", func(x *session.Session) {
+		c := createRequest(1, "demo", func(x *session.Session) {
 			x.Properties["groups"] = strings.Repeat("x", n)
 			x.Properties["mail"] = "demo@example.com"
 		})
@@ -156,10 +156,10 @@ func TestClientSideSessionIsTooLarge(t *testing.T) {
 
 // One login creates one session, however many client-side tokens are issued for it.
 func TestClientSideTokensOfOneLoginShareSession(t *testing.T) {
-	r := newRig(t)
-	one := r.hold(1, "demo").Token
+	r := newFixture(t)
+	one := r.createClientSide(1, "demo").Token
 	r.now = noon.Add(time.Minute)
-	two := r.hold(1, "demo", func(x *session.Session) { x.Created = r.now })
+	two := r.createClientSide(1, "demo", func(x *session.Session) { x.Created = r.now })
 	if one == two.Token || !r.valid(one) || !r.valid(two.Token) {
 		t.Fatal("want two different tokens, both valid")
 	}
@@ -169,7 +169,7 @@ func TestClientSideTokensOfOneLoginShareSession(t *testing.T) {
 	if r.valid(one) || r.valid(two.Token) {
 		t.Error("one of the tokens is valid after the logout")
 	}
-	c := wanted(1, "demo")
+	c := createRequest(1, "demo")
 	c.ClientSide = true
 	if _, err := r.s.Create(t.Context(), c); !errors.Is(err, session.ErrNotFound) {
 		t.Errorf("Create for the same login after the logout = %v, want ErrNotFound", err)
@@ -178,8 +178,8 @@ func TestClientSideTokensOfOneLoginShareSession(t *testing.T) {
 
 // Server-side and client-side sessions stay valid when the realm's signing and encryption settings change.
 func TestSessionsSurviveRealmSettingChanges(t *testing.T) {
-	r := newRig(t)
-	held, stored := r.hold(1, "demo"), r.create(wanted(2, "demo"))
+	r := newFixture(t)
+	held, stored := r.createClientSide(1, "demo"), r.create(createRequest(2, "demo"))
 	for _, how := range []realm.ClientSide{
 		{Signing: realm.HS256, Encryption: realm.EncryptionNone, Compression: true},
 		{Signing: realm.SigningNone, Encryption: realm.Direct},
@@ -191,7 +191,7 @@ func TestSessionsSurviveRealmSettingChanges(t *testing.T) {
 		}
 	}
 	var outage *unavailable.Error
-	c := wanted(3, "demo")
+	c := createRequest(3, "demo")
 	c.ClientSide = true
 	if _, err := r.s.Create(t.Context(), c); !errors.As(err, &outage) {
 		t.Errorf("Create without a key for the algorithm = %v, want an unavailable error", err)
@@ -199,8 +199,8 @@ func TestSessionsSurviveRealmSettingChanges(t *testing.T) {
 }
 
 func TestUnsupportedClientSideOperations(t *testing.T) {
-	r := newRig(t)
-	made := r.hold(1, "demo")
+	r := newFixture(t)
+	made := r.createClientSide(1, "demo")
 	if _, err := r.s.SetProperties(t.Context(), made.Session, map[string]string{"a": "1"}, ""); !errors.Is(err, session.ErrClientSide) {
 		t.Errorf("SetProperties = %v, want ErrClientSide", err)
 	}
@@ -215,8 +215,8 @@ func TestUnsupportedClientSideOperations(t *testing.T) {
 }
 
 func BenchmarkSession(b *testing.B) {
-	r := newRig(b)
-	held, stored := r.hold(1, "demo").Token, r.create(wanted(2, "demo")).Token
+	r := newFixture(b)
+	held, stored := r.createClientSide(1, "demo").Token, r.create(createRequest(2, "demo")).Token
 	for name, token := range map[string]session.TokenID{"Held": held, "Stored": stored} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
@@ -229,13 +229,13 @@ func BenchmarkSession(b *testing.B) {
 	}
 	b.Run("HeldAnew", func(b *testing.B) { // alternating keys bypass the token cache
 		keys := []uint32{1, 2}
-		ring := holderKeys(b, 1, 2)
-		other := holderKeys(b, 1, 2)
+		ring := clientSideKeys(b, 1, 2)
+		other := clientSideKeys(b, 1, 2)
 		b.ReportAllocs()
 		for i := 0; b.Loop(); i++ {
-			r.holders = ring
+			r.clientKeys = ring
 			if i%len(keys) == 0 {
-				r.holders = other
+				r.clientKeys = other
 			}
 			if _, err := r.s.Session(b.Context(), held); err != nil {
 				b.Fatal(err)

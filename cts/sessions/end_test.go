@@ -14,13 +14,13 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-func logout() session.Cause { return session.Cause{Reason: session.Logout, By: "demo"} }
+func logoutCause() session.Cause { return session.Cause{Reason: session.Logout, By: "demo"} }
 
 func TestEnd(t *testing.T) {
-	r := newRig(t)
-	held, stored, gone := r.hold(1, "demo"), r.create(wanted(2, "demo")), wanted(3, "demo").Session
-	other := r.hold(4, "demo")
-	were, err := r.s.End(t.Context(), logout(), gone, held.Session, stored.Session)
+	r := newFixture(t)
+	held, stored, gone := r.createClientSide(1, "demo"), r.create(createRequest(2, "demo")), createRequest(3, "demo").Session
+	other := r.createClientSide(4, "demo")
+	were, err := r.s.End(t.Context(), logoutCause(), gone, held.Session, stored.Session)
 	if err != nil || !slices.Equal(were, []bool{false, true, true}) {
 		t.Fatalf("End = %v, %v; want [false true true]", were, err)
 	}
@@ -34,21 +34,21 @@ func TestEnd(t *testing.T) {
 
 // Without a denylist, a client-side token stays valid after logout and the client must discard it, as in AM.
 func TestEndWithoutDenylist(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false }
-	held := r.hold(1, "demo")
-	if were, err := r.s.End(t.Context(), logout(), held.Session); err != nil || !were[0] || !r.valid(held.Token) || r.store.writes > 0 {
+	held := r.createClientSide(1, "demo")
+	if were, err := r.s.End(t.Context(), logoutCause(), held.Session); err != nil || !were[0] || !r.valid(held.Token) || r.store.writes > 0 {
 		t.Errorf("End = %v, %v with %d writes; want true, no writes and a token that is still valid", were, err, r.store.writes)
 	}
 }
 
 func TestEndByHandle(t *testing.T) {
-	r := newRig(t)
-	held, stored, spare := r.hold(1, "demo"), r.create(wanted(2, "demo")), r.hold(3, "demo")
+	r := newFixture(t)
+	held, stored, spare := r.createClientSide(1, "demo"), r.create(createRequest(2, "demo")), r.createClientSide(3, "demo")
 	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false } // a handle has no realm, so this is ignored
 	r.now = noon.Add(time.Minute)
-	gone, err := r.s.EndByHandle(t.Context(), logout(),
-		"nonsense", held.Session.Handle(), stored.Session.Handle(), wanted(9, "demo").Session.Handle())
+	gone, err := r.s.EndByHandle(t.Context(), logoutCause(),
+		"nonsense", held.Session.Handle(), stored.Session.Handle(), createRequest(9, "demo").Session.Handle())
 	if err != nil || slices.Contains(gone, false) {
 		t.Fatalf("EndByHandle = %v, %v; want all true", gone, err)
 	}
@@ -59,28 +59,28 @@ func TestEndByHandle(t *testing.T) {
 	r.store.denied = nil
 	r.now = noon.Add(3 * time.Hour)
 	endless := session.Session{ClientSide: true, Created: r.now, Policy: session.Policy{MaxSession: 290 * 365 * 24 * time.Hour}}
-	if _, err := r.s.EndByHandle(t.Context(), logout(), spare.Session.Handle(), endless.Handle()); err != nil {
+	if _, err := r.s.EndByHandle(t.Context(), logoutCause(), spare.Session.Handle(), endless.Handle()); err != nil {
 		t.Fatal(err)
 	}
 	if d := r.store.denied; len(d) != 1 || !d[0].Until.Equal(r.now.Add(session.MaxClientSideLifetime)) {
 		t.Errorf("revocations = %v, want one that lasts for MaxClientSideLifetime", d)
 	}
 	r.store.fail = &unavailable.Error{Reason: "no quorum"}
-	gone, err = r.s.EndByHandle(t.Context(), logout(), "nonsense", stored.Session.Handle())
+	gone, err = r.s.EndByHandle(t.Context(), logoutCause(), "nonsense", stored.Session.Handle())
 	if !errors.Is(err, r.store.fail) || !slices.Equal(gone, []bool{true, false}) {
 		t.Errorf("EndByHandle with a failing store = %v, %v; want [true false] and the store's error", gone, err)
 	}
 }
 
 func TestEndAllForUser(t *testing.T) {
-	for name, end := range map[string]func(*sessions.Service) ending{"all of a user": endAllOf, "closed": closed, "expelled": expel} {
+	for name, end := range map[string]func(*sessions.Service) endFunc{"all of a user": endAllOf, "closed": endByDisabling, "expelled": endByDeleting} {
 		t.Run(name, func(t *testing.T) {
-			r := newRig(t)
+			r := newFixture(t)
 			r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = false } // affects only single logouts
-			held, other := r.hold(1, "demo"), r.hold(2, "another")
+			held, other := r.createClientSide(1, "demo"), r.createClientSide(2, "another")
 			var stored []session.TokenID
 			for n := range byte(3) {
-				stored = append(stored, r.create(wanted(n+10, "demo")).Token)
+				stored = append(stored, r.create(createRequest(n+10, "demo")).Token)
 			}
 			r.now = noon.Add(time.Second)
 			if err := end(r.s)(t.Context(), session.Cause{Reason: session.Destroyed, By: "amadmin"}, "/alpha", "Demo"); err != nil {
@@ -90,7 +90,7 @@ func TestEndAllForUser(t *testing.T) {
 				t.Errorf("the wrong sessions were ended; the user's client-side session ended: %t", !r.valid(held.Token))
 			}
 			r.now = noon.Add(time.Minute) // the user may log in again
-			if fresh := r.hold(3, "demo", func(x *session.Session) { x.Created = r.now }); !r.valid(fresh.Token) {
+			if fresh := r.createClientSide(3, "demo", func(x *session.Session) { x.Created = r.now }); !r.valid(fresh.Token) {
 				t.Error("a session that was created later is invalid too")
 			}
 		})
@@ -98,7 +98,7 @@ func TestEndAllForUser(t *testing.T) {
 }
 
 func TestAllEndedSince(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	endedSince := func(since time.Time) bool {
 		t.Helper()
 		ended, err := r.s.AllEndedSince(t.Context(), "/alpha", "demo", since)
@@ -110,7 +110,7 @@ func TestAllEndedSince(t *testing.T) {
 	if endedSince(noon) {
 		t.Error("AllEndedSince is true before any call of EndAllForUser")
 	}
-	if err := r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil {
+	if err := r.s.EndAllForUser(t.Context(), logoutCause(), "/alpha", "demo", session.ID{}); err != nil {
 		t.Fatal(err)
 	}
 	if !endedSince(noon) || endedSince(noon.Add(time.Millisecond)) {
@@ -121,10 +121,10 @@ func TestAllEndedSince(t *testing.T) {
 // When all other sessions of a user end, one session can continue. A client-side session needs a reissued token for
 // that.
 func TestEndAllForUserExceptOneSession(t *testing.T) {
-	r := newRig(t)
-	held, mine, other := r.hold(1, "demo"), r.create(wanted(2, "demo")), r.create(wanted(3, "demo"))
+	r := newFixture(t)
+	held, mine, other := r.createClientSide(1, "demo"), r.create(createRequest(2, "demo")), r.create(createRequest(3, "demo"))
 	r.now = noon.Add(time.Minute)
-	if err := r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", mine.Session.ID); err != nil {
+	if err := r.s.EndAllForUser(t.Context(), logoutCause(), "/alpha", "demo", mine.Session.ID); err != nil {
 		t.Fatal(err)
 	}
 	if !r.valid(mine.Token) || r.valid(other.Token) || r.valid(held.Token) {
@@ -145,7 +145,7 @@ func TestEndAllForUserExceptOneSession(t *testing.T) {
 // A persistent cookie can be revoked on its own or with all sessions of its user. A cookie that is issued
 // immediately afterward is valid.
 func TestPersistentCookieRevocation(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	given := func(n byte, at time.Time) clientside.Content {
 		t.Helper()
 		c := clientside.Content{ID: session.ID{n}, Realm: "/alpha", Subject: "Demo", Issued: at, Expires: at.Add(1000 * time.Hour)}
@@ -170,7 +170,7 @@ func TestPersistentCookieRevocation(t *testing.T) {
 		t.Fatal("a new cookie is invalid")
 	}
 	r.now = noon.Add(time.Minute + 300*time.Millisecond)
-	if err := r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", session.ID{}); err != nil {
+	if err := r.s.EndAllForUser(t.Context(), logoutCause(), "/alpha", "demo", session.ID{}); err != nil {
 		t.Fatal(err)
 	}
 	next := given(3, r.now.Add(time.Millisecond))
@@ -180,7 +180,7 @@ func TestPersistentCookieRevocation(t *testing.T) {
 	if !good(given(4, r.now.Add(2100*time.Millisecond))) {
 		t.Error("a new cookie is invalid because its issue time, rounded down to a second, is just before the cutoff")
 	}
-	codec := clientside.New(func() *clientside.Keys { return r.holders }, rand.Reader)
+	codec := clientside.New(func() *clientside.Keys { return r.clientKeys }, rand.Reader)
 	text, err := codec.Seal(clientside.PersistentCookie, realm.ClientSide{Signing: realm.HS256, Encryption: realm.Direct}, next)
 	if err != nil {
 		t.Fatal(err)
@@ -191,7 +191,7 @@ func TestPersistentCookieRevocation(t *testing.T) {
 	if err := r.s.RevokePersistentCookie(t.Context(), text); err != nil || good(next) {
 		t.Errorf("RevokePersistentCookie = %v, and the cookie is valid: %t; want nil and false", err, good(next))
 	}
-	if err := r.s.EndForDisabledAccount(t.Context(), logout(), "/alpha", "another"); err != nil || good(other) {
+	if err := r.s.EndForDisabledAccount(t.Context(), logoutCause(), "/alpha", "another"); err != nil || good(other) {
 		t.Errorf("EndForDisabledAccount = %v, and the cookie is valid: %t; want nil and false", err, good(other))
 	}
 	last := given(4, r.now.Add(time.Minute))
@@ -221,12 +221,12 @@ func TestUpgrade(t *testing.T) {
 		"client-side by client-side":     {true, true, false, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newRig(t)
+			r := newFixture(t)
 			r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSide.DenylistEnabled = tt.denylists }
-			c := wanted(1, "demo")
+			c := createRequest(1, "demo")
 			c.ClientSide = tt.oldHeld
 			old := r.create(c)
-			c = wanted(2, "demo")
+			c = createRequest(2, "demo")
 			c.ClientSide, c.Replaces, c.KeepReplaced = tt.newHeld, &old.Session, tt.keeps
 			next := r.create(c)
 			if r.valid(old.Token) == tt.over || !r.valid(next.Token) {
@@ -243,33 +243,33 @@ func TestUpgrade(t *testing.T) {
 // Deleting a user writes a revocation only if the realm may have client-side sessions. The realm marker that
 // records this is written before the first client-side session, and outlives the last.
 func TestUserDeletionRevokesOnlyWithRealmMarker(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	expel := func() int {
 		t.Helper()
 		before := len(r.store.users)
-		if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/alpha", "demo"); err != nil {
+		if err := r.s.EndForDeletedAccounts(t.Context(), logoutCause(), "/alpha", "demo"); err != nil {
 			t.Fatal(err)
 		}
 		return len(r.store.users) - before
 	}
-	r.create(wanted(1, "demo"))
+	r.create(createRequest(1, "demo"))
 	if n := expel(); n != 0 {
 		t.Errorf("got %d revocations in a realm with only server-side sessions, want 0", n)
 	}
 	life := func(x *session.Session) { x.Created, x.Policy.MaxSession = r.now, 300*24*time.Hour }
 	r.now = noon.Add(time.Hour)
-	r.hold(2, "else", life)
+	r.createClientSide(2, "else", life)
 	if n := expel(); n != 1 || r.store.puts != 1 {
 		t.Errorf("got %d revocations and %d marker writes in a realm with a client-side session, want 1 and 1", n, r.store.puts)
 	}
 	for range 100 { // members refresh the marker twice a day
 		r.now = r.now.Add(time.Hour)
-		r.hold(2, "else", life)
+		r.createClientSide(2, "else", life)
 	}
 	if n := r.store.puts; n < 3 || n > 10 {
 		t.Errorf("the marker was written %d times in 100 hours, want 3 to 10", n)
 	}
-	last := r.hold(3, "else", life)
+	last := r.createClientSide(3, "else", life)
 	r.realms["/alpha"] = func(s *realm.Settings) { s.ClientSideSessions = false }
 	r.now = last.Session.MaxExpires().Add(-time.Second)
 	if n := expel(); n != 1 {
@@ -280,7 +280,7 @@ func TestUserDeletionRevokesOnlyWithRealmMarker(t *testing.T) {
 		t.Error("a revocation was written although all client-side sessions have expired")
 	}
 	r.store.fail = &unavailable.Error{Reason: "no lease"}
-	if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/alpha", "demo"); !errors.Is(err, r.store.fail) {
+	if err := r.s.EndForDeletedAccounts(t.Context(), logoutCause(), "/alpha", "demo"); !errors.Is(err, r.store.fail) {
 		t.Errorf("EndForDeletedAccounts with a failing store = %v, want the store's error", err)
 	}
 }
@@ -288,20 +288,20 @@ func TestUserDeletionRevokesOnlyWithRealmMarker(t *testing.T) {
 // A session of another system, such as AM, ends like any client-side session, although no realm marker was written
 // for it.
 func TestEndSessionOfAnotherSystem(t *testing.T) {
-	x := wanted(1, "demo").Session.AsClientSide()
-	var told []session.EndReason
-	r := newRig(t, func(c *sessions.Config) {
-		c.Foreign = foreign{"a token of AM", x}
-		c.OnClientSideEnded = func(_ session.Session, why session.EndReason) { told = append(told, why) }
+	x := createRequest(1, "demo").Session.AsClientSide()
+	var reasons []session.EndReason
+	r := newFixture(t, func(c *sessions.Config) {
+		c.Foreign = fakeForeignReader{"a token of AM", x}
+		c.OnClientSideEnded = func(_ session.Session, why session.EndReason) { reasons = append(reasons, why) }
 	})
 	if !r.valid("a token of AM") || r.valid("another") {
 		t.Fatal("the foreign token is invalid, or an unknown token is valid")
 	}
-	if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/alpha", "demo"); err != nil || r.valid("a token of AM") {
+	if err := r.s.EndForDeletedAccounts(t.Context(), logoutCause(), "/alpha", "demo"); err != nil || r.valid("a token of AM") {
 		t.Errorf("deleting the user did not end the foreign session: error %v", err)
 	}
 	r.store.users = nil
-	if _, err := r.s.End(t.Context(), logout(), x); err != nil || r.valid("a token of AM") || !slices.Equal(told, []session.EndReason{session.Logout}) {
-		t.Errorf("End = %v and reported %v; want an invalid token and one logout", err, told)
+	if _, err := r.s.End(t.Context(), logoutCause(), x); err != nil || r.valid("a token of AM") || !slices.Equal(reasons, []session.EndReason{session.Logout}) {
+		t.Errorf("End = %v and reported %v; want an invalid token and one logout", err, reasons)
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func ended(index uint64, id byte) session.Event {
+func endEvent(index uint64, id byte) session.Event {
 	return session.Event{Kind: session.EventEnded, Index: index, Session: session.Session{ID: session.ID{id}}}
 }
 
@@ -51,22 +51,22 @@ func same(t *testing.T, what string, got []string, want ...string) {
 
 func TestListen(t *testing.T) {
 	f := NewFeed(4)
-	f.Publish(ended(1, 1))
+	f.Publish(endEvent(1, 1))
 	l := f.Listen()
 	same(t, "nothing new", soon(t, l))
-	f.Publish(ended(2, 2))
-	f.Publish(ended(2, 3))
+	f.Publish(endEvent(2, 2))
+	f.Publish(endEvent(2, 3))
 	same(t, "two of one entry", soon(t, l), "2.0=2", "2.1=3")
 	for i := range byte(6) {
-		f.Publish(ended(uint64(3+i), i))
+		f.Publish(endEvent(uint64(3+i), i))
 	}
 	same(t, "one that was too slow", soon(t, l), ErrMissed.Error(), "5.0=2", "6.0=3", "7.0=4", "8.0=5")
 	f.MarkGap()
-	f.Publish(ended(20, 9))
+	f.Publish(endEvent(20, 9))
 	same(t, "after a state was taken over", soon(t, l), ErrMissed.Error(), "20.0=9")
-	f.Publish(ended(21, 1))
+	f.Publish(endEvent(21, 1))
 	f.Close()
-	f.Publish(ended(22, 1))
+	f.Publish(endEvent(22, 1))
 	same(t, "to the end", soon(t, l), "21.0=1", ErrClosed.Error())
 	f.Close()
 	f.MarkGap()
@@ -83,7 +83,7 @@ func TestResume(t *testing.T) {
 		t.Errorf("Resume on an empty feed = %v, want ErrMissed and a listener", err)
 	}
 	for i := range byte(5) {
-		tell(ended(uint64(10+i/2), i)) // 10.0 10.1 11.0 11.1 12.0
+		tell(endEvent(uint64(10+i/2), i)) // 10.0 10.1 11.0 11.1 12.0
 	}
 	for _, tt := range []struct {
 		after  Position
@@ -109,8 +109,8 @@ func TestResume(t *testing.T) {
 	if !errors.Is(err, ErrMissed) {
 		t.Errorf("Resume ahead of the log = %v, want ErrMissed", err)
 	}
-	tell(ended(13, 7))
-	tell(ended(14, 8))
+	tell(endEvent(13, 7))
+	tell(endEvent(14, 8))
 	same(t, "one that is ahead", soon(t, ahead), "13.0=7", "14.0=8")
 	two.MarkGap()
 	if _, err := two.Resume(Position{14, 0}); !errors.Is(err, ErrMissed) {
@@ -142,7 +142,7 @@ func TestNextWaits(t *testing.T) {
 			})
 		}
 		synctest.Wait()
-		f.Publish(ended(1, 1))
+		f.Publish(endEvent(1, 1))
 		synctest.Wait()
 		cause := errors.New("the client left")
 		cancel(cause)
@@ -181,7 +181,7 @@ func TestFeedMatchesModel(t *testing.T) {
 		rt.Repeat(map[string]func(*rapid.T){
 			"tell": func(rt *rapid.T) {
 				index += rapid.Uint64Range(0, 2).Draw(rt, "further")
-				e := ended(index, byte(len(all)))
+				e := endEvent(index, byte(len(all)))
 				place := Position{Index: index}
 				if n := len(all); n > 0 && all[n-1].Index == index {
 					place.Seq = all[n-1].Position.Seq + 1

@@ -35,37 +35,37 @@ func (g *given) IssuesTokens(context.Context, realm.Name) (bool, error) { return
 // session does not.
 func TestEndingSessionRevokesGrants(t *testing.T) {
 	for name, c := range map[string]struct {
-		end  func(*rig, session.CreateResult) error
+		end  func(*fixture, session.CreateResult) error
 		want string
 	}{
-		"logout": {func(r *rig, x session.CreateResult) error {
-			_, err := r.s.End(t.Context(), logout(), x.Session)
+		"logout": {func(r *fixture, x session.CreateResult) error {
+			_, err := r.s.End(t.Context(), logoutCause(), x.Session)
 			return err
 		}, "/alpha demo 0700"},
-		"by its handle": {func(r *rig, x session.CreateResult) error {
-			_, err := r.s.EndByHandle(t.Context(), logout(), x.Session.Handle())
+		"by its handle": {func(r *fixture, x session.CreateResult) error {
+			_, err := r.s.EndByHandle(t.Context(), logoutCause(), x.Session.Handle())
 			return err
 		}, "/alpha demo 0700"},
-		"all of its user": {func(r *rig, _ session.CreateResult) error {
-			return r.s.EndAllForUser(t.Context(), logout(), "/alpha", "demo", session.ID{})
+		"all of its user": {func(r *fixture, _ session.CreateResult) error {
+			return r.s.EndAllForUser(t.Context(), logoutCause(), "/alpha", "demo", session.ID{})
 		}, "/alpha demo 0700"},
-		"upgrade": {func(r *rig, x session.CreateResult) error {
-			next := wanted(2, "demo")
+		"upgrade": {func(r *fixture, x session.CreateResult) error {
+			next := createRequest(2, "demo")
 			next.Session, next.Replaces = next.Session.UpgradedFrom(x.Session), &x.Session
 			_, err := r.s.Create(t.Context(), next)
 			return err
 		}, ""},
-		"quota": {func(r *rig, x session.CreateResult) error {
+		"quota": {func(r *fixture, x session.CreateResult) error {
 			r.store.replies.Evicted = []session.Session{x.Session}
-			_, err := r.s.Create(t.Context(), wanted(2, "demo"))
+			_, err := r.s.Create(t.Context(), createRequest(2, "demo"))
 			return err
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := &given{}
-			r := newRig(t, func(c *sessions.Config) { c.Grants = g })
-			r.create(wanted(1, "demo")) // a session without grants
-			x := r.create(wanted(3, "demo", func(x *session.Session) {
+			r := newFixture(t, func(c *sessions.Config) { c.Grants = g })
+			r.create(createRequest(1, "demo")) // a session without grants
+			x := r.create(createRequest(3, "demo", func(x *session.Session) {
 				x.Properties[session.PropertyOIDCSessionID] = session.ID{7}.String()
 			}))
 			if err := c.end(r, x); err != nil {
@@ -81,9 +81,9 @@ func TestEndingSessionRevokesGrants(t *testing.T) {
 // If a logout cannot revoke the grants, it fails and leaves the session valid, so that it can be retried.
 func TestLogoutFailsIfGrantRevocationFails(t *testing.T) {
 	g := &given{fail: &unavailable.Error{Reason: "no quorum"}}
-	r := newRig(t, func(c *sessions.Config) { c.Grants = g })
-	x := r.create(wanted(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = x.ID.String() }))
-	if _, err := r.s.End(t.Context(), logout(), x.Session); !errors.Is(err, g.fail) || !r.valid(x.Token) {
+	r := newFixture(t, func(c *sessions.Config) { c.Grants = g })
+	x := r.create(createRequest(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = x.ID.String() }))
+	if _, err := r.s.End(t.Context(), logoutCause(), x.Session); !errors.Is(err, g.fail) || !r.valid(x.Token) {
 		t.Errorf("End = %v, and the session is valid: %t; want the revocation's error and true", err, r.valid(x.Token))
 	}
 }
@@ -92,19 +92,19 @@ func TestLogoutFailsIfGrantRevocationFails(t *testing.T) {
 // revocation lasts as long as any grant can.
 func TestClientSideLogoutAlwaysRevokesGrants(t *testing.T) {
 	g := &given{gives: true}
-	r := newRig(t, func(c *sessions.Config) { c.Grants = g })
-	held := r.hold(1, "demo").Session
-	if _, err := r.s.End(t.Context(), logout(), held); err != nil {
+	r := newFixture(t, func(c *sessions.Config) { c.Grants = g })
+	held := r.createClientSide(1, "demo").Session
+	if _, err := r.s.End(t.Context(), logoutCause(), held); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.s.EndByHandle(t.Context(), logout(), held.Handle()); err != nil {
+	if _, err := r.s.EndByHandle(t.Context(), logoutCause(), held.Handle()); err != nil {
 		t.Fatal(err)
 	}
 	id := held.ID.String()[:4]
 	if !slices.Equal(g.ended, []string{"/alpha demo " + id, "  " + id}) {
 		t.Errorf("revoked %q, want the client-side session twice", g.ended)
 	}
-	if err := r.s.EndForDeletedAccounts(t.Context(), logout(), "/beta", "ann"); err != nil {
+	if err := r.s.EndForDeletedAccounts(t.Context(), logoutCause(), "/beta", "ann"); err != nil {
 		t.Fatal(err)
 	}
 	if all := r.store.users; len(all) != 1 || all[0].until.Before(noon.Add(realm.MaxGrantLifetime)) {
@@ -121,12 +121,12 @@ func TestLogoutRevokesConcurrentlyIssuedGrants(t *testing.T) {
 		session.ID{7}.String(): {"/alpha demo 0700"},
 	} {
 		g := &given{}
-		r := newRig(t, func(c *sessions.Config) { c.Grants = g })
-		seen := r.create(wanted(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = was })).Session
+		r := newFixture(t, func(c *sessions.Config) { c.Grants = g })
+		seen := r.create(createRequest(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = was })).Session
 		if _, err := r.s.SetProperties(t.Context(), seen, map[string]string{session.PropertyOIDCSessionID: session.ID{7}.String()}, "demo"); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := r.s.End(t.Context(), logout(), seen); err != nil || !slices.Equal(g.ended, want) {
+		if _, err := r.s.End(t.Context(), logoutCause(), seen); err != nil || !slices.Equal(g.ended, want) {
 			t.Errorf("with the earlier OIDC session ID %q, the wrong grants were revoked: %q, %v", was, g.ended, err)
 		}
 	}

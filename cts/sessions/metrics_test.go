@@ -9,15 +9,15 @@ import (
 )
 
 func TestMetrics(t *testing.T) {
-	r := newRig(t)
-	first, second := r.create(wanted(1, "demo")), r.create(wanted(2, "demo"))
-	r.create(wanted(2, "demo")) // a retry
-	held := r.hold(3, "demo")
+	r := newFixture(t)
+	first, second := r.create(createRequest(1, "demo")), r.create(createRequest(2, "demo"))
+	r.create(createRequest(2, "demo")) // a retry
+	held := r.createClientSide(3, "demo")
 	r.now = noon.Add(10 * time.Minute)
-	if _, err := r.s.End(t.Context(), logout(), first.Session, held.Session); err != nil {
+	if _, err := r.s.End(t.Context(), logoutCause(), first.Session, held.Session); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.s.End(t.Context(), logout(), first.Session); err != nil { // already ended
+	if _, err := r.s.End(t.Context(), logoutCause(), first.Session); err != nil { // already ended
 		t.Fatal(err)
 	}
 	r.now = noon.Add(time.Hour)
@@ -25,7 +25,7 @@ func TestMetrics(t *testing.T) {
 	r.s.HandleEvent(over) // as on a follower
 	over.Local = true
 	r.s.HandleEvent(over)
-	if _, err := r.s.EndByHandle(t.Context(), logout(), r.hold(4, "demo").Session.Handle()); err != nil {
+	if _, err := r.s.EndByHandle(t.Context(), logoutCause(), r.createClientSide(4, "demo").Session.Handle()); err != nil {
 		t.Fatal(err)
 	}
 

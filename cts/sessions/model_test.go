@@ -57,57 +57,57 @@ func (e *entry) lives(now time.Time) bool {
 	return !e.over && (e.end().IsZero() || now.Before(e.end()))
 }
 
-// twin is the reference model of the session life cycle: a plain list of sessions.
-type twin struct {
-	ctx    context.Context
-	s      *sessions.Service
-	clock  *ctstest.Clock
-	run    uint16 // each run has its own realm in the store
-	all    []*entry
-	n      byte
-	held   bool                 // a client-side session has been created
-	barred map[string]time.Time // by user: sessions created before this time are revoked
+// model is the reference model of the session life cycle: a plain list of sessions.
+type model struct {
+	ctx           context.Context
+	s             *sessions.Service
+	clock         *ctstest.Clock
+	run           uint16 // each run has its own realm in the store
+	all           []*entry
+	n             byte
+	hasClientSide bool                 // a client-side session has been created
+	revokedBefore map[string]time.Time // by user: sessions created before this time are revoked
 }
 
-func (w *twin) realm() realm.Name { return realm.Name(fmt.Sprintf("/alpha%d", w.run)) }
+func (m *model) realm() realm.Name { return realm.Name(fmt.Sprintf("/alpha%d", m.run)) }
 
-func (w *twin) users() []string { return []string{"demo", "else"} }
+func (m *model) users() []string { return []string{"demo", "else"} }
 
 // live returns the live server-side sessions of a user, except but, in order of creation.
-func (w *twin) live(user string, but *entry) []*entry {
+func (m *model) live(user string, but *entry) []*entry {
 	var live []*entry
-	for _, e := range w.all {
-		if e.user == user && !e.held && e != but && e.lives(w.clock.Now()) {
+	for _, e := range m.all {
+		if e.user == user && !e.held && e != but && e.lives(m.clock.Now()) {
 			live = append(live, e)
 		}
 	}
 	return live
 }
 
-func (w *twin) pick(t *rapid.T, name string) *entry {
-	if len(w.all) == 0 {
+func (m *model) pick(t *rapid.T, name string) *entry {
+	if len(m.all) == 0 {
 		t.Skip("no session")
 	}
-	return w.all[rapid.IntRange(0, len(w.all)-1).Draw(t, name)]
+	return m.all[rapid.IntRange(0, len(m.all)-1).Draw(t, name)]
 }
 
-func (w *twin) create(t *rapid.T) {
-	if w.n == 250 {
+func (m *model) create(t *rapid.T) {
+	if m.n == 250 {
 		t.Skip("too many sessions")
 	}
-	w.n++
+	m.n++
 	minutes := func(name string, from int) time.Duration {
 		return time.Duration(rapid.IntRange(from, 90).Draw(t, name)) * time.Minute
 	}
 	e := &entry{
-		user: rapid.SampledFrom(w.users()).Draw(t, "user"), held: rapid.Bool().Draw(t, "client-side"),
-		created: w.clock.Now(), last: w.clock.Now(), max: minutes("max", 0), idle: minutes("idle", 0),
+		user: rapid.SampledFrom(m.users()).Draw(t, "user"), held: rapid.Bool().Draw(t, "client-side"),
+		created: m.clock.Now(), last: m.clock.Now(), max: minutes("max", 0), idle: minutes("idle", 0),
 		level: rapid.IntRange(0, 3).Draw(t, "level"), trees: []string{rapid.SampledFrom([]string{"A", "B"}).Draw(t, "tree")},
-		properties: map[string]string{"own": fmt.Sprint(w.n), "AMCtxId": fmt.Sprint("ctx-", w.n)},
+		properties: map[string]string{"own": fmt.Sprint(m.n), "AMCtxId": fmt.Sprint("ctx-", m.n)},
 	}
-	c := wanted(w.n, e.user, func(s *session.Session) {
-		s.Principal.Realm = w.realm()
-		binary.BigEndian.PutUint16(s.Journey[1:], w.run)
+	c := createRequest(m.n, e.user, func(s *session.Session) {
+		s.Principal.Realm = m.realm()
+		binary.BigEndian.PutUint16(s.Journey[1:], m.run)
 		s.ID = tokenKeys().SessionID(s.Journey)
 	})
 	c.ClientSide = e.held
@@ -119,13 +119,13 @@ func (w *twin) create(t *rapid.T) {
 		Action: rapid.SampledFrom([]realm.QuotaAction{realm.DenyAccess, realm.DestroyOldest, realm.DestroyNextExpiring, realm.DestroyAllOld}).Draw(t, "action"),
 	}
 	var old *entry
-	if upgrade := rapid.IntRange(-3, len(w.all)-1).Draw(t, "upgrades"); upgrade >= 0 {
-		if old = w.all[upgrade]; old.user != e.user || !old.lives(w.clock.Now()) {
+	if upgrade := rapid.IntRange(-3, len(m.all)-1).Draw(t, "upgrades"); upgrade >= 0 {
+		if old = m.all[upgrade]; old.user != e.user || !old.lives(m.clock.Now()) {
 			old = nil
 		}
 	}
 	if old != nil {
-		current, err := w.s.Session(w.ctx, old.token)
+		current, err := m.s.Session(m.ctx, old.token)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -140,25 +140,25 @@ func (w *twin) create(t *rapid.T) {
 		older := slices.DeleteFunc(slices.Clone(old.trees), func(name string) bool { return name == e.trees[0] })
 		e.trees = append(older, e.trees[0]) // in order of last use
 	}
-	made, err := w.s.Create(w.ctx, c)
-	w.held = w.held || e.held
+	made, err := m.s.Create(m.ctx, c)
+	m.hasClientSide = m.hasClientSide || e.held
 	if e.held { // no idle timeout, no unlimited lifetime, no quota
 		e.idle = 0
 		if e.max == 0 {
 			e.max = session.MaxClientSideLifetime
 		}
 		// A login immediately after all sessions were ended counts as created at the cutoff.
-		if barred := w.barred[e.user]; e.created.Before(barred) && !e.created.Before(barred.Add(-2*time.Second)) {
+		if barred := m.revokedBefore[e.user]; e.created.Before(barred) && !e.created.Before(barred.Add(-2*time.Second)) {
 			e.created, e.last = barred, barred
 		}
 		e.max -= time.Duration(e.created.Nanosecond()) // the expiry is rounded down to a second
-		if e.created.Before(w.barred[e.user]) {
+		if e.created.Before(m.revokedBefore[e.user]) {
 			if !errors.Is(err, session.ErrNotFound) {
 				t.Fatalf("Create for a user who was just deleted = %v, want ErrNotFound", err)
 			}
 			return
 		}
-	} else if !w.admits(t, e, c, old, err) {
+	} else if !m.admits(t, e, c, old, err) {
 		return
 	}
 	if err != nil {
@@ -168,16 +168,16 @@ func (w *twin) create(t *rapid.T) {
 		old.over = true
 	}
 	e.token, e.x = made.Token, made.Session
-	w.all = append(w.all, e)
+	m.all = append(m.all, e)
 }
 
 // admits applies the quota to the model, and reports whether the new session is allowed.
-func (w *twin) admits(t *rapid.T, e *entry, c session.CreateRequest, old *entry, err error) bool {
+func (m *model) admits(t *rapid.T, e *entry, c session.CreateRequest, old *entry, err error) bool {
 	gone := old
 	if c.KeepReplaced || old != nil && old.held {
 		gone = nil
 	}
-	live := w.live(e.user, gone)
+	live := m.live(e.user, gone)
 	over := len(live) + 1 - c.Quota.Limit
 	if c.Quota.Limit == 0 || over <= 0 {
 		return true
@@ -212,27 +212,27 @@ func bit(b bool) int {
 	return 0
 }
 
-func (w *twin) touch(t *rapid.T) {
-	e := w.pick(t, "touched")
-	if !e.lives(w.clock.Now()) {
+func (m *model) touch(t *rapid.T) {
+	e := m.pick(t, "touched")
+	if !e.lives(m.clock.Now()) {
 		return
 	}
-	w.s.Touch(e.x, w.clock.Now())
+	m.s.Touch(e.x, m.clock.Now())
 	if !e.held {
-		e.last = w.clock.Now()
+		e.last = m.clock.Now()
 	}
 }
 
-func (w *twin) property(t *rapid.T) {
-	e := w.pick(t, "changed")
+func (m *model) property(t *rapid.T) {
+	e := m.pick(t, "changed")
 	name, value := rapid.SampledFrom([]string{"p", "q"}).Draw(t, "name"), rapid.SampledFrom([]string{"", "1", "2"}).Draw(t, "value")
-	_, err := w.s.SetProperties(w.ctx, e.x, map[string]string{name: value}, "")
+	_, err := m.s.SetProperties(m.ctx, e.x, map[string]string{name: value}, "")
 	switch {
 	case e.held:
 		if !errors.Is(err, session.ErrClientSide) {
 			t.Fatalf("SetProperties on a client-side session = %v, want ErrClientSide", err)
 		}
-	case !e.lives(w.clock.Now()):
+	case !e.lives(m.clock.Now()):
 		if !errors.Is(err, session.ErrNotFound) {
 			t.Fatalf("SetProperties on an ended session = %v, want ErrNotFound", err)
 		}
@@ -245,53 +245,53 @@ func (w *twin) property(t *rapid.T) {
 	}
 }
 
-func (w *twin) end(t *rapid.T) {
-	e := w.pick(t, "ended")
-	if _, err := w.s.End(w.ctx, session.Cause{Reason: session.Logout}, e.x); err != nil {
+func (m *model) end(t *rapid.T) {
+	e := m.pick(t, "ended")
+	if _, err := m.s.End(m.ctx, session.Cause{Reason: session.Logout}, e.x); err != nil {
 		t.Fatal(err)
 	}
 	e.over = true
 }
 
-func (w *twin) endByHandle(t *rapid.T) {
-	a, b := w.pick(t, "one"), w.pick(t, "another")
-	gone, err := w.s.EndByHandle(w.ctx, session.Cause{Reason: session.Destroyed}, a.x.Handle(), b.x.Handle())
+func (m *model) endByHandle(t *rapid.T) {
+	a, b := m.pick(t, "one"), m.pick(t, "another")
+	gone, err := m.s.EndByHandle(m.ctx, session.Cause{Reason: session.Destroyed}, a.x.Handle(), b.x.Handle())
 	if err != nil || slices.Contains(gone, false) {
 		t.Fatal(gone, err)
 	}
 	a.over, b.over = true, true
 }
 
-func (w *twin) endAllOf(t *rapid.T) {
-	user, now := rapid.SampledFrom(w.users()).Draw(t, "user"), w.clock.Now()
-	do, at := endAllOf(w.s), now.Add(2*time.Second)
+func (m *model) endAllOf(t *rapid.T) {
+	user, now := rapid.SampledFrom(m.users()).Draw(t, "user"), m.clock.Now()
+	do, at := endAllOf(m.s), now.Add(2*time.Second)
 	expels := rapid.Bool().Draw(t, "expel")
 	if expels {
-		do, at = expel(w.s), now.Add(4*time.Second)
+		do, at = endByDeleting(m.s), now.Add(4*time.Second)
 	}
-	if err := do(w.ctx, session.Cause{Reason: session.Destroyed}, w.realm(), strings.ToUpper(user)); err != nil {
+	if err := do(m.ctx, session.Cause{Reason: session.Destroyed}, m.realm(), strings.ToUpper(user)); err != nil {
 		t.Fatal(err)
 	}
-	if (w.held || !expels) && at.After(w.barred[user]) { // otherwise no cutoff is written
-		w.barred[user] = at
+	if (m.hasClientSide || !expels) && at.After(m.revokedBefore[user]) { // otherwise no cutoff is written
+		m.revokedBefore[user] = at
 	}
-	for _, e := range w.all {
+	for _, e := range m.all {
 		if e.user == user && (!e.held || e.created.Before(at)) {
 			e.over = true
 		}
 	}
 }
 
-func (w *twin) wait(t *rapid.T) {
-	w.clock.Advance(time.Duration(rapid.IntRange(1, 40).Draw(t, "minutes")) * time.Minute)
+func (m *model) wait(t *rapid.T) {
+	m.clock.Advance(time.Duration(rapid.IntRange(1, 40).Draw(t, "minutes")) * time.Minute)
 }
 
 // check compares the observable state of all sessions with the model.
-func (w *twin) check(t *rapid.T) {
-	w.clock.Advance(time.Second + time.Millisecond) // no two operations have the same time
+func (m *model) check(t *rapid.T) {
+	m.clock.Advance(time.Second + time.Millisecond) // no two operations have the same time
 	listed := map[session.ID]bool{}
-	for _, user := range w.users() {
-		all, err := w.s.ListByUser(w.ctx, w.realm(), user, session.ID{}, 1000)
+	for _, user := range m.users() {
+		all, err := m.s.ListByUser(m.ctx, m.realm(), user, session.ID{}, 1000)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -299,9 +299,9 @@ func (w *twin) check(t *rapid.T) {
 			listed[x.ID] = true
 		}
 	}
-	for i, e := range w.all {
-		lives := e.lives(w.clock.Now())
-		x, err := w.s.Session(w.ctx, e.token)
+	for i, e := range m.all {
+		lives := e.lives(m.clock.Now())
+		x, err := m.s.Session(m.ctx, e.token)
 		switch {
 		case !lives && !errors.Is(err, session.ErrNotFound):
 			t.Fatalf("lookup of the ended session %d = %v, want ErrNotFound", i, err)
@@ -319,14 +319,14 @@ func (w *twin) check(t *rapid.T) {
 // TestSessionsMatchModel applies random operations to server-side and client-side sessions, and compares the results with the
 // reference model.
 func TestSessionsMatchModel(t *testing.T) {
-	keys := holderKeys(t, 1, 1)
+	keys := clientSideKeys(t, 1, 1)
 	clock := ctstest.NewClock(noon)
 	store := ctstest.Open(t, cts.Config{Now: clock.Now})
 	run := uint16(0)
 	rapid.Check(t, func(rt *rapid.T) {
 		run++
 		clock.Advance(time.Hour - time.Duration(clock.Now().UnixNano())%time.Hour)
-		w := &twin{ctx: t.Context(), clock: clock, run: run, barred: map[string]time.Time{}}
+		w := &model{ctx: t.Context(), clock: clock, run: run, revokedBefore: map[string]time.Time{}}
 		var err error
 		w.s, err = sessions.New(sessions.Config{
 			Store: store, Keys: tokenKeys, ClientSideKeys: func() *clientside.Keys { return keys },

@@ -307,8 +307,8 @@ func route(name string, o api.Operation) string {
 	return o.Method + " " + path
 }
 
-// mounted returns a test rig and the endpoints of all its modules.
-func mounted(t *testing.T) (r *apitest.Rig, all []api.Endpoint) {
+// mountAllModules returns a test fixture and the endpoints of all its modules.
+func mountAllModules(t *testing.T) (r *apitest.Fixture, all []api.Endpoint) {
 	t.Helper()
 	r = apitest.New(t, func(c *apitest.Config) {
 		// The back channel requires transactions, but rejects an empty body before it uses them.
@@ -331,7 +331,7 @@ func TestEveryRouteHasItsPolicy(t *testing.T) {
 		decided[what] = who
 	}
 	served := map[string]bool{}
-	_, all := mounted(t)
+	_, all := mountAllModules(t)
 	for _, e := range all {
 		if e.Serve != nil {
 			served["* "+e.Name] = true
@@ -358,7 +358,7 @@ func TestEveryRouteHasItsPolicy(t *testing.T) {
 // Each route enforces its policy. The test calls it without credentials, with a wrong operator token, and as a
 // user of each role, both from the root realm and from a subrealm.
 func TestRoutesEnforceTheirPolicies(t *testing.T) {
-	r, all := mounted(t)
+	r, all := mountAllModules(t)
 	r.Realms["/beta"], r.Realms["/alpha/sub"] = r.Realms["/alpha"], r.Realms["/alpha"]
 	for _, e := range all {
 		for _, o := range e.Operations {
@@ -388,7 +388,7 @@ func TestRoutesEnforceTheirPolicies(t *testing.T) {
 						r.Users.All = map[realm.Name]map[string]identity.Identity{who.Realm: {who.Name: who}}
 						b := a
 						b.Cookie, _ = r.Login(who.Realm, who.Name)
-						b.Path = placed(in) + a.Path
+						b.Path = realmPrefix(in) + a.Path
 						about := in
 						if e.Scope != api.InRealm {
 							about = realm.Root
@@ -422,8 +422,8 @@ func everyRole(in ...realm.Name) (all []identity.Identity) {
 	return all
 }
 
-// placed returns the URL path prefix that selects a realm.
-func placed(in realm.Name) string {
+// realmPrefix returns the URL path prefix that selects a realm.
+func realmPrefix(in realm.Name) string {
 	return "/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(in), "/"), "/", "/realms/")
 }
 

@@ -77,7 +77,7 @@ func others() map[string]identity.Identity {
 }
 
 // allowed returns the letters of the users on whom caller may perform the request that what describes.
-func allowed(t *testing.T, r *apitest.Rig, caller identity.Identity, what string) string {
+func allowed(t *testing.T, r *apitest.Fixture, caller identity.Identity, what string) string {
 	t.Helper()
 	all := others()
 	all["o"] = caller
@@ -107,7 +107,7 @@ func allowed(t *testing.T, r *apitest.Rig, caller identity.Identity, what string
 			path += `?_queryFilter=username+eq+"` + all[letter].Name + `"`
 		}
 		body = strings.NewReplacer("{id}", all[letter].Name, "{handle}", string(theirs.Handle())).Replace(body)
-		if w := r.Do(apitest.Request{Method: method, Path: placed(all[letter].Realm) + "/" + path, Body: body, Cookie: token}); w.Code != 403 {
+		if w := r.Do(apitest.Request{Method: method, Path: realmPrefix(all[letter].Realm) + "/" + path, Body: body, Cookie: token}); w.Code != 403 {
 			if w.Code >= 500 || w.Code == 404 && !strings.Contains(path, "applications") && !strings.Contains(path, "providers/") && !strings.HasSuffix(path, "/invitation") {
 				t.Errorf("%s of %s by %s: %d %s", what, letter, caller.Name, w.Code, w.Body)
 			}
@@ -118,7 +118,7 @@ func allowed(t *testing.T, r *apitest.Rig, caller identity.Identity, what string
 }
 
 func TestRolePermissionsOnUsers(t *testing.T) {
-	r, all := mounted(t)
+	r, all := mountAllModules(t)
 	r.Realms["/beta"], r.Realms["/alpha/sub"] = r.Realms["/alpha"], r.Realms["/alpha"]
 	tried := map[string]bool{}
 	for line := range strings.Lines(toWhom) {

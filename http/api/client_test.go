@@ -52,10 +52,10 @@ func TestThroughClient(t *testing.T) {
 	if len(list) != 1 || list[0].Handle != string(s.ID.Handle()) {
 		t.Fatalf("sessions: %+v", list)
 	}
-	told, err := c.LogoutByHandle(ctx, list[0].Handle)
+	results, err := c.LogoutByHandle(ctx, list[0].Handle)
 	must(err)
-	if !told[list[0].Handle] {
-		t.Errorf("logoutByHandle returned %v, want true for the handle", told)
+	if !results[list[0].Handle] {
+		t.Errorf("logoutByHandle returned %v, want true for the handle", results)
 	}
 	if _, err := c.Info(ctx, own); !client.IsStatus(err, http.StatusUnauthorized) {
 		t.Errorf("info of an ended session: got %v, want 401", err)

@@ -215,13 +215,13 @@ func TestImportInBatches(t *testing.T) {
 		}
 		fmt.Fprintf(&text, `{"username":"%s%d"}`+"\n", name, i)
 	}
-	told := 0
-	report, err := c.ImportUsers(t.Context(), "/", strings.NewReader(text.String()), false, func(wire.ImportReport) { told++ })
+	calls := 0
+	report, err := c.ImportUsers(t.Context(), "/", strings.NewReader(text.String()), false, func(wire.ImportReport) { calls++ })
 	if err != nil || report.Created != 4499 || report.Failed != 1 || len(report.Errors) != 1 || report.Errors[0].Line != 4401 {
 		t.Errorf("%+v, %v", report, err)
 	}
-	if fmt.Sprint(batches) != "[2000 2000 500]" || told != 3 {
-		t.Errorf("got the batches %v and %d progress calls, want [2000 2000 500] and 3", batches, told)
+	if fmt.Sprint(batches) != "[2000 2000 500]" || calls != 3 {
+		t.Errorf("got the batches %v and %d progress calls, want [2000 2000 500] and 3", batches, calls)
 	}
 	batches = nil
 	if _, err := c.ImportUsers(t.Context(), "/", strings.NewReader(strings.Repeat(`{"userPassword":"x"}`+"\n", 60)), false, nil); err != nil || fmt.Sprint(batches) != "[50 10]" {

@@ -20,7 +20,7 @@ func TestBrowser(t *testing.T) {
 		if scene := r.URL.Query().Get("name"); scene == "locked" {
 			s.AddLockedUser("anna")
 		} else {
-			s.SetScene(scene)
+			s.AddSampleData(scene)
 		}
 	})
 	s.Mux.HandleFunc("/as", func(w http.ResponseWriter, r *http.Request) {

@@ -20,7 +20,7 @@ func newServer(t *testing.T) *consoletest.Server {
 	s := consoletest.New(t, consoletest.Config{Screens: console.Screens(rand.Reader, consoletest.NoJourneys, consoletest.NewSandbox())})
 	s.AddLockedUser("anna")
 	s.AddUser("/", "annabel", "")
-	s.SetScene("")
+	s.AddSampleData("")
 	return s
 }
 

@@ -10,14 +10,14 @@ import (
 )
 
 func TestGroupRule(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	guard, denials := s.guard(false), 0
 	guard.OnAccessDenied = func(*api.Request, string, string, realm.AllowedGroups) { denials++ }
 	guard.ShowAccessDenied = func(r *api.Request, _, _, _ string) { r.Writer.WriteHeader(http.StatusForbidden) }
 	s.http = s.MountPage(api.AllRealms, guard.Serve)
 	s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann", Attributes: map[string][]string{"isMemberOf": {"staff", ""}}}}
 	token, _ := s.Login("/alpha", "ann")
-	headers := append(visit("GET", page), "Cookie", "iPlanetDirectoryPro="+string(token))
+	headers := append(forwardedHeaders("GET", acceptHTML), "Cookie", "iPlanetDirectoryPro="+string(token))
 	for path, want := range map[string]int{
 		"?realm=/alpha&group=ops&group=STAFF":        200,
 		"?realm=/alpha&group=ops":                    403,
@@ -28,13 +28,13 @@ func TestGroupRule(t *testing.T) {
 		"/envoy;realm=alpha;group=ops/x?group=staff": 403,
 	} {
 		denials = 0
-		out := s.ask("/am/forward-auth"+path, headers...)
+		out := s.request("/am/forward-auth"+path, headers...)
 		if out.Code != want || (denials == 1) != (want == 403) || (out.Header().Get("Remote-User") != "") != (want == 200) {
 			t.Errorf("%s: status %d, want %d; %d denials; headers %v", path, out.Code, want, denials, out.Header())
 		}
 	}
 	s.Users.Fail = identity.ErrUnavailable
-	if status := s.ask("/am/forward-auth?realm=/alpha&group=staff", headers...).Code; status != 503 {
+	if status := s.request("/am/forward-auth?realm=/alpha&group=staff", headers...).Code; status != 503 {
 		t.Errorf("status %d during an outage, want 503", status)
 	}
 }

@@ -19,14 +19,14 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-type stand struct {
-	*apitest.Rig
+type fixture struct {
+	*apitest.Fixture
 	http http.Handler
 }
 
-func newStand(t *testing.T) stand {
+func newFixture(t *testing.T) fixture {
 	t.Helper()
-	s := stand{Rig: apitest.New(t)}
+	s := fixture{Fixture: apitest.New(t)}
 	s.http = s.MountPage(api.AllRealms, s.guard(false).Serve)
 	root := s.Realms["/"]
 	root.Deployment.Cookies.Domains, root.Deployment.PublicOrigin = []string{"example.test"}, "http://login.example.test"
@@ -35,32 +35,32 @@ func newStand(t *testing.T) stand {
 	return s
 }
 
-func (s stand) guard(mixed bool) *forwardauth.Guard {
-	return &forwardauth.Guard{User: s.Users.Lookup, Mixed: func() bool { return mixed }}
+func (f fixture) guard(mixed bool) *forwardauth.Guard {
+	return &forwardauth.Guard{User: f.Users.Lookup, Mixed: func() bool { return mixed }}
 }
 
-func (s stand) ask(path string, headers ...string) *httptest.ResponseRecorder {
-	s.T.Helper()
-	in := httptest.NewRequestWithContext(s.T.Context(), http.MethodGet, "http://127.0.0.1"+path, http.NoBody)
+func (f fixture) request(path string, headers ...string) *httptest.ResponseRecorder {
+	f.T.Helper()
+	in := httptest.NewRequestWithContext(f.T.Context(), http.MethodGet, "http://127.0.0.1"+path, http.NoBody)
 	for i := 0; i < len(headers); i += 2 {
 		in.Header.Add(headers[i], headers[i+1])
 	}
 	out := httptest.NewRecorder()
-	s.http.ServeHTTP(out, in)
+	f.http.ServeHTTP(out, in)
 	return out
 }
 
-const page = "text/html,*/*"
+const acceptHTML = "text/html,*/*"
 
-// visit returns the headers with which Traefik, Caddy, HAProxy and Apache describe the original request.
-func visit(method, accept string) []string {
+// forwardedHeaders returns the headers with which Traefik, Caddy, HAProxy and Apache describe the original request.
+func forwardedHeaders(method, accept string) []string {
 	return []string{
 		"X-Forwarded-Method", method, "X-Forwarded-Proto", "http", "X-Forwarded-Host", "app.example.test:8080", "X-Forwarded-Uri", "/x?a=1&b=%C3%BC", "Accept", accept,
 	}
 }
 
 func TestForwardAuthResponses(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, x := s.Login("/alpha", "jürgen")
 	x = x.WithProperties(map[string]string{session.PropertyForwardPrefix + "remote-email": "j@example.test"})
 	s.Store.All[x.ID] = x
@@ -73,34 +73,34 @@ func TestForwardAuthResponses(t *testing.T) {
 		status  int
 		where   string
 	}{
-		"signed in":                      {"/am/forward-auth", append(visit("GET", page), "Cookie", cookie), 200, ""},
-		"signed in, a post":              {"/am/forward-auth", append(visit("POST", "*/*"), "Cookie", cookie), 200, ""},
-		"nobody":                         {"/am/forward-auth", visit("GET", page), 302, back},
-		"a dead session":                 {"/am/forward-auth", append(visit("HEAD", page), "Cookie", "iPlanetDirectoryPro=x"), 302, back},
-		"a program":                      {"/am/forward-auth", visit("GET", "application/json"), 401, back},
-		"a script in a page":             {"/am/forward-auth", append(visit("GET", page), "X-Requested-With", "XMLHttpRequest"), 401, back},
-		"a post of nobody":               {"/am/forward-auth", visit("POST", page), 401, back},
-		"forged names of the request":    {"/am/forward-auth", append(visit("GET", page), "X-Original-Url", "http://evil.test/"), 302, back},
-		"parameters of the visitor":      {"/am/forward-auth?goto=http%3A%2F%2Fevil.test", visit("GET", page), 302, back},
-		"nginx":                          {"/am/forward-auth/nginx", []string{"X-Original-Url", "http://app.example.test:8080/x?a=1&b=%C3%BC", "Accept", page, "X-Forwarded-Host", "evil.test"}, 401, back},
-		"envoy":                          {"/am/forward-auth/envoy/x?a=1", []string{"Accept", page, "X-Forwarded-Host", "evil.test"}, 403, ""},
-		"out of the cookie's reach":      {"/am/forward-auth", []string{"X-Forwarded-Host", "app.other.test", "Accept", page}, 403, ""},
-		"several proxies":                {"/am/forward-auth", []string{"X-Forwarded-Proto", "http, https", "X-Forwarded-Host", "app.example.test:8080, proxy.internal", "X-Forwarded-Uri", "/x?a=1&b=%C3%BC", "Accept", page}, 302, back},
+		"signed in":                      {"/am/forward-auth", append(forwardedHeaders("GET", acceptHTML), "Cookie", cookie), 200, ""},
+		"signed in, a post":              {"/am/forward-auth", append(forwardedHeaders("POST", "*/*"), "Cookie", cookie), 200, ""},
+		"nobody":                         {"/am/forward-auth", forwardedHeaders("GET", acceptHTML), 302, back},
+		"a dead session":                 {"/am/forward-auth", append(forwardedHeaders("HEAD", acceptHTML), "Cookie", "iPlanetDirectoryPro=x"), 302, back},
+		"a program":                      {"/am/forward-auth", forwardedHeaders("GET", "application/json"), 401, back},
+		"a script in a page":             {"/am/forward-auth", append(forwardedHeaders("GET", acceptHTML), "X-Requested-With", "XMLHttpRequest"), 401, back},
+		"a post of nobody":               {"/am/forward-auth", forwardedHeaders("POST", acceptHTML), 401, back},
+		"forged names of the request":    {"/am/forward-auth", append(forwardedHeaders("GET", acceptHTML), "X-Original-Url", "http://evil.test/"), 302, back},
+		"parameters of the visitor":      {"/am/forward-auth?goto=http%3A%2F%2Fevil.test", forwardedHeaders("GET", acceptHTML), 302, back},
+		"nginx":                          {"/am/forward-auth/nginx", []string{"X-Original-Url", "http://app.example.test:8080/x?a=1&b=%C3%BC", "Accept", acceptHTML, "X-Forwarded-Host", "evil.test"}, 401, back},
+		"envoy":                          {"/am/forward-auth/envoy/x?a=1", []string{"Accept", acceptHTML, "X-Forwarded-Host", "evil.test"}, 403, ""},
+		"out of the cookie's reach":      {"/am/forward-auth", []string{"X-Forwarded-Host", "app.other.test", "Accept", acceptHTML}, 403, ""},
+		"several proxies":                {"/am/forward-auth", []string{"X-Forwarded-Proto", "http, https", "X-Forwarded-Host", "app.example.test:8080, proxy.internal", "X-Forwarded-Uri", "/x?a=1&b=%C3%BC", "Accept", acceptHTML}, 302, back},
 		"envoy, the application's query": {"/am/forward-auth/envoy/x?realm=/nope&acr=9&realm=&a=%zz", []string{"Cookie", cookie}, 200, ""},
 		"envoy, its realm":               {"/am/forward-auth/envoy;realm=alpha/x?realm=/", []string{"Cookie", cookie}, 200, ""},
 		"envoy, another realm":           {"/am/forward-auth/envoy;realm=%2F;acr=0/x?realm=/alpha", []string{"Cookie", cookie}, 401, "&realm=%2F"},
 		"nginx, with more":               {"/am/forward-auth/nginx/x", nil, 404, ""},
 		"no family of proxies":           {"/am/forward-auth/x", nil, 404, ""},
-		"the level that it has":          {"/am/forward-auth?acr=0", append(visit("GET", page), "Cookie", cookie), 200, ""},
-		"another realm":                  {"/am/forward-auth?realm=/beta", append(visit("GET", "*/*"), "Cookie", cookie), 401, back + "&realm=%2Fbeta"},
-		"a tree that was not gone":       {"/am/forward-auth?acr=Strong", append(visit("GET", "*/*"), "Cookie", cookie), 401, "AuthenticateToServiceConditionAdvice"},
-		"a level that it has not":        {"/am/forward-auth?acr=5", append(visit("GET", "*/*"), "Cookie", cookie), 401, "AuthLevelConditionAdvice"},
-		"a tree that is none, in XML":    {"/am/forward-auth?acr=%3Cx", append(visit("GET", "*/*"), "Cookie", cookie), 401, "%26lt%3Bx"},
-		"the same as a header, header":   {"/am/forward-auth", append(visit("GET", page), "iPlanetDirectoryPro", string(token)), 200, ""},
+		"the level that it has":          {"/am/forward-auth?acr=0", append(forwardedHeaders("GET", acceptHTML), "Cookie", cookie), 200, ""},
+		"another realm":                  {"/am/forward-auth?realm=/beta", append(forwardedHeaders("GET", "*/*"), "Cookie", cookie), 401, back + "&realm=%2Fbeta"},
+		"a tree that was not gone":       {"/am/forward-auth?acr=Strong", append(forwardedHeaders("GET", "*/*"), "Cookie", cookie), 401, "AuthenticateToServiceConditionAdvice"},
+		"a level that it has not":        {"/am/forward-auth?acr=5", append(forwardedHeaders("GET", "*/*"), "Cookie", cookie), 401, "AuthLevelConditionAdvice"},
+		"a tree that is none, in XML":    {"/am/forward-auth?acr=%3Cx", append(forwardedHeaders("GET", "*/*"), "Cookie", cookie), 401, "%26lt%3Bx"},
+		"the same as a header, header":   {"/am/forward-auth", append(forwardedHeaders("GET", acceptHTML), "iPlanetDirectoryPro", string(token)), 200, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s.T = t
-			answer := s.ask(tc.path, tc.headers...)
+			answer := s.request(tc.path, tc.headers...)
 			where := answer.Header().Get("Location")
 			if answer.Code != tc.status || !strings.Contains(where, tc.where) || tc.where == back && where != back {
 				t.Errorf("%d %q, want %d %q", answer.Code, where, tc.status, tc.where)
@@ -126,7 +126,7 @@ func TestForwardAuthResponses(t *testing.T) {
 // and a login page at a host name that only the proxy can resolve.
 func TestConfigProblemsAreLoggedOnce(t *testing.T) {
 	var log bytes.Buffer
-	s := stand{Rig: apitest.New(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })}
+	s := fixture{Fixture: apitest.New(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })}
 	s.http = s.MountPage(api.AllRealms, s.guard(false).Serve)
 	said := func(want string) {
 		t.Helper()
@@ -138,7 +138,7 @@ func TestConfigProblemsAreLoggedOnce(t *testing.T) {
 	staff, _ := s.Login("/", "boss")
 	customer, _ := s.Login("/alpha", "boss")
 	let := func(token session.TokenID, query string) {
-		s.ask("/am/forward-auth"+query, "Cookie", "iPlanetDirectoryPro="+string(token))
+		s.request("/am/forward-auth"+query, "Cookie", "iPlanetDirectoryPro="+string(token))
 	}
 	let(staff, "")
 	let(customer, "?realm=/alpha")
@@ -149,7 +149,7 @@ func TestConfigProblemsAreLoggedOnce(t *testing.T) {
 	said("?realm=/")
 
 	s.Realms["/alpha"].GotoPatterns = []string{"http://127.0.0.1/*"}
-	s.ask("/am/forward-auth?realm=/alpha", "X-Forwarded-Host", "127.0.0.1", "Accept", page)
+	s.request("/am/forward-auth?realm=/alpha", "X-Forwarded-Host", "127.0.0.1", "Accept", acceptHTML)
 	said("")
 	for range 2 {
 		in := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://sojourn/am/forward-auth", http.NoBody)
@@ -160,10 +160,10 @@ func TestConfigProblemsAreLoggedOnce(t *testing.T) {
 
 // If the session cannot be verified, the response is 503, never a redirect to the login page.
 func TestUnverifiableSessionReturns503(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.Login("/alpha", "bjensen")
 	s.Store.Fail = &unavailable.Error{Reason: "a test", RetryAfter: time.Second}
-	answer := s.ask("/am/forward-auth", append(visit("GET", page), "Cookie", "iPlanetDirectoryPro="+string(token))...)
+	answer := s.request("/am/forward-auth", append(forwardedHeaders("GET", acceptHTML), "Cookie", "iPlanetDirectoryPro="+string(token))...)
 	if answer.Code != http.StatusServiceUnavailable || answer.Header().Get("Retry-After") != "1" || answer.Header().Get("Location") != "" {
 		t.Errorf("%d %v", answer.Code, answer.Header())
 	}
@@ -171,10 +171,10 @@ func TestUnverifiableSessionReturns503(t *testing.T) {
 
 // A forward auth request resets the session's idle time.
 func TestRequestResetsIdleTime(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, x := s.Login("/alpha", "bjensen")
 	s.Now = s.Now.Add(10 * time.Minute)
-	s.ask("/am/forward-auth", append(visit("GET", page), "Cookie", "iPlanetDirectoryPro="+string(token))...)
+	s.request("/am/forward-auth", append(forwardedHeaders("GET", acceptHTML), "Cookie", "iPlanetDirectoryPro="+string(token))...)
 	if got := s.Store.All[x.ID].LastAccess; !got.Equal(s.Now) {
 		t.Errorf("last used at %v, want %v", got, s.Now)
 	}

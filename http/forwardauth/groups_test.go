@@ -10,11 +10,11 @@ import (
 )
 
 func TestGroupsHeaderIsCurrent(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.http = s.MountPage(api.AllRealms, s.guard(false).Serve)
 	s.Realms["/alpha"].ForwardHeaders = []realm.AttributeMapping{{Attribute: "groups", Property: "Remote-Groups"}}
 	token, _ := s.Login("/alpha", "ann", func(*session.Session) {})
-	headers := append(visit("GET", page), "Cookie", "iPlanetDirectoryPro="+string(token))
+	headers := append(forwardedHeaders("GET", acceptHTML), "Cookie", "iPlanetDirectoryPro="+string(token))
 	for want, attributes := range map[string]map[string][]string{
 		"a%2C b,caf%C3%A9,staff": {"isMemberOf": {"staff", "a, b"}, "memberOf": {"café", "staff"}},
 		"":                       {"mail": {"ann@example.com"}},
@@ -22,12 +22,12 @@ func TestGroupsHeaderIsCurrent(t *testing.T) {
 		"staff":                  {"groups": {"admins"}, "isMemberOf": {"staff"}},
 	} {
 		s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann", Attributes: attributes}}
-		if got := s.ask("/am/forward-auth", headers...).Header()["Remote-Groups"]; len(got) != 1 || got[0] != want {
+		if got := s.request("/am/forward-auth", headers...).Header()["Remote-Groups"]; len(got) != 1 || got[0] != want {
 			t.Errorf("Remote-Groups: %q, want %q", got, want)
 		}
 	}
 	s.Users.Fail = identity.ErrUnavailable
-	if status := s.ask("/am/forward-auth", headers...).Code; status != 503 {
+	if status := s.request("/am/forward-auth", headers...).Code; status != 503 {
 		t.Errorf("status %d during an outage, want 503", status)
 	}
 }

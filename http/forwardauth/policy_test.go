@@ -34,7 +34,7 @@ func TestMFAPolicy(t *testing.T) {
 		"a custom login page":         {policy: always, methods: password, loginPage: "http://own.example.test/", status: 302, parameters: "ForceAuth=true&realm=%2Falpha&requireMfa=true"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStand(t)
+			s := newFixture(t)
 			s.http = s.MountPage(api.AllRealms, s.guard(tt.mixed).Serve)
 			s.Realms["/alpha"].MFA, s.Realms["/alpha"].LoginPage = tt.policy, tt.loginPage
 			s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann", Attributes: map[string][]string{"isMemberOf": {"staff"}, string(factor.OATH): {"{}"}}}}
@@ -45,7 +45,7 @@ func TestMFAPolicy(t *testing.T) {
 				s.Users.Fail = identity.ErrUnavailable
 			}
 			// The session has this level. Asking for it again would end the login at once, and loop.
-			out := s.ask("/am/forward-auth?acr=0", append(visit("GET", page), "Cookie", "iPlanetDirectoryPro="+string(token))...)
+			out := s.request("/am/forward-auth?acr=0", append(forwardedHeaders("GET", acceptHTML), "Cookie", "iPlanetDirectoryPro="+string(token))...)
 			to, err := url.Parse(out.Header().Get("Location"))
 			if err != nil {
 				t.Fatal(err)

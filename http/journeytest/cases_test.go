@@ -56,7 +56,7 @@ func TestFailureMessages(t *testing.T) {
 		"another journey":   {"  journey: Other", `journey "Other" not found; the available journeys are Login`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, f := suiteOf(t, login+tt.text)
+			s, f := parseSuite(t, login+tt.text)
 			r, err := s.Run(t.Context(), &f.Cases[0])
 			if err != nil {
 				t.Fatal(err)
@@ -95,7 +95,7 @@ func TestRead(t *testing.T) {
 
 func TestInvalidSettingsAreReported(t *testing.T) {
 	for settings, want := range map[string]string{"mod: enrolled": "unknown setting sojourn: mfa.mod", "mode: sometimes": "mfa.mode"} {
-		s, f := suiteOf(t, login+"  settings: {sojourn: {mfa: {"+settings+"}}}")
+		s, f := parseSuite(t, login+"  settings: {sojourn: {mfa: {"+settings+"}}}")
 		if _, err := s.Run(t.Context(), &f.Cases[0]); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", settings, err)
 		}

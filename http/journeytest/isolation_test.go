@@ -91,10 +91,10 @@ func TestNoNodeTypeContactsAServer(t *testing.T) {
 		subject.Tests = "journey: T\ncases: [name: n]\nusers: {all: {password: Secret1!, mail: a@example.com, telephoneNumber: '+15550100', devices: [app, passkey, phone]}}"
 		subject.Journeys[0].Providers = map[string]json.RawMessage{"idp": json.RawMessage(provider)}
 		attempt := Attempt{Actions: []Action{signIn("all", "Secret1!")}}
-		trial := try(t, subject, attempt)
+		trial := startTrial(t, subject, attempt)
 		if len(trial.Shortcuts) > 0 {
 			attempt.Actions = append(attempt.Actions, Action{Shortcut: trial.Shortcuts[0]})
-			trial = try(t, subject, attempt)
+			trial = startTrial(t, subject, attempt)
 		}
 		if len(trial.Calls)+len(trial.Emails) > 0 || len(trial.Path) > 2 {
 			simulated[nodeType.Name] = true

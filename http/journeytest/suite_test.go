@@ -19,10 +19,10 @@ func suite(t testing.TB, name string) (*Suite, File) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return suiteOf(t, string(text))
+	return parseSuite(t, string(text))
 }
 
-func suiteOf(t testing.TB, text string) (*Suite, File) {
+func parseSuite(t testing.TB, text string) (*Suite, File) {
 	t.Helper()
 	f, err := ParseFile([]byte(text))
 	if err != nil {
@@ -47,8 +47,8 @@ func suiteOf(t testing.TB, text string) (*Suite, File) {
 	return s, f
 }
 
-// told runs all cases, and returns the node path and the failures of each as text.
-func told(t testing.TB, s *Suite, f File) string {
+// runAndDescribe runs all cases, and returns the node path and the failures of each as text.
+func runAndDescribe(t testing.TB, s *Suite, f File) string {
 	t.Helper()
 	var b strings.Builder
 	for i := range f.Cases {
@@ -70,7 +70,7 @@ func TestExample(t *testing.T) {
 refuses a wrong password: Sign in: outcome, Check password: false
 denies access if the risk service is down: Sign in: outcome, Check password: true, Check risk: deny
 `
-	if got := told(t, s, f); got != want {
+	if got := runAndDescribe(t, s, f); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	if c := s.Coverage(); c.Taken != 5 || c.Outcomes != 5 || len(c.Gaps) > 0 {
@@ -90,7 +90,7 @@ func BenchmarkCases(b *testing.B) {
 
 // A case continues through a step-up that the server adds, whose nodes are in no journey file.
 func TestStepUp(t *testing.T) {
-	s, f := suiteOf(t, `journeys: login.json
+	s, f := parseSuite(t, `journeys: login.json
 journey: Login
 users: {bjensen: {password: Secret1!, devices: [app]}}
 variables: {esv.api: https://a}

@@ -53,7 +53,7 @@ func signIn(name, password string) Action {
 	return Action{Answers: []callback.Answer{{Type: callback.Name, Values: []any{name}}, {Type: callback.Password, Values: []any{password}}}}
 }
 
-func try(t *testing.T, subject Subject, attempt Attempt) *Trial {
+func startTrial(t *testing.T, subject Subject, attempt Attempt) *Trial {
 	t.Helper()
 	limits := machine.DefaultLimits()
 	limits.Time = time.Minute // the CPU time of the whole process counts, including that of parallel tests
@@ -113,7 +113,7 @@ cases:
     steps: *steps
 # The end
 `
-	trial := try(t, subject, Attempt{Actions: []Action{signIn("plain", "Other-1")}})
+	trial := startTrial(t, subject, Attempt{Actions: []Action{signIn("plain", "Other-1")}})
 	text := record(t, trial, "true")
 	expectText(t, text, "# Tests of T\njourney: T # the default\nusers: # ours\n  plain: Other-1\n  locked: {", "\n\n# The cases\n", "# The end\n", `
   - name: first
@@ -135,10 +135,10 @@ cases:
 `)
 
 	subject.Tests = text
-	if again := record(t, try(t, subject, trial.Attempt), "true"); again != text {
+	if again := record(t, startTrial(t, subject, trial.Attempt), "true"); again != text {
 		t.Errorf("saving the same case again changed the file to\n%s", again)
 	}
-	if _, err := try(t, subject, Attempt{}).AppendCase("true"); !errors.Is(err, errCaseNameTaken) {
+	if _, err := startTrial(t, subject, Attempt{}).AppendCase("true"); !errors.Is(err, errCaseNameTaken) {
 		t.Errorf("a different case with the same name: %v", err)
 	}
 	text, err := SetJourneysFile(text, "T.json")
@@ -151,7 +151,7 @@ cases:
 func TestTypedTextStaysText(t *testing.T) {
 	subject := newSubject(t, passwordNodes)
 	for i, text := range []string{"~", "null", " a: [b] #", "0123", "line\n\n  \nbreak", "{use: app}", "<<"} {
-		trial := try(t, subject, Attempt{Actions: []Action{signIn(text, "x")}})
+		trial := startTrial(t, subject, Attempt{Actions: []Action{signIn(text, "x")}})
 		subject.Tests = record(t, trial, fmt.Sprint(i, text))
 		f, _ := ParseFile([]byte(subject.Tests))
 		if got := f.Cases[i].steps[0].answers[0].literal; got != text {
@@ -163,7 +163,7 @@ func TestTypedTextStaysText(t *testing.T) {
 func TestTrialUsesAndRecordsTheRealmsSettings(t *testing.T) {
 	subject := newSubject(t, signInNodes+`Check: {type: DataStoreDecisionNode, then: {true: success, false: Sign in}}`)
 	attempt := Attempt{Actions: []Action{signIn("plain", "a"), signIn("plain", "b"), signIn("plain", defaultPassword)}}
-	if end := try(t, subject, attempt).End; end == nil || !end.Success {
+	if end := startTrial(t, subject, attempt).End; end == nil || !end.Success {
 		t.Fatalf("with default settings: %+v", end)
 	}
 	subject.Settings = []wire.SettingInForce{
@@ -171,7 +171,7 @@ func TestTrialUsesAndRecordsTheRealmsSettings(t *testing.T) {
 		{Document: "authentication", Setting: "accountlockout.loginFailureLockoutMode", Value: json.RawMessage("true"), Origin: "realm"},
 		{Document: "sojourn", Setting: "pages.name", Value: json.RawMessage(`"Acme"`), Origin: "realm"},
 	}
-	trial := try(t, subject, attempt)
+	trial := startTrial(t, subject, attempt)
 	if trial.End != nil && trial.End.Success {
 		t.Error("the user was not locked out")
 	}
@@ -186,7 +186,7 @@ func TestActionsThatNoLongerFitAreDropped(t *testing.T) {
 		"unknown shortcut": {{Shortcut: "Use the passkey"}, {}},
 		"after the end":    {signIn("a", "b"), {}},
 	} {
-		trial := try(t, subject, Attempt{Actions: actions})
+		trial := startTrial(t, subject, Attempt{Actions: actions})
 		if trial.Rejected == "" || (len(trial.Attempt.Actions) == 1) != (name == "after the end") {
 			t.Errorf("%s: %q, with %d actions", name, trial.Rejected, len(trial.Attempt.Actions))
 		}
@@ -196,12 +196,12 @@ func TestActionsThatNoLongerFitAreDropped(t *testing.T) {
 
 func TestHTTPCallsGetTheChosenResponse(t *testing.T) {
 	subject := newSubject(t, scriptNode(`var r = httpClient.send('https://api.example.com/risk', {method: 'GET'}).get(); nodeState.putShared('risk', r.status + r.text())`, "failure"))
-	trial := try(t, subject, Attempt{})
+	trial := startTrial(t, subject, Attempt{})
 	if want := []Call{{Request: "GET https://api.example.com/risk"}}; !slices.Equal(trial.Calls, want) {
 		t.Fatalf("calls are %+v", trial.Calls)
 	}
 	expectText(t, record(t, trial, "down"), "down: true")
-	trial = try(t, subject, Attempt{Responses: map[string]Response{trial.Calls[0].Request: {201, `{"a":1}`}}})
+	trial = startTrial(t, subject, Attempt{Responses: map[string]Response{trial.Calls[0].Request: {201, `{"a":1}`}}})
 	if !slices.Contains(trial.State, StateValue{"risk", `"201{\"a\":1}"`}) {
 		t.Errorf("state is %v", trial.State)
 	}
@@ -211,7 +211,7 @@ func TestHTTPCallsGetTheChosenResponse(t *testing.T) {
 func TestCaptchaWorksWithoutItsSecret(t *testing.T) {
 	subject := newSubject(t, `Captcha: {type: CaptchaNode, siteKey: k, then: {true: Sign in, false: failure}}, `+passwordNodes)
 	for shortcut, isSolved := range map[string]bool{"Solve the CAPTCHA": true, "Fail the CAPTCHA": false} {
-		trial := try(t, subject, Attempt{Actions: []Action{{Shortcut: shortcut}}})
+		trial := startTrial(t, subject, Attempt{Actions: []Action{{Shortcut: shortcut}}})
 		if (trial.Page != nil) != isSolved || !isSolved && (trial.End == nil || trial.End.Error != "") {
 			t.Errorf("%s: %+v, %s", shortcut, trial.End, trial.Stopped)
 		}
@@ -223,11 +223,11 @@ func TestSecurityQuestionsTakeSeveralInputs(t *testing.T) {
 	subject := newSubject(t, signInNodes+`Check: {type: KbaCreateNode, then: Store}, Store: {type: PatchObjectNode, then: {PATCHED: success, else: failure}}`)
 	attempt := Attempt{SignedIn: "plain", Actions: []Action{signIn("plain", "x")}}
 	var answers []callback.Answer
-	for i, c := range try(t, subject, attempt).Page.Callbacks {
+	for i, c := range startTrial(t, subject, attempt).Page.Callbacks {
 		answers = append(answers, callback.Answer{Type: c.Type, Values: []any{fmt.Sprint("Question ", i), "Green"}})
 	}
 	attempt.Actions = append(attempt.Actions, Action{Answers: answers})
-	trial := try(t, subject, attempt)
+	trial := startTrial(t, subject, attempt)
 	if trial.End == nil || !trial.End.Success {
 		t.Errorf("%+v, %s, %s", trial.End, trial.Stopped, trial.Rejected)
 	}
@@ -236,17 +236,17 @@ func TestSecurityQuestionsTakeSeveralInputs(t *testing.T) {
 
 func TestLoopsAndFloodsAreBounded(t *testing.T) {
 	loop := newSubject(t, `Meter: {type: MeterNode, metricKey: m, then: Meter}`)
-	if trial := try(t, loop, Attempt{}); trial.Stopped != errTooManyEffects.Error() {
+	if trial := startTrial(t, loop, Attempt{}); trial.Stopped != errTooManyEffects.Error() {
 		t.Errorf("a loop of effects: %q, %+v", trial.Stopped, trial.End)
 	} else if _, err := trial.AppendCase("loop"); err == nil {
 		t.Error("a stopped login was saved")
 	}
 	pages := newSubject(t, `Name: {type: UsernameCollectorNode, then: Name}`)
-	if trial := try(t, pages, Attempt{Actions: make([]Action, 1000)}); len(trial.Attempt.Actions) != maxActions || trial.Rejected == "" {
+	if trial := startTrial(t, pages, Attempt{Actions: make([]Action, 1000)}); len(trial.Attempt.Actions) != maxActions || trial.Rejected == "" {
 		t.Errorf("a loop of pages has run %d steps", len(trial.Attempt.Actions))
 	}
 	flood := newSubject(t, scriptNode(`var s = 'x'.repeat(3000); for (var i = 0; i < 100; i++) logger.error(s); nodeState.putShared('big', s)`, "failure"))
-	trial := try(t, flood, Attempt{})
+	trial := startTrial(t, flood, Attempt{})
 	if size := len(strings.Join(trial.Log, "\n")); size < maxLogBytes-1 || size > maxLogBytes || len(trial.State[0].Value) > maxTextBytes+len("…") {
 		t.Errorf("the log has %d bytes, and the state is %v", size, trial.State)
 	}

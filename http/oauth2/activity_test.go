@@ -10,12 +10,12 @@ import (
 	"sojourn/internal/realm"
 )
 
-func (s *stand) activityOfApp() clientstatus.Activity {
-	return s.Clients.Report([]clientstatus.Key{{Realm: "/alpha", ID: "app", StableID: "app-1"}}, s.clock.Now()).Clients[0]
+func (f *fixture) activityOfApp() clientstatus.Activity {
+	return f.Clients.Report([]clientstatus.Key{{Realm: "/alpha", ID: "app", StableID: "app-1"}}, f.clock.Now()).Clients[0]
 }
 
 func TestActivityIsRecorded(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	cookie, _ := s.login("ann")
 	got, _ := s.redeem(s.code(cookie))
 	s.refresh(got.Refresh)
@@ -23,8 +23,8 @@ func TestActivityIsRecorded(t *testing.T) {
 		t.Errorf("after a login and a refresh: %+v", a)
 	}
 	s.logout(cookie, "id_token_hint", got.IDToken, "post_logout_redirect_uri", "https://app.example.com/other")
-	s.ask(asked{path: "/alpha/authorize?" + params("redirect_uri", home+"/x").Encode()})
-	s.ask(asked{path: "/alpha/authorize?" + params("client_id", "invented").Encode()})
+	s.do(testRequest{path: "/alpha/authorize?" + params("redirect_uri", appRedirectURI+"/x").Encode()})
+	s.do(testRequest{path: "/alpha/authorize?" + params("client_id", "invented").Encode()})
 	s.redeem("not-a-code")
 	s.clients["app"].AllowedGroups = realm.AllowedGroups{"staff"}
 	s.authorize(cookie, "prompt", "none")
@@ -36,7 +36,7 @@ func TestActivityIsRecorded(t *testing.T) {
 	}
 	want := []string{
 		"access_token||invalid_client|", "authorize||access_denied|", "access_token|authorization_code|invalid_grant|",
-		"authorize||redirect_uri_mismatch|" + home + "/x", "connect/endSession||redirect_uri_mismatch|https://app.example.com/other",
+		"authorize||redirect_uri_mismatch|" + appRedirectURI + "/x", "connect/endSession||redirect_uri_mismatch|https://app.example.com/other",
 	}
 	if !slices.Equal(errs, want) {
 		t.Errorf("errors = %q, want %q", errs, want)
@@ -44,7 +44,7 @@ func TestActivityIsRecorded(t *testing.T) {
 }
 
 func TestUseOfOldSecretIsRecorded(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	app := s.clients["app"]
 	other, err := realm.HashClientSecret("another secret that is long enough", [16]byte{2})
 	if err != nil {

@@ -39,7 +39,7 @@ func FuzzReadAsk(f *testing.F) {
 	})
 }
 
-func some(t *rapid.T, name string, from ...string) []string {
+func drawSubset(t *rapid.T, name string, from ...string) []string {
 	return rapid.SliceOfN(rapid.SampledFrom(from), 0, 3).Draw(t, name)
 }
 
@@ -47,15 +47,15 @@ func some(t *rapid.T, name string, from ...string) []string {
 func TestAuthRequestIsLimitedByClientConfig(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := &realm.Client{
-			Public: rapid.Bool().Draw(t, "public"), Scopes: some(t, "scopes", "openid", "email", "admin"), GrantTypes: some(t, "grants", grantTypeCode, grantTypeRefresh), Journey: rapid.SampledFrom([]string{"", "Own"}).Draw(t, "journey"),
+			Public: rapid.Bool().Draw(t, "public"), Scopes: drawSubset(t, "scopes", "openid", "email", "admin"), GrantTypes: drawSubset(t, "grants", grantTypeCode, grantTypeRefresh), Journey: rapid.SampledFrom([]string{"", "Own"}).Draw(t, "journey"),
 		}
-		c.DefaultScopes = some(t, "own defaults", "openid", "admin")
-		p := &realm.Provider{DefaultScopes: some(t, "defaults", "openid", "admin"), PKCE: rapid.SampledFrom([]realm.PKCEPolicy{realm.PKCEPublicClients, realm.PKCEAllClients}).Draw(t, "pkce"), ACRJourneys: map[string]string{"mfa": "Second"}}
+		c.DefaultScopes = drawSubset(t, "own defaults", "openid", "admin")
+		p := &realm.Provider{DefaultScopes: drawSubset(t, "defaults", "openid", "admin"), PKCE: rapid.SampledFrom([]realm.PKCEPolicy{realm.PKCEPublicClients, realm.PKCEAllClients}).Draw(t, "pkce"), ACRJourneys: map[string]string{"mfa": "Second"}}
 		a := authRequest{
 			responseType: rapid.SampledFrom([]string{"code", "code", "code", "token", "", "code id_token"}).Draw(t, "response"),
-			scope:        strings.Join(some(t, "scope", "openid", "email", "admin"), " "), acrValues: strings.Join(some(t, "acr", "mfa", "x"), " "),
+			scope:        strings.Join(drawSubset(t, "scope", "openid", "email", "admin"), " "), acrValues: strings.Join(drawSubset(t, "acr", "mfa", "x"), " "),
 			codeChallenge: rapid.SampledFrom([]string{"", strings.Repeat("x", challengeLen), "short"}).Draw(t, "challenge"), codeChallengeMethod: rapid.SampledFrom([]string{"", "S256", "plain"}).Draw(t, "method"),
-			prompt: strings.Join(some(t, "prompt", "none", "login", "consent"), " "),
+			prompt: strings.Join(drawSubset(t, "prompt", "none", "login", "consent"), " "),
 		}
 		w, err := validateAuthRequest(a, c, p)
 		if err != nil {

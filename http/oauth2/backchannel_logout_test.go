@@ -45,35 +45,35 @@ func (h *hookedStore) PutToken(ctx context.Context, put token.Put) (token.Token,
 	return h.Store.PutToken(ctx, put)
 }
 
-func newLogoutStand(t *testing.T) *stand {
-	s := newStand(t)
+func newLogoutFixture(t *testing.T) *fixture {
+	s := newFixture(t)
 	s.clients["app"].BackchannelLogout.URI = "https://app.example.com/logout"
 	return s
 }
 
-func (s *stand) countPendingLogouts() int {
-	s.T.Helper()
-	status, err := s.logouts.Status(s.T.Context(), "/alpha", "app")
+func (f *fixture) countPendingLogouts() int {
+	f.T.Helper()
+	status, err := f.logouts.Status(f.T.Context(), "/alpha", "app")
 	if err != nil {
-		s.T.Fatal(err)
+		f.T.Fatal(err)
 	}
 	return status.Pending
 }
 
 // signLogoutToken returns a logout token for ann's session at the client app.
-func (s *stand) signLogoutToken(sess session.Session) string {
-	s.T.Helper()
-	app := logout.AppSession{Realm: "/alpha", Username: "ann", Session: sess.ID, Client: "app", Issuer: site + "/am/oauth2/alpha", Subject: "ann"}
-	signed, err := oauth2.SignLogoutToken(s.T.Context(), signer{}, s.clients["app"], logout.Notification{AppSession: app, Reason: session.Logout}, s.clock.Now())
+func (f *fixture) signLogoutToken(sess session.Session) string {
+	f.T.Helper()
+	app := logout.AppSession{Realm: "/alpha", Username: "ann", Session: sess.ID, Client: "app", Issuer: serverOrigin + "/am/oauth2/alpha", Subject: "ann"}
+	signed, err := oauth2.SignLogoutToken(f.T.Context(), signer{}, f.clients["app"], logout.Notification{AppSession: app, Reason: session.Logout}, f.clock.Now())
 	if err != nil {
-		s.T.Fatal(err)
+		f.T.Fatal(err)
 	}
 	return signed
 }
 
 // An application without a refresh token has no grant left when its user finally logs out.
 func TestLogoutAfterSessionAndGrantHaveExpired(t *testing.T) {
-	s := newLogoutStand(t)
+	s := newLogoutFixture(t)
 	s.clients["app"].GrantTypes = []string{"authorization_code"}
 	cookie, _ := s.login("ann")
 	got, _ := s.redeem(s.code(cookie))
@@ -86,7 +86,7 @@ func TestLogoutAfterSessionAndGrantHaveExpired(t *testing.T) {
 }
 
 func TestDeviceFlowIsNotifiedOfLogout(t *testing.T) {
-	s := newLogoutStand(t).withDeviceFlow()
+	s := newLogoutFixture(t).withDeviceFlow()
 	cookie, _ := s.login("ann")
 	got := s.startDevice().approve(cookie).expectPoll("")
 	if status := s.logout(cookie, "id_token_hint", got.IDToken); status != http.StatusNoContent || s.countPendingLogouts() != 1 {
@@ -95,7 +95,7 @@ func TestDeviceFlowIsNotifiedOfLogout(t *testing.T) {
 }
 
 func TestLogoutDuringCodeRedemptionYieldsNoIDToken(t *testing.T) {
-	s := newLogoutStand(t)
+	s := newLogoutFixture(t)
 	s.Realms["/alpha"].Provider.OfflineAccess = true
 	s.clients["app"].Scopes = append(s.clients["app"].Scopes, "offline_access")
 	for _, scope := range []string{"openid", "openid offline_access"} {
@@ -113,13 +113,13 @@ func TestLogoutDuringCodeRedemptionYieldsNoIDToken(t *testing.T) {
 }
 
 func TestLogoutTokenIsNoClientAssertionOrRevocationHandle(t *testing.T) {
-	s := newLogoutStand(t)
+	s := newLogoutFixture(t)
 	cookie, sess := s.login("ann")
 	got, _ := s.redeem(s.code(cookie))
 	logoutToken := s.signLogoutToken(sess)
 	s.postAs("app", "/alpha/token/revoke", url.Values{"token": {logoutToken}})
 	s.logout(cookie, "id_token_hint", logoutToken)
-	if !s.introspect(got.Access) || !s.lives(cookie) {
+	if !s.introspect(got.Access) || !s.isSessionValid(cookie) {
 		t.Error("a logout token has revoked a token or ended the session")
 	}
 	asserted, _ := s.exchange("grant_type", "client_credentials", "client_id", "app",
@@ -130,7 +130,7 @@ func TestLogoutTokenIsNoClientAssertionOrRevocationHandle(t *testing.T) {
 }
 
 func TestDiscoveryAnnouncesBackchannelLogout(t *testing.T) {
-	body := newStand(t).ask(asked{path: "/alpha/.well-known/openid-configuration"}).Body.String()
+	body := newFixture(t).do(testRequest{path: "/alpha/.well-known/openid-configuration"}).Body.String()
 	if !strings.Contains(body, `"backchannel_logout_supported":true,"backchannel_logout_session_supported":true`) {
 		t.Error(body)
 	}

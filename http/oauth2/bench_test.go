@@ -16,7 +16,7 @@ func (quiet) Write(b []byte) (int, error) { return len(b), nil }
 func (quiet) WriteHeader(int)             {}
 
 func BenchmarkIntrospect(b *testing.B) {
-	s := newStand(b)
+	s := newFixture(b)
 	session, _ := s.login("ann")
 	got, _ := s.redeem(s.code(session))
 	body := url.Values{"token": {got.Access}}.Encode()

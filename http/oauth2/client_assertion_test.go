@@ -29,17 +29,19 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// known is a fake client store that returns the same clients for every realm.
-type known map[string]*realm.Client
+// staticClients is a fake client store that returns the same clients for every realm.
+type staticClients map[string]*realm.Client
 
-func (k known) Client(_ context.Context, _ realm.Name, id string) (*realm.Client, error) {
-	if c := k[id]; c != nil {
+func (s staticClients) Client(_ context.Context, _ realm.Name, id string) (*realm.Client, error) {
+	if c := s[id]; c != nil {
 		return c, nil
 	}
 	return nil, realm.ErrNoClient
 }
 
-func (known) AllowsClientOrigin(context.Context, realm.Name, string) (bool, error) { return false, nil }
+func (staticClients) AllowsClientOrigin(context.Context, realm.Name, string) (bool, error) {
+	return false, nil
+}
 
 // publisher serves a JWKS and counts the requests.
 type publisher struct {
@@ -56,8 +58,8 @@ func (p *publisher) Call(context.Context, script.Request) (script.Response, erro
 	return script.Response{Status: 200, Body: string(raw)}, err
 }
 
-// sent returns a form with the given client assertion.
-func sent(assertion string) api.Query {
+// assertionForm returns a form with the given client assertion.
+func assertionForm(assertion string) api.Query {
 	return api.Query(url.Values{"client_assertion_type": {assertionType}, "client_assertion": {assertion}}.Encode())
 }
 
@@ -90,7 +92,7 @@ func grants(t testing.TB) *grant.Service {
 	})
 }
 
-func text(t testing.TB, keys *jose.JSONWebKeySet) string {
+func encodeJWKS(t testing.TB, keys *jose.JSONWebKeySet) string {
 	t.Helper()
 	raw, err := json.Marshal(keys)
 	if err != nil {
@@ -102,9 +104,9 @@ func text(t testing.TB, keys *jose.JSONWebKeySet) string {
 func asserting(c Config) *Server { return &Server{config: c, clientJWKS: newJWKSCache(c.Call)} }
 
 func TestAssertion(t *testing.T) {
-	sign, keys := signing(t, "1")
-	forge, _ := signing(t, "1")
-	clients := known{"app": {ID: "app", KeySet: text(t, keys)}, "secret": {ID: "secret"}}
+	sign, keys := newSigningKey(t, "1")
+	forge, _ := newSigningKey(t, "1")
+	clients := staticClients{"app": {ID: "app", KeySet: encodeJWKS(t, keys)}, "secret": {ID: "secret"}}
 	a := asserting(Config{Clients: clients, Grants: grants(t)})
 	ours := assertionAudiences("https://sso.example.com/am/oauth2", "/alpha", "/alpha")
 	for i, tt := range []struct {
@@ -126,16 +128,16 @@ func TestAssertion(t *testing.T) {
 		{"without a name", map[string]any{"jti": nil}, true},
 	} {
 		signed := sign(assertion(fmt.Sprint(i), tt.changes))
-		c, err := a.verifyClientAssertion(t.Context(), "/alpha", sent(signed), ours, noon())
+		c, err := a.verifyClientAssertion(t.Context(), "/alpha", assertionForm(signed), ours, noon())
 		if tt.ok && (err != nil || c.ID != "app") || !tt.ok && !errors.Is(err, errInvalidClient) {
 			t.Errorf("%s: %v, %v", tt.name, c, err)
 		}
-		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", sent(signed), ours, noon()); !errors.Is(err, errInvalidClient) {
+		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", assertionForm(signed), ours, noon()); !errors.Is(err, errInvalidClient) {
 			t.Errorf("%s, replayed: got %v, want invalid_client", tt.name, err)
 		}
 	}
 	for name, more := range map[string]string{"another kind": "client_assertion_type=other&", "another client": "client_id=other&"} {
-		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", api.Query(more)+sent(sign(assertion(name, nil))), ours, noon()); !errors.Is(err, errInvalidClient) {
+		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", api.Query(more)+assertionForm(sign(assertion(name, nil))), ours, noon()); !errors.Is(err, errInvalidClient) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -143,7 +145,7 @@ func TestAssertion(t *testing.T) {
 		"another's key": forge(assertion("x", nil)), "no JWT": "a.b.c", "nothing": "", "too long": sign(assertion(strings.Repeat("x", maxAssertionBytes), nil)),
 		"no algorithm": "eyJhbGciOiJub25lIn0." + strings.Split(sign(assertion("x", nil)), ".")[1] + ".",
 	} {
-		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", sent(forged), ours, noon()); !errors.Is(err, errInvalidClient) {
+		if _, err := a.verifyClientAssertion(t.Context(), "/alpha", assertionForm(forged), ours, noon()); !errors.Is(err, errInvalidClient) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -151,15 +153,15 @@ func TestAssertion(t *testing.T) {
 
 // A client's JWKS is fetched only when needed, and is cached.
 func TestClientJWKSIsFetchedAndCached(t *testing.T) {
-	sign, first := signing(t, "1")
-	later, second := signing(t, "2")
-	other, _ := signing(t, "3")
+	sign, first := newSigningKey(t, "1")
+	later, second := newSigningKey(t, "2")
+	other, _ := newSigningKey(t, "3")
 	p := &publisher{keys: first}
-	a := asserting(Config{Clients: known{"app": {ID: "app", JWKSURL: "https://app.example.com/keys"}}, Grants: grants(t), Call: p.Call})
+	a := asserting(Config{Clients: staticClients{"app": {ID: "app", JWKSURL: "https://app.example.com/keys"}}, Grants: grants(t), Call: p.Call})
 	n := 0
 	try := func(sign func(string) string, after time.Duration) error {
 		n++
-		_, err := a.verifyClientAssertion(t.Context(), "/", sent(sign(assertion(fmt.Sprint(n), map[string]any{"exp": noon().Add(after + time.Minute).Unix()}))), []string{tokenURL}, noon().Add(after))
+		_, err := a.verifyClientAssertion(t.Context(), "/", assertionForm(sign(assertion(fmt.Sprint(n), map[string]any{"exp": noon().Add(after + time.Minute).Unix()}))), []string{tokenURL}, noon().Add(after))
 		return err
 	}
 	for i, step := range []struct {
@@ -249,15 +251,15 @@ func FuzzAssertion(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	keys := text(f, &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: &key.PublicKey}}})
+	keys := encodeJWKS(f, &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: &key.PublicKey}}})
 	f.Add(own, keys)
 	f.Add("eyJhbGciOiJub25lIn0."+strings.Split(own, ".")[1]+".", `{"keys":[{"kty":"oct","k":""}]}`)
 	f.Add("..", "-----BEGIN CERTIFICATE-----\n-----END CERTIFICATE-----")
 	service := grants(f)
 	f.Fuzz(func(t *testing.T, signed, set string) {
 		_, _ = parsePublicKeys(set)
-		a := asserting(Config{Clients: known{"app": {ID: "app", KeySet: keys}}, Grants: service})
-		if _, err := a.verifyClientAssertion(t.Context(), "/", sent(signed), []string{tokenURL}, noon()); err == nil && strings.Split(signed, ".")[1] != strings.Split(own, ".")[1] {
+		a := asserting(Config{Clients: staticClients{"app": {ID: "app", KeySet: keys}}, Grants: service})
+		if _, err := a.verifyClientAssertion(t.Context(), "/", assertionForm(signed), []string{tokenURL}, noon()); err == nil && strings.Split(signed, ".")[1] != strings.Split(own, ".")[1] {
 			t.Errorf("accepted an assertion that the client did not sign: %s", signed)
 		}
 	})

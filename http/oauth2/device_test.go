@@ -17,30 +17,32 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-func (pages) ShowUserCodeForm(r *api.Request, status int, _ string) { show(r, status, "code form") }
-
-func (pages) ShowDeviceConsent(r *api.Request, c *realm.Client, scopes []string, userCode string, fields url.Values) {
-	show(r, http.StatusOK, fmt.Sprintf("confirm %s %s %s\n%s", c.ID, userCode, scopes, fields.Encode()))
+func (fakePages) ShowUserCodeForm(r *api.Request, status int, _ string) {
+	writeText(r, status, "code form")
 }
 
-func (pages) ShowDeviceResult(r *api.Request, approved bool) {
-	show(r, http.StatusOK, fmt.Sprint("approved ", approved))
+func (fakePages) ShowDeviceConsent(r *api.Request, c *realm.Client, scopes []string, userCode string, fields url.Values) {
+	writeText(r, http.StatusOK, fmt.Sprintf("confirm %s %s %s\n%s", c.ID, userCode, scopes, fields.Encode()))
+}
+
+func (fakePages) ShowDeviceResult(r *api.Request, approved bool) {
+	writeText(r, http.StatusOK, fmt.Sprint("approved ", approved))
 }
 
 // withDeviceFlow lets the clients app and spa use the device flow.
-func (s *stand) withDeviceFlow() *stand {
+func (f *fixture) withDeviceFlow() *fixture {
 	settings := realm.DefaultProvider().DeviceFlow
 	settings.UserCodeCharacters = realm.RecommendedUserCodeCharacters
-	s.Realms["/alpha"].Provider.DeviceFlow = settings
-	for _, c := range s.clients {
+	f.Realms["/alpha"].Provider.DeviceFlow = settings
+	for _, c := range f.clients {
 		c.GrantTypes = append(c.GrantTypes, realm.GrantTypeDeviceCode)
 	}
-	return s
+	return f
 }
 
 // device is a started device authorization request of the client app.
 type device struct {
-	*stand
+	*fixture
 	deviceCode, userCode string
 }
 
@@ -52,17 +54,17 @@ func deviceForm(pairs ...string) url.Values {
 	return form
 }
 
-func (s *stand) startDevice(pairs ...string) device {
-	s.T.Helper()
-	status, response := s.postAs("app", "/alpha/device/code", deviceForm(pairs...))
+func (f *fixture) startDevice(pairs ...string) device {
+	f.T.Helper()
+	status, response := f.postAs("app", "/alpha/device/code", deviceForm(pairs...))
 	if status != http.StatusOK {
-		s.T.Fatalf("device/code: %d %v", status, response)
+		f.T.Fatalf("device/code: %d %v", status, response)
 	}
-	return device{s, response["device_code"].(string), response["user_code"].(string)}
+	return device{f, response["device_code"].(string), response["user_code"].(string)}
 }
 
 func (d device) open(cookie session.TokenID) *httptest.ResponseRecorder {
-	return d.ask(asked{path: "/alpha/device/user?user_code=" + d.userCode, cookie: cookie})
+	return d.do(testRequest{path: "/alpha/device/user?user_code=" + d.userCode, cookie: cookie})
 }
 
 // consentForm returns the fields of the confirmation page with the given decision.
@@ -78,7 +80,7 @@ func (d device) consentForm(page *httptest.ResponseRecorder, decision string) ur
 }
 
 func (d device) submit(cookie session.TokenID, form url.Values) string {
-	return d.ask(asked{path: "/alpha/device/user", form: form, cookie: cookie}).Body.String()
+	return d.do(testRequest{path: "/alpha/device/user", form: form, cookie: cookie}).Body.String()
 }
 
 func (d device) approve(cookie session.TokenID) device {
@@ -100,7 +102,7 @@ func (d device) expectPoll(want string, more ...string) tokens {
 }
 
 func TestDeviceFlowIssuesTokensOnce(t *testing.T) {
-	s := newJWTStand(t).withDeviceFlow()
+	s := newJWTFixture(t).withDeviceFlow()
 	cookie, _ := s.login("ann")
 	d := s.startDevice("nonce", "n-1", "resource", ordersAPI)
 	writes := s.tokenWrites.Load()
@@ -113,7 +115,7 @@ func TestDeviceFlowIssuesTokensOnce(t *testing.T) {
 	}
 
 	typed := strings.ToLower(d.userCode[:4] + "-" + d.userCode[4:])
-	form := d.consentForm(s.ask(asked{path: "/alpha/device/user?scope=email&user_code=" + typed, cookie: cookie}), "allow")
+	form := d.consentForm(s.do(testRequest{path: "/alpha/device/user?scope=email&user_code=" + typed, cookie: cookie}), "allow")
 	for range 2 { // a double click
 		if page := d.submit(cookie, form); page != "approved true" {
 			t.Fatalf("the approval leads to %s", page)
@@ -121,7 +123,7 @@ func TestDeviceFlowIssuesTokensOnce(t *testing.T) {
 	}
 	d.expectPoll("invalid_grant", "client_id", "spa")
 	got := d.expectPoll("")
-	if id := said(t, got.IDToken); got.Scope != "openid" || id["sub"] != "ann" || id["nonce"] != "n-1" || jwtPart(t, got.Access, 1)["aud"] != ordersAPI {
+	if id := idTokenClaims(t, got.IDToken); got.Scope != "openid" || id["sub"] != "ann" || id["nonce"] != "n-1" || jwtPart(t, got.Access, 1)["aud"] != ordersAPI {
 		t.Errorf("got the scope %q, the ID token %v and the access token %v", got.Scope, id, jwtPart(t, got.Access, 1))
 	}
 	writes = s.tokenWrites.Load()
@@ -135,11 +137,11 @@ func TestDeviceFlowIssuesTokensOnce(t *testing.T) {
 }
 
 func TestDeviceCodeResponse(t *testing.T) {
-	s := newStand(t).withDeviceFlow()
+	s := newFixture(t).withDeviceFlow()
 	s.Realms["/device"] = s.Realms["/alpha"] // a realm may be named like the endpoints' first segment
 	for _, issuer := range []string{"/alpha", "/realms/root/realms/alpha", "/device"} {
 		_, got := s.postAs("app", issuer+"/device/code", deviceForm())
-		uri := site + "/am/oauth2" + issuer + "/device/user"
+		uri := serverOrigin + "/am/oauth2" + issuer + "/device/user"
 		if got["verification_uri"] != uri || got["verification_uri_complete"] != fmt.Sprint(uri, "?user_code=", got["user_code"]) || got["expires_in"] != 300.0 || got["interval"] != 5.0 {
 			t.Errorf("%s: got %v", issuer, got)
 		}
@@ -154,7 +156,7 @@ func TestDeviceCodeResponse(t *testing.T) {
 			t.Errorf("%v: got %v, want %s", pairs, got, want)
 		}
 	}
-	if out := s.ask(asked{path: "/alpha/device/code", form: deviceForm("client_id", "app")}); out.Code != http.StatusUnauthorized {
+	if out := s.do(testRequest{path: "/alpha/device/code", form: deviceForm("client_id", "app")}); out.Code != http.StatusUnauthorized {
 		t.Errorf("without the client's secret: %d %s", out.Code, out.Body)
 	}
 	s.clients["app"].GrantTypes = []string{"authorization_code"}
@@ -164,7 +166,7 @@ func TestDeviceCodeResponse(t *testing.T) {
 }
 
 func TestDeviceDenialAndExpiry(t *testing.T) {
-	s := newStand(t).withDeviceFlow()
+	s := newFixture(t).withDeviceFlow()
 	ann, _ := s.login("ann")
 	bob, _ := s.login("bob")
 	denied, canceled, late := s.startDevice(), s.startDevice(), s.startDevice()
@@ -178,7 +180,7 @@ func TestDeviceDenialAndExpiry(t *testing.T) {
 	expect(denied.submit(ann, denied.consentForm(denied.open(ann), "deny")), "approved false")
 	expect(denied.submit(bob, bobsForm), "code form")
 	denied.expectPoll("access_denied")
-	expect(s.ask(asked{path: "/alpha/device/user?decision=deny&user_code=" + canceled.userCode}).Body.String(), "approved false")
+	expect(s.do(testRequest{path: "/alpha/device/user?decision=deny&user_code=" + canceled.userCode}).Body.String(), "approved false")
 	canceled.expectPoll("access_denied")
 	s.clock.Advance(5 * time.Minute)
 	expect(late.submit(ann, lateForm), "code form")
@@ -186,7 +188,7 @@ func TestDeviceDenialAndExpiry(t *testing.T) {
 }
 
 func TestDeviceApprovalNeedsItsCSRFToken(t *testing.T) {
-	s := newStand(t).withDeviceFlow()
+	s := newFixture(t).withDeviceFlow()
 	ann, _ := s.login("ann")
 	bob, _ := s.login("bob")
 	d, other := s.startDevice(), s.startDevice()
@@ -198,32 +200,32 @@ func TestDeviceApprovalNeedsItsCSRFToken(t *testing.T) {
 		}
 	}
 	form := url.Values{"user_code": {d.userCode}, "decision": {"allow"}, "csrf": {string(ann)}} // as PingAM's clients send it
-	s.ask(asked{path: "/alpha/device/user?" + form.Encode(), cookie: ann})
+	s.do(testRequest{path: "/alpha/device/user?" + form.Encode(), cookie: ann})
 	d.expectPoll("authorization_pending")
 	d.submit(ann, form)
 	d.expectPoll("")
 }
 
 func TestDeviceApprovalRequiresTheClientsLogins(t *testing.T) {
-	s := newStand(t).withDeviceFlow()
+	s := newFixture(t).withDeviceFlow()
 	s.clients["app"].Journey = "Own"
-	b, d := &browser{stand: s}, s.startDevice("acr_values", "mfa", "max_age", "0")
+	b, d := &browser{fixture: s}, s.startDevice("acr_values", "mfa", "max_age", "0")
 	var journeys []string
 	page := d.open("")
 	for page.Code == http.StatusFound && len(journeys) < 4 {
-		_, login := s.sent(page)
+		_, login := s.parseRedirect(page)
 		journeys = append(journeys, login.Get("service"))
 		s.clock.Advance(10 * time.Second)
 		b.logIn(login.Get("service"))
-		page = s.ask(asked{path: strings.TrimPrefix(login.Get("goto"), "/am/oauth2"), cookie: b.cookie})
+		page = s.do(testRequest{path: strings.TrimPrefix(login.Get("goto"), "/am/oauth2"), cookie: b.cookie})
 	}
 	d.submit(b.cookie, d.consentForm(page, "allow"))
-	if acr := said(t, d.expectPoll("").IDToken)["acr"]; fmt.Sprint(journeys) != "[Own Second]" || acr != "mfa" {
+	if acr := idTokenClaims(t, d.expectPoll("").IDToken)["acr"]; fmt.Sprint(journeys) != "[Own Second]" || acr != "mfa" {
 		t.Errorf("got the journeys %v and acr %v", journeys, acr)
 	}
 
 	s.clients["app"].Journey, s.clients["app"].RequireMFA = "", true
-	b, d = &browser{stand: s}, s.startDevice()
+	b, d = &browser{fixture: s}, s.startDevice()
 	b.logIn("Login", account.Password)
 	d.submit(b.cookie, url.Values{"user_code": {d.userCode}, "decision": {"allow"}, "csrf": {string(b.cookie)}})
 	d.expectPoll("authorization_pending")
@@ -231,7 +233,7 @@ func TestDeviceApprovalRequiresTheClientsLogins(t *testing.T) {
 
 func TestDeviceFlowAppliesTheGroupRuleToLDAPUsers(t *testing.T) {
 	const dn = "cn=staff,ou=groups,dc=example"
-	s := newStand(t).withDeviceFlow()
+	s := newFixture(t).withDeviceFlow()
 	s.clients["app"].AllowedGroups = realm.AllowedGroups{dn}
 	cookie, d := s.loginFromDirectory(), s.startDevice()
 	setGroups := func(dns ...string) {
@@ -256,7 +258,7 @@ func TestDeviceFlowAppliesTheGroupRuleToLDAPUsers(t *testing.T) {
 
 func TestDeviceGrantsAreOrdinaryGrants(t *testing.T) {
 	for _, clientSide := range []bool{false, true} {
-		s := newOfflineStand(t).withDeviceFlow()
+		s := newOfflineFixture(t).withDeviceFlow()
 		cookie, _ := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = clientSide })
 		online := s.startDevice().approve(cookie).expectPoll("")
 		offline := s.startDevice("scope", "openid offline_access").approve(cookie).expectPoll("")
@@ -275,7 +277,7 @@ func TestDeviceGrantsAreOrdinaryGrants(t *testing.T) {
 
 func TestDeviceCodeIsBoundToPKCEAndAccount(t *testing.T) {
 	const verifier, challenge = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM" // RFC 7636
-	s := newStand(t).withDeviceFlow()
+	s := newFixture(t).withDeviceFlow()
 	cookie, _ := s.login("ann")
 	d, orphan := s.startDevice("code_challenge", challenge, "code_challenge_method", "S256").approve(cookie), s.startDevice().approve(cookie)
 	d.expectPoll("invalid_grant")
@@ -286,10 +288,10 @@ func TestDeviceCodeIsBoundToPKCEAndAccount(t *testing.T) {
 }
 
 func TestWrongUserCodesAreRateLimited(t *testing.T) {
-	s := newStand(t).withDeviceFlow()
+	s := newFixture(t).withDeviceFlow()
 	d := s.startDevice()
 	enter := func(code, ip string, cookie session.TokenID) int {
-		return s.ask(asked{path: "/alpha/device/user?user_code=" + code, cookie: cookie, clientIP: ip}).Code
+		return s.do(testRequest{path: "/alpha/device/user?user_code=" + code, cookie: cookie, clientIP: ip}).Code
 	}
 	countGuesses := func(ip func(n int) string, cookie session.TokenID) (n int) {
 		for n < 100 && enter("WRONG", ip(n), cookie) == http.StatusBadRequest {
@@ -321,17 +323,17 @@ func TestWrongUserCodesAreRateLimited(t *testing.T) {
 	if status := enter(d.userCode, "192.0.2.200", ann); status != http.StatusOK {
 		t.Errorf("after a pause, the user gets %d", status)
 	}
-	s.away = &unavailable.Error{Reason: "a test"}
+	s.sessionErr = &unavailable.Error{Reason: "a test"}
 	if status := enter(d.userCode, "192.0.2.200", bob); status != http.StatusServiceUnavailable {
 		t.Errorf("an outage gives %d", status)
 	}
 }
 
 func TestPendingDeviceRequestsAreLimitedPerNetwork(t *testing.T) {
-	s := newStand(t).withDeviceFlow()
+	s := newFixture(t).withDeviceFlow()
 	s.clients["app"].Public = true
 	start := func(ip string) int {
-		return s.ask(asked{path: "/alpha/device/code", form: deviceForm("client_id", "app"), clientIP: ip}).Code
+		return s.do(testRequest{path: "/alpha/device/code", form: deviceForm("client_id", "app"), clientIP: ip}).Code
 	}
 	first, d := s.startDevice(), s.startDevice()
 	for range 98 {
@@ -344,7 +346,7 @@ func TestPendingDeviceRequestsAreLimitedPerNetwork(t *testing.T) {
 	if status := start("192.0.2.7"); status != http.StatusOK {
 		t.Errorf("another network gets %d", status)
 	}
-	s.ask(asked{path: "/alpha/device/user?decision=deny&user_code=" + first.userCode})
+	s.do(testRequest{path: "/alpha/device/user?decision=deny&user_code=" + first.userCode})
 	if status := start(""); status != http.StatusTooManyRequests {
 		t.Errorf("after an anonymous denial, the network gets %d", status)
 	}

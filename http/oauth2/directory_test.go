@@ -11,14 +11,14 @@ import (
 )
 
 // loginFromDirectory makes ann an LDAP user, and returns a session of hers.
-func (s *stand) loginFromDirectory() session.TokenID {
-	s.editAnn(func(who identity.Identity) identity.Identity {
+func (f *fixture) loginFromDirectory() session.TokenID {
+	f.editAnn(func(who identity.Identity) identity.Identity {
 		who.InDirectory = true
-		return who.WithID("ann-1", s.clock.Now())
+		return who.WithID("ann-1", f.clock.Now())
 	})
-	cookie, _ := s.login("ann", func(c *session.CreateRequest) {
+	cookie, _ := f.login("ann", func(c *session.CreateRequest) {
 		properties := map[string]string{}
-		account.BindSession(s.Users.All["/alpha"]["ann"], properties)
+		account.BindSession(f.Users.All["/alpha"]["ann"], properties)
 		c.Session = c.Session.WithProperties(properties)
 	})
 	return cookie
@@ -30,14 +30,14 @@ func TestAccountThatTheDirectoryBlocks(t *testing.T) {
 		"change at next logon": func(who *identity.Identity, _ time.Time) { who.Directory.PasswordExpired = true },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStand(t)
+			s := newFixture(t)
 			cookie := s.loginFromDirectory()
 			all := s.issue(cookie)
 			s.editAnn(func(who identity.Identity) identity.Identity {
 				block(&who, s.clock.Now())
 				return who
 			})
-			if got := s.accepted(all); got != "tokeninfo introspect" {
+			if got := s.acceptingEndpoints(all); got != "tokeninfo introspect" {
 				t.Errorf("the tokens are accepted at %q", got)
 			}
 			if _, response := s.authorize(cookie); response.Has("code") {
@@ -48,7 +48,7 @@ func TestAccountThatTheDirectoryBlocks(t *testing.T) {
 }
 
 func TestSessionAfterPasswordChangeInTheDirectory(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	cookie := s.loginFromDirectory()
 	s.editAnn(func(who identity.Identity) identity.Identity {
 		who.Directory.SessionsRevoked = s.clock.Now()

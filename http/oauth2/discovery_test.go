@@ -11,7 +11,7 @@ import (
 
 // The issuer matches the URL from which the discovery document was requested, because clients compare the two.
 func TestIssuer(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.Realms["/"].Provider = s.Realms["/alpha"].Provider
 	for path, want := range map[string]string{
 		"":                                 "",
@@ -28,19 +28,19 @@ func TestIssuer(t *testing.T) {
 		if at, query, queried := strings.Cut(path, "/.well-known?"); queried {
 			asks = at + "/.well-known/openid-configuration?" + query
 		}
-		out := s.ask(asked{path: asks, header: map[string]string{"X-Forwarded-Host": "evil.example", "Forwarded": "host=evil.example"}})
+		out := s.do(testRequest{path: asks, header: map[string]string{"X-Forwarded-Host": "evil.example", "Forwarded": "host=evil.example"}})
 		var got struct {
 			Issuer string `json:"issuer"`
 			Token  string `json:"token_endpoint"`
 		}
-		if err := json.Unmarshal(out.Body.Bytes(), &got); err != nil || got.Issuer != site+"/am/oauth2"+want || got.Token != got.Issuer+"/access_token" {
+		if err := json.Unmarshal(out.Body.Bytes(), &got); err != nil || got.Issuer != serverOrigin+"/am/oauth2"+want || got.Token != got.Issuer+"/access_token" {
 			t.Errorf("%s: %v, %d %s", asks, err, out.Code, out.Body)
 		}
 	}
 }
 
 func TestUnknownPathsAndRealms(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	for path, status := range map[string]int{
 		"/.well-known/openid-configuration":              404, // a realm without a provider
 		"/alpha/.well-known/openid-configuration/":       404,
@@ -52,7 +52,7 @@ func TestUnknownPathsAndRealms(t *testing.T) {
 		"/alpha/access_token":                            405,
 		"/alpha":                                         404,
 	} {
-		out := s.ask(asked{path: path})
+		out := s.do(testRequest{path: path})
 		var got struct {
 			Error string `json:"error"`
 			About string `json:"error_description"`
@@ -64,7 +64,7 @@ func TestUnknownPathsAndRealms(t *testing.T) {
 }
 
 func TestDiscoveryWithoutProviderNamesNextStep(t *testing.T) {
-	out := newStand(t).ask(asked{path: "/.well-known/openid-configuration"})
+	out := newFixture(t).do(testRequest{path: "/.well-known/openid-configuration"})
 	var got map[string]string
 	if err := json.Unmarshal(out.Body.Bytes(), &got); err != nil {
 		t.Fatal(err)
@@ -75,8 +75,8 @@ func TestDiscoveryWithoutProviderNamesNextStep(t *testing.T) {
 }
 
 func TestJWKSEndpoint(t *testing.T) {
-	s := newStand(t)
-	out := s.ask(asked{path: "/alpha/connect/jwk_uri"})
+	s := newFixture(t)
+	out := s.do(testRequest{path: "/alpha/connect/jwk_uri"})
 	var set jose.JSONWebKeySet
 	if err := json.Unmarshal(out.Body.Bytes(), &set); err != nil || len(set.Keys) != 1 || !set.Keys[0].IsPublic() {
 		t.Errorf("%v: %s", err, out.Body)
@@ -84,7 +84,7 @@ func TestJWKSEndpoint(t *testing.T) {
 }
 
 func TestCORSOrigins(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	for _, tt := range []struct {
 		path, origin string
 		reads        bool
@@ -97,7 +97,7 @@ func TestCORSOrigins(t *testing.T) {
 		{"/alpha/authorize", "https://listed.example.com", false},
 	} {
 		for _, method := range []string{http.MethodOptions, http.MethodPost} {
-			out := s.ask(asked{method: method, path: tt.path, header: map[string]string{"Origin": tt.origin, "Access-Control-Request-Method": "POST"}})
+			out := s.do(testRequest{method: method, path: tt.path, header: map[string]string{"Origin": tt.origin, "Access-Control-Request-Method": "POST"}})
 			if got := out.Header().Get("Access-Control-Allow-Origin"); (got == tt.origin) != tt.reads || method == http.MethodOptions && tt.reads && out.Code != http.StatusNoContent {
 				t.Errorf("%s %s from %s: got %d with Access-Control-Allow-Origin %q", method, tt.path, tt.origin, out.Code, got)
 			}

@@ -55,22 +55,22 @@ func (h *documentHost) RoundTrip(*http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-func (s *stand) newRegistry() *dynamic.Registry {
+func (f *fixture) newRegistry() *dynamic.Registry {
 	configured := func(ctx context.Context, r realm.Name, id string) (*realm.Client, error) {
-		c, err := s.clients.Client(ctx, r, id)
+		c, err := f.clients.Client(ctx, r, id)
 		if err == nil && c.Disabled {
 			return nil, realm.ErrInactiveClient
 		}
 		return c, err
 	}
 	return dynamic.NewRegistry(dynamic.Config{
-		Store: s.store, Configured: configured, Settings: s.Realms.SettingsIncludingInactive, HTTP: &http.Client{Transport: &s.documentHost}, Now: s.clock.Now,
+		Store: f.store, Configured: configured, Settings: f.Realms.SettingsIncludingInactive, HTTP: &http.Client{Transport: &f.documentHost}, Now: f.clock.Now,
 	})
 }
 
-// newDynamicStand returns a stand whose realm /alpha admits dynamic clients, and that realm's policy.
-func newDynamicStand(t *testing.T) (*stand, *realm.DynamicClientPolicy) {
-	s := newStand(t)
+// newDynamicFixture returns a fixture whose realm /alpha admits dynamic clients, and that realm's policy.
+func newDynamicFixture(t *testing.T) (*fixture, *realm.DynamicClientPolicy) {
+	s := newFixture(t)
 	policy := &s.Realms["/alpha"].Provider.DynamicClients
 	*policy = realm.DefaultProvider().DynamicClients
 	policy.OpenRegistration, policy.MetadataDocuments, policy.AccessTokenFormat = true, true, realm.AccessTokenOpaque
@@ -79,17 +79,17 @@ func newDynamicStand(t *testing.T) (*stand, *realm.DynamicClientPolicy) {
 	return s, policy
 }
 
-func (s *stand) postRegistration(body, bearer string) (dynamic.Response, *httptest.ResponseRecorder) {
-	return s.postRegistrationAt("/alpha", body, bearer)
+func (f *fixture) postRegistration(body, bearer string) (dynamic.Response, *httptest.ResponseRecorder) {
+	return f.postRegistrationAt("/alpha", body, bearer)
 }
 
-func (s *stand) postRegistrationAt(realmPath, body, bearer string) (dynamic.Response, *httptest.ResponseRecorder) {
-	req := httptest.NewRequestWithContext(s.T.Context(), http.MethodPost, "/am/oauth2"+realmPath+"/register", strings.NewReader(body))
+func (f *fixture) postRegistrationAt(realmPath, body, bearer string) (dynamic.Response, *httptest.ResponseRecorder) {
+	req := httptest.NewRequestWithContext(f.T.Context(), http.MethodPost, "/am/oauth2"+realmPath+"/register", strings.NewReader(body))
 	if bearer != "" {
 		req.Header.Set("Authorization", "Bearer "+bearer)
 	}
 	w := httptest.NewRecorder()
-	s.http.ServeHTTP(w, req)
+	f.http.ServeHTTP(w, req)
 	var response dynamic.Response
 	_ = json.Unmarshal(w.Body.Bytes(), &response)
 	return response, w
@@ -100,11 +100,11 @@ func metadataFor(redirectURI, method string) string {
 		"grant_types":["authorization_code","refresh_token","client_credentials"]}`, redirectURI, method)
 }
 
-func (s *stand) registerClient(redirectURI, method string) dynamic.Response {
-	s.T.Helper()
-	response, w := s.postRegistration(metadataFor(redirectURI, method), "")
+func (f *fixture) registerClient(redirectURI, method string) dynamic.Response {
+	f.T.Helper()
+	response, w := f.postRegistration(metadataFor(redirectURI, method), "")
 	if w.Code != http.StatusCreated {
-		s.T.Fatalf("registration: %d %s", w.Code, w.Body)
+		f.T.Fatalf("registration: %d %s", w.Code, w.Body)
 	}
 	return response
 }
@@ -119,47 +119,47 @@ func dynamicParams(clientID, redirectURI string, changes ...string) []string {
 }
 
 // decideConsent requires the consent page, submits it and returns the parameters of the redirect.
-func (s *stand) decideConsent(cookie session.TokenID, clientID, redirectURI, decision string) url.Values {
-	s.T.Helper()
-	page, _ := s.authorize(cookie, dynamicParams(clientID, redirectURI)...)
+func (f *fixture) decideConsent(cookie session.TokenID, clientID, redirectURI, decision string) url.Values {
+	f.T.Helper()
+	page, _ := f.authorize(cookie, dynamicParams(clientID, redirectURI)...)
 	fields, isConsent := strings.CutPrefix(page, "consent tools\n")
 	if !isConsent {
-		s.T.Fatalf("got %q, want the consent page", page)
+		f.T.Fatalf("got %q, want the consent page", page)
 	}
 	form, _ := url.ParseQuery(fields)
 	form.Set("decision", decision)
-	_, response := s.sent(s.ask(asked{path: "/alpha/authorize", form: form, cookie: cookie}))
+	_, response := f.parseRedirect(f.do(testRequest{path: "/alpha/authorize", form: form, cookie: cookie}))
 	return response
 }
 
-func (s *stand) connectDynamic(cookie session.TokenID, clientID, clientSecret, redirectURI string) tokens {
-	s.T.Helper()
-	code := s.decideConsent(cookie, clientID, redirectURI, "allow").Get("code")
-	got, w := s.exchange("grant_type", "authorization_code", "client_id", clientID, "client_secret", clientSecret,
+func (f *fixture) connectDynamic(cookie session.TokenID, clientID, clientSecret, redirectURI string) tokens {
+	f.T.Helper()
+	code := f.decideConsent(cookie, clientID, redirectURI, "allow").Get("code")
+	got, w := f.exchange("grant_type", "authorization_code", "client_id", clientID, "client_secret", clientSecret,
 		"code", code, "redirect_uri", redirectURI, "code_verifier", dynamicVerifier)
 	if got.Access == "" || got.Refresh == "" {
-		s.T.Fatalf("token request: %d %s", w.Code, w.Body)
+		f.T.Fatalf("token request: %d %s", w.Code, w.Body)
 	}
 	return got
 }
 
-func (s *stand) refreshDynamic(clientID, refreshToken string) tokens {
-	got, _ := s.exchange("grant_type", "refresh_token", "client_id", clientID, "refresh_token", refreshToken)
+func (f *fixture) refreshDynamic(clientID, refreshToken string) tokens {
+	got, _ := f.exchange("grant_type", "refresh_token", "client_id", clientID, "refresh_token", refreshToken)
 	return got
 }
 
 func TestClosedRegistrationRequiresServiceToken(t *testing.T) {
-	s, policy := newDynamicStand(t)
+	s, policy := newDynamicFixture(t)
 	policy.OpenRegistration, policy.MetadataDocuments = false, false
 	s.clients["app"].Scopes = []string{"profile", policy.RegistrationScope}
 	other, _ := s.exchange("grant_type", "client_credentials", "scope", "profile")
 	initial, _ := s.exchange("grant_type", "client_credentials", "scope", policy.RegistrationScope)
 	for token, want := range map[string]int{"": 401, "forged": 401, other.Access: 403, initial.Access: 201} {
-		if _, w := s.postRegistration(metadataFor(home, "none"), token); w.Code != want {
+		if _, w := s.postRegistration(metadataFor(appRedirectURI, "none"), token); w.Code != want {
 			t.Errorf("got %d %s, want %d", w.Code, w.Body, want)
 		}
 	}
-	discovery := s.ask(asked{path: "/alpha/.well-known/openid-configuration"}).Body.String()
+	discovery := s.do(testRequest{path: "/alpha/.well-known/openid-configuration"}).Body.String()
 	if strings.Contains(discovery, "registration_endpoint") || strings.Contains(discovery, "client_id_metadata") {
 		t.Errorf("the discovery document advertises dynamic clients: %s", discovery)
 	}
@@ -170,28 +170,28 @@ func TestClosedRegistrationRequiresServiceToken(t *testing.T) {
 
 // Release 0.3.0 served a realm named "register" at its short issuer URL.
 func TestRealmMayBeNamedRegister(t *testing.T) {
-	s, _ := newDynamicStand(t)
+	s, _ := newDynamicFixture(t)
 	s.Realms["/register"], s.Realms["/alpha/register"] = s.Realms["/alpha"], s.Realms["/alpha"]
 	for _, issuer := range []string{"/register", "/alpha/register", "/realms/root/realms/register"} {
-		discovery := s.ask(asked{path: issuer + "/.well-known/openid-configuration"}).Body.String()
-		if want := fmt.Sprintf(`"registration_endpoint":"%s/am/oauth2%s/register"`, site, issuer); !strings.Contains(discovery, want) {
+		discovery := s.do(testRequest{path: issuer + "/.well-known/openid-configuration"}).Body.String()
+		if want := fmt.Sprintf(`"registration_endpoint":"%s/am/oauth2%s/register"`, serverOrigin, issuer); !strings.Contains(discovery, want) {
 			t.Errorf("%s: the discovery document is %s", issuer, discovery)
 		}
-		if _, w := s.postRegistrationAt(issuer, metadataFor(home, "none"), ""); w.Code != http.StatusCreated {
+		if _, w := s.postRegistrationAt(issuer, metadataFor(appRedirectURI, "none"), ""); w.Code != http.StatusCreated {
 			t.Errorf("%s: a registration gets %s", issuer, w.Body)
 		}
 	}
 }
 
 func TestRegistrationRefusals(t *testing.T) {
-	s, policy := newDynamicStand(t)
+	s, policy := newDynamicFixture(t)
 	expect := func(body string, status int, text string) {
 		t.Helper()
 		if _, w := s.postRegistration(body, ""); w.Code != status || !strings.Contains(w.Body.String(), text) {
 			t.Errorf("got %d %s, want %d %s", w.Code, w.Body, status, text)
 		}
 	}
-	valid := metadataFor(home, "none")
+	valid := metadataFor(appRedirectURI, "none")
 	expect(metadataFor("http://app.example.com/", "none"), 400, "invalid_redirect_uri")
 	s.mixed = true
 	expect(valid, 503, "temporarily_unavailable")
@@ -210,7 +210,7 @@ func TestRegistrationRefusals(t *testing.T) {
 }
 
 func TestRegisteredClientIsRestricted(t *testing.T) {
-	s, policy := newDynamicStand(t)
+	s, policy := newDynamicFixture(t)
 	cookie, _ := s.login("ann")
 	c := s.registerClient(loopbackURI, "client_secret_post")
 	if c.ClientID == "app" || c.Scope != "tools" || len(c.GrantTypes) != 2 {
@@ -233,12 +233,12 @@ func TestRegisteredClientIsRestricted(t *testing.T) {
 	if got, _ := s.exchange("grant_type", "client_credentials", "client_id", c.ClientID, "client_secret", c.Secret); got.Error != "unauthorized_client" {
 		t.Errorf("client credentials: got %+v", got)
 	}
-	if w := s.ask(asked{path: "/alpha/device/code", form: url.Values{"client_id": {c.ClientID}, "client_secret": {c.Secret}}}); !strings.Contains(w.Body.String(), "unauthorized_client") {
+	if w := s.do(testRequest{path: "/alpha/device/code", form: url.Values{"client_id": {c.ClientID}, "client_secret": {c.Secret}}}); !strings.Contains(w.Body.String(), "unauthorized_client") {
 		t.Errorf("device flow: got %s", w.Body)
 	}
 	foreign, _ := s.exchange("grant_type", "client_credentials")
 	for token, want := range map[string]string{own.Access: `"active":true`, foreign.Access: `"active":false`} {
-		w := s.ask(asked{path: "/alpha/introspect", form: url.Values{"token": {token}, "client_id": {c.ClientID}, "client_secret": {c.Secret}}})
+		w := s.do(testRequest{path: "/alpha/introspect", form: url.Values{"token": {token}, "client_id": {c.ClientID}, "client_secret": {c.Secret}}})
 		if !strings.Contains(w.Body.String(), want) {
 			t.Errorf("introspection: got %s, want %s", w.Body, want)
 		}
@@ -246,7 +246,7 @@ func TestRegisteredClientIsRestricted(t *testing.T) {
 }
 
 func TestPolicyAppliesToExistingDynamicClients(t *testing.T) {
-	s, policy := newDynamicStand(t)
+	s, policy := newDynamicFixture(t)
 	cookie, _ := s.login("ann")
 	for _, id := range []string{s.registerClient(loopbackURI, "none").ClientID, documentURL} {
 		policy.AllowedGroups, policy.Journey = nil, ""
@@ -262,21 +262,21 @@ func TestPolicyAppliesToExistingDynamicClients(t *testing.T) {
 }
 
 func TestDynamicClientIsNoOpenRedirector(t *testing.T) {
-	s, _ := newDynamicStand(t)
-	id := s.registerClient(home, "none").ClientID
+	s, _ := newDynamicFixture(t)
+	id := s.registerClient(appRedirectURI, "none").ClientID
 	for _, change := range [][]string{{"scope", "unknown"}, {"prompt", "none"}, {"decision", "deny"}} {
-		if page, _ := s.authorize("", dynamicParams(id, home, change...)...); !strings.HasPrefix(page, "fault: ") {
+		if page, _ := s.authorize("", dynamicParams(id, appRedirectURI, change...)...); !strings.HasPrefix(page, "fault: ") {
 			t.Errorf("%v: got %q, want an error page", change, page)
 		}
 	}
 	cookie, _ := s.login("ann")
-	if got := s.decideConsent(cookie, id, home, "deny"); got.Get("error") != "access_denied" {
+	if got := s.decideConsent(cookie, id, appRedirectURI, "deny"); got.Get("error") != "access_denied" {
 		t.Errorf("the user's denial: got %v", got)
 	}
 }
 
 func TestRegistrationsExpire(t *testing.T) {
-	s, policy := newDynamicStand(t)
+	s, policy := newDynamicFixture(t)
 	policy.IdleLifetime = time.Hour // shorter than a refresh token's lifetime
 	cookie, _ := s.login("ann")
 	used, unused := s.registerClient(loopbackURI, "none").ClientID, s.registerClient(loopbackURI, "none").ClientID
@@ -297,7 +297,7 @@ func TestRegistrationsExpire(t *testing.T) {
 }
 
 func TestMetadataDocumentErrors(t *testing.T) {
-	s, policy := newDynamicStand(t)
+	s, policy := newDynamicFixture(t)
 	valid := s.documentHost.body
 	expect := func(want string) {
 		t.Helper()
@@ -341,14 +341,14 @@ func TestMetadataDocumentErrors(t *testing.T) {
 	expect("There is no client")
 	policy.MetadataHosts, s.clients[documentURL] = nil, &realm.Client{ID: documentURL, Disabled: true}
 	expect("There is no client")
-	s.clients[documentURL] = &realm.Client{ID: documentURL, RedirectURIs: []string{home}}
+	s.clients[documentURL] = &realm.Client{ID: documentURL, RedirectURIs: []string{appRedirectURI}}
 	expect("does not match")
 }
 
 func TestPublicCORSHasNoCredentials(t *testing.T) {
-	s, policy := newDynamicStand(t)
+	s, policy := newDynamicFixture(t)
 	preflight := func(path string) http.Header {
-		return s.ask(asked{method: http.MethodOptions, path: "/alpha/" + path, header: map[string]string{
+		return s.do(testRequest{method: http.MethodOptions, path: "/alpha/" + path, header: map[string]string{
 			"Origin": "https://inspector.example.org", "Access-Control-Request-Method": "POST",
 		}}).Header()
 	}
@@ -364,7 +364,7 @@ func TestPublicCORSHasNoCredentials(t *testing.T) {
 }
 
 func TestMetadataBeforeIssuerPath(t *testing.T) {
-	s, _ := newDynamicStand(t)
+	s, _ := newDynamicFixture(t)
 	for _, prefix := range oauth2.WellKnownPrefixes() {
 		get := func(path string) *httptest.ResponseRecorder {
 			w := httptest.NewRecorder()
@@ -372,7 +372,7 @@ func TestMetadataBeforeIssuerPath(t *testing.T) {
 			return w
 		}
 		for _, path := range []string{"am/oauth2/alpha", "am/oauth2/realms/alpha", "am/oauth2/realms/root/realms/alpha", "am/oauth2/%61lpha"} {
-			if body := get(path).Body.String(); !strings.Contains(body, `"issuer":"`+site+"/"+path+`"`) || !strings.Contains(body, path+`/register"`) {
+			if body := get(path).Body.String(); !strings.Contains(body, `"issuer":"`+serverOrigin+"/"+path+`"`) || !strings.Contains(body, path+`/register"`) {
 				t.Errorf("%s%s: got %s", prefix, path, body)
 			}
 		}

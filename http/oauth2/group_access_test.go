@@ -11,22 +11,22 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-func (pages) ShowAccessDenied(r *api.Request, c *realm.Client, username string, _ url.Values) {
-	show(r, http.StatusForbidden, username+" may not use "+c.ID)
+func (fakePages) ShowAccessDenied(r *api.Request, c *realm.Client, username string, _ url.Values) {
+	writeText(r, http.StatusForbidden, username+" may not use "+c.ID)
 }
 
 func TestGroupRuleAtAuthorization(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.clients["app"].AllowedGroups, s.clients["app"].ImpliedConsent = realm.AllowedGroups{"staff"}, false
 	cookie, _ := s.login("ann")
 	const refusal = "ann may not use app"
 	if page, _ := s.authorize(cookie); page != refusal {
 		t.Errorf("authorization leads to %s", page)
 	}
-	if page, _ := s.sent(s.ask(asked{path: "/alpha/authorize", form: params("decision", "allow", "csrf", string(cookie)), cookie: cookie})); page != refusal {
+	if page, _ := s.parseRedirect(s.do(testRequest{path: "/alpha/authorize", form: params("decision", "allow", "csrf", string(cookie)), cookie: cookie})); page != refusal {
 		t.Errorf("a consent decision leads to %s", page)
 	}
-	if to, response := s.authorize(cookie, "prompt", "none"); to != home || response.Get("error") != "access_denied" {
+	if to, response := s.authorize(cookie, "prompt", "none"); to != appRedirectURI || response.Get("error") != "access_denied" {
 		t.Errorf("prompt=none leads to %s with %v", to, response)
 	}
 	if _, out := s.exchange("grant_type", "client_credentials", "scope", "profile"); out.Code != http.StatusOK {
@@ -36,7 +36,7 @@ func TestGroupRuleAtAuthorization(t *testing.T) {
 
 func TestGroupRuleUsesCurrentGroupsForCodesAndRefreshTokens(t *testing.T) {
 	const dn = "cn=staff,ou=groups,dc=example"
-	s := newStand(t)
+	s := newFixture(t)
 	s.clients["app"].AllowedGroups = realm.AllowedGroups{dn}
 	cookie := s.loginFromDirectory()
 	setDirectoryGroups := func(dns ...string) {
@@ -71,9 +71,9 @@ func TestGroupRuleUsesCurrentGroupsForCodesAndRefreshTokens(t *testing.T) {
 }
 
 func TestClaimGroupsLimitEveryGroupsClaim(t *testing.T) {
-	s := newJWTStand(t)
+	s := newJWTFixture(t)
 	s.Realms["/alpha"].Provider.ClaimsInIDToken = true
-	s.setAnns("isMemberOf", "payroll", "Wiki-Admins", "staff")
+	s.setAnnsAttribute("isMemberOf", "payroll", "Wiki-Admins", "staff")
 	s.clients["app"].AllowedGroups = realm.AllowedGroups{"staff"} // the access rule sees all groups
 	cookie, _ := s.login("ann")
 	for group, want := range map[string]string{"wiki-admins": "[Wiki-Admins]", "other": "[]"} {

@@ -19,8 +19,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// signing creates a key. It returns a function that signs claims with the key, and the JWKS that verifies them.
-func signing(t *testing.T, id string) (func(claims string) string, *jose.JSONWebKeySet) {
+// newSigningKey creates a key. It returns a function that signs claims with the key, and the JWKS that verifies them.
+func newSigningKey(t *testing.T, id string) (func(claims string) string, *jose.JSONWebKeySet) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -98,9 +98,9 @@ func TestIDTokenOmitsEmptyClaims(t *testing.T) {
 }
 
 func TestParseIDTokenHint(t *testing.T) {
-	sign, keys := signing(t, "1")
-	forge, _ := signing(t, "1")
-	unknown, _ := signing(t, "2")
+	sign, keys := newSigningKey(t, "1")
+	forge, _ := newSigningKey(t, "1")
+	unknown, _ := newSigningKey(t, "2")
 	raw, err := annsLogin().marshalClaims(realm.Provider{IDTokenLifetime: time.Second}) // long expired, which a hint may be
 	if err != nil {
 		t.Fatal(err)

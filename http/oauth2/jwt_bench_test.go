@@ -20,7 +20,7 @@ import (
 // issue/http-budget has the same budget, but measures the signature inside one of the two echoes. It
 // therefore excludes the delay with which the scheduler resumes a client after a slow response.
 func BenchmarkJWTAccessToken(b *testing.B) {
-	s := newJWTStand(b)
+	s := newJWTFixture(b)
 	mux := http.NewServeMux()
 	mux.Handle("/", s.http)
 	echo := func(w http.ResponseWriter, r *http.Request) {
@@ -78,7 +78,7 @@ func BenchmarkJWTAccessToken(b *testing.B) {
 }
 
 func TestClientCredentialsJWTWritesNothing(t *testing.T) {
-	s := newJWTStand(t)
+	s := newJWTFixture(t)
 	applied := s.store.Applied()
 	for range 20 {
 		if got, _ := s.exchange("grant_type", "client_credentials"); jwtPart(t, got.Access, 1)["sub"] != "app" || !s.introspect(got.Access) {

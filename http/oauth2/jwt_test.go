@@ -18,10 +18,10 @@ import (
 
 const ordersAPI, billingAPI = "https://orders.example.com", "billing"
 
-// newJWTStand returns a stand whose realm issues JWT access tokens, and whose client app has two
+// newJWTFixture returns a fixture whose realm issues JWT access tokens, and whose client app has two
 // audiences.
-func newJWTStand(t testing.TB) *stand {
-	s := newStand(t)
+func newJWTFixture(t testing.TB) *fixture {
+	s := newFixture(t)
 	s.Realms["/alpha"].Provider.AccessTokens = realm.AccessTokenSettings{JWT: true, Algorithm: "RS256", ScopeAsString: true}
 	app := s.clients["app"]
 	app.Audiences, app.Scopes = []string{ordersAPI, billingAPI}, append(app.Scopes, "groups")
@@ -43,17 +43,17 @@ func jwtPart(t *testing.T, token string, index int) (members map[string]any) {
 }
 
 // postAs posts a form as a client and returns the status and the JSON response.
-func (s *stand) postAs(clientID, path string, form url.Values) (status int, response map[string]any) {
+func (f *fixture) postAs(clientID, path string, form url.Values) (status int, response map[string]any) {
 	form.Set("client_id", clientID)
 	form.Set("client_secret", secret)
-	out := s.ask(asked{path: path, form: form})
+	out := f.do(testRequest{path: path, form: form})
 	_ = json.Unmarshal(out.Body.Bytes(), &response) // pages are not JSON
 	return out.Code, response
 }
 
 func TestJWTAccessTokenClaims(t *testing.T) {
-	s := newJWTStand(t)
-	s.setAnns("isMemberOf", "staff")
+	s := newJWTFixture(t)
+	s.setAnnsAttribute("isMemberOf", "staff")
 	cookie, _ := s.login("ann")
 	got, _ := s.redeem(s.code(cookie, "scope", "openid groups", "resource", ordersAPI))
 	if typ := jwtPart(t, got.Access, 0)["typ"]; typ != "at+jwt" {
@@ -61,7 +61,7 @@ func TestJWTAccessTokenClaims(t *testing.T) {
 	}
 	claims, now := jwtPart(t, got.Access, 1), float64(s.clock.Now().Unix())
 	for name, want := range map[string]any{
-		"iss": site + "/am/oauth2/alpha", "sub": jwtPart(t, got.IDToken, 1)["sub"], "aud": ordersAPI, "client_id": "app", "scope": "openid groups", "groups": "[staff]",
+		"iss": serverOrigin + "/am/oauth2/alpha", "sub": jwtPart(t, got.IDToken, 1)["sub"], "aud": ordersAPI, "client_id": "app", "scope": "openid groups", "groups": "[staff]",
 		"iat": now, "exp": now + 3600, "auth_time": now, "tokenName": "access_token", "realm": "/alpha", "grant_type": "authorization_code", "subname": "ann",
 	} {
 		if fmt.Sprint(claims[name]) != fmt.Sprint(want) {
@@ -78,25 +78,29 @@ func TestJWTAccessTokenClaims(t *testing.T) {
 }
 
 func TestJWTAccessTokenBecomesInvalid(t *testing.T) {
-	for name, invalidate := range map[string]func(*stand, tokens){
-		"revocation":              func(s *stand, got tokens) { s.postAs("app", "/alpha/token/revoke", url.Values{"token": {got.Access}}) },
-		"revocation of the grant": func(s *stand, got tokens) { s.postAs("app", "/alpha/token/revoke", url.Values{"token": {got.Refresh}}) },
-		"logout": func(s *stand, got tokens) {
-			s.ask(asked{path: "/alpha/connect/endSession?id_token_hint=" + got.IDToken})
+	for name, invalidate := range map[string]func(*fixture, tokens){
+		"revocation": func(s *fixture, got tokens) {
+			s.postAs("app", "/alpha/token/revoke", url.Values{"token": {got.Access}})
 		},
-		"expiry": func(s *stand, _ tokens) { s.clock.Advance(time.Hour) },
-		"deleted user": func(s *stand, _ tokens) {
+		"revocation of the grant": func(s *fixture, got tokens) {
+			s.postAs("app", "/alpha/token/revoke", url.Values{"token": {got.Refresh}})
+		},
+		"logout": func(s *fixture, got tokens) {
+			s.do(testRequest{path: "/alpha/connect/endSession?id_token_hint=" + got.IDToken})
+		},
+		"expiry": func(s *fixture, _ tokens) { s.clock.Advance(time.Hour) },
+		"deleted user": func(s *fixture, _ tokens) {
 			s.Realms["/alpha"].ProfileRequired = true
 			delete(s.Users.All["/alpha"], "ann")
 		},
-		"recreated client": func(s *stand, _ tokens) { s.clients["app"].StableID = "app-2" },
+		"recreated client": func(s *fixture, _ tokens) { s.clients["app"].StableID = "app-2" },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newJWTStand(t)
+			s := newJWTFixture(t)
 			cookie, _ := s.login("ann")
 			got, _ := s.redeem(s.code(cookie))
 			accepted := func() [2]bool {
-				return [2]bool{s.introspect(got.Access), s.ask(asked{path: "/alpha/userinfo", form: url.Values{"access_token": {got.Access}}}).Code == http.StatusOK}
+				return [2]bool{s.introspect(got.Access), s.do(testRequest{path: "/alpha/userinfo", form: url.Values{"access_token": {got.Access}}}).Code == http.StatusOK}
 			}
 			before := accepted()
 			invalidate(s, got)
@@ -109,7 +113,7 @@ func TestJWTAccessTokenBecomesInvalid(t *testing.T) {
 
 func TestResourceRestrictsAudience(t *testing.T) {
 	for _, useJWT := range []bool{false, true} {
-		s := newJWTStand(t)
+		s := newJWTFixture(t)
 		s.Realms["/alpha"].Provider.AccessTokens.JWT, s.Realms["/alpha"].Provider.RotateRefreshTokens = useJWT, false
 		s.clients[billingAPI] = &realm.Client{ID: billingAPI, Secret: s.clients["app"].Secret}
 		check := func(got tokens, want string) {
@@ -136,7 +140,7 @@ func TestResourceRestrictsAudience(t *testing.T) {
 
 		query := params()
 		query["resource"] = []string{ordersAPI, billingAPI, ordersAPI}
-		_, response := s.sent(s.ask(asked{path: "/alpha/authorize?" + query.Encode(), cookie: cookie}))
+		_, response := s.parseRedirect(s.do(testRequest{path: "/alpha/authorize?" + query.Encode(), cookie: cookie}))
 		both := first(s.redeem(response.Get("code"), "resource", billingAPI))
 		check(both, billingAPI)
 		check(first(s.refresh(both.Refresh)), "["+ordersAPI+" "+billingAPI+"]")
@@ -152,13 +156,13 @@ func TestResourceRestrictsAudience(t *testing.T) {
 
 // Each kind of token works only at its own endpoints, and only in its own realm.
 func TestTokenKindsCannotBeConfused(t *testing.T) {
-	s := newJWTStand(t).withDeviceFlow()
+	s := newJWTFixture(t).withDeviceFlow()
 	s.Realms["/alpha"].Provider.DynamicClients = realm.DynamicClientPolicy{RegistrationScope: "profile", MaxClients: 1}
 	beta := *s.Realms["/alpha"]
 	s.Realms["/beta"], s.Users.All["/beta"] = &beta, s.Users.All["/alpha"]
 	succeeds := func(path, field string, more ...string) func(string, string) bool {
 		return func(in, token string) bool {
-			form := url.Values{field: {token}, "redirect_uri": {home}, "grant_type": more}
+			form := url.Values{field: {token}, "redirect_uri": {appRedirectURI}, "grant_type": more}
 			status, response := s.postAs("app", in+path, form)
 			if status == http.StatusNotFound {
 				t.Fatalf("%s%s does not exist", in, path)
@@ -176,29 +180,29 @@ func TestTokenKindsCannotBeConfused(t *testing.T) {
 		{"device grant", "device-code", succeeds("/access_token", "device_code", realm.GrantTypeDeviceCode)},
 		{"device page", "user-code", func(in, token string) bool {
 			guesses++ // each guess has its own client IP, to avoid the rate limit
-			return s.ask(asked{path: in + "/device/user?user_code=" + url.QueryEscape(token), clientIP: fmt.Sprint("192.0.2.", guesses)}).Code == http.StatusFound
+			return s.do(testRequest{path: in + "/device/user?user_code=" + url.QueryEscape(token), clientIP: fmt.Sprint("192.0.2.", guesses)}).Code == http.StatusFound
 		}},
 		{"userinfo", "jwt opaque", succeeds("/userinfo", "access_token")},
 		{"introspection as access token", "jwt opaque service", succeeds("/introspect", "token")},
 		{"idtokeninfo", "id", succeeds("/idtokeninfo", "id_token")},
 		{"tokeninfo", "jwt opaque service", func(in, token string) bool {
-			return s.ask(asked{path: in + "/tokeninfo?access_token=" + token}).Code == http.StatusOK
+			return s.do(testRequest{path: in + "/tokeninfo?access_token=" + token}).Code == http.StatusOK
 		}},
 		{"registration", "service", func(in, token string) bool {
-			_, w := s.postRegistrationAt(in, metadataFor(home, "none"), token)
+			_, w := s.postRegistrationAt(in, metadataFor(appRedirectURI, "none"), token)
 			return w.Code == http.StatusCreated
 		}},
 		{"client assertion", "", func(in, token string) bool {
-			return s.ask(asked{path: in + "/access_token", form: url.Values{
+			return s.do(testRequest{path: in + "/access_token", form: url.Values{
 				"grant_type": {"client_credentials"}, "client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}, "client_assertion": {token},
 			}}).Code != http.StatusUnauthorized
 		}},
 		{"logout", "id", func(in, token string) bool {
-			to, _ := s.sent(s.ask(asked{path: in + "/connect/endSession?post_logout_redirect_uri=https://app.example.com/bye&id_token_hint=" + token}))
+			to, _ := s.parseRedirect(s.do(testRequest{path: in + "/connect/endSession?post_logout_redirect_uri=https://app.example.com/bye&id_token_hint=" + token}))
 			return to == "https://app.example.com/bye"
 		}},
 		{"id_token_hint", "id", func(in, token string) bool {
-			_, response := s.sent(s.ask(asked{path: in + "/authorize?" + params("id_token_hint", token).Encode()}))
+			_, response := s.parseRedirect(s.do(testRequest{path: in + "/authorize?" + params("id_token_hint", token).Encode()}))
 			return response.Has("goto")
 		}},
 	} {
@@ -215,7 +219,7 @@ func TestTokenKindsCannotBeConfused(t *testing.T) {
 
 // Revocation responds with 200 to every token, so only its effect shows which kinds it accepts.
 func TestRevocationIgnoresOtherKindsAndRealms(t *testing.T) {
-	s := newJWTStand(t).withDeviceFlow()
+	s := newJWTFixture(t).withDeviceFlow()
 	s.Realms["/beta"], s.Users.All["/beta"] = s.Realms["/alpha"], s.Users.All["/alpha"]
 	issued := s.issueEachKind(t)
 	revocable := []string{"jwt", "opaque", "service", "refresh"}
@@ -239,15 +243,15 @@ func TestRevocationIgnoresOtherKindsAndRealms(t *testing.T) {
 }
 
 // issueEachKind returns a new token of each kind, and forgeries that are made of them.
-func (s *stand) issueEachKind(t *testing.T) map[string]string {
-	cookie, _ := s.login("ann")
-	s.mixed = true
-	opaque, _ := s.redeem(s.code(cookie))
-	s.mixed = false
-	other, otherSession := s.login("ann") // a logout with the ID token must not revoke the other tokens
-	forID, _ := s.redeem(s.code(other))
-	got, _ := s.redeem(s.code(cookie))
-	service, _ := s.exchange("grant_type", "client_credentials", "scope", "profile")
+func (f *fixture) issueEachKind(t *testing.T) map[string]string {
+	cookie, _ := f.login("ann")
+	f.mixed = true
+	opaque, _ := f.redeem(f.code(cookie))
+	f.mixed = false
+	other, otherSession := f.login("ann") // a logout with the ID token must not revoke the other tokens
+	forID, _ := f.redeem(f.code(other))
+	got, _ := f.redeem(f.code(cookie))
+	service, _ := f.exchange("grant_type", "client_credentials", "scope", "profile")
 	claims, parts := jwtPart(t, got.Access, 1), strings.Split(got.Access, ".")
 	claims["tokenName"] = "id_token"
 	payload, _ := json.Marshal(claims)
@@ -256,12 +260,12 @@ func (s *stand) issueEachKind(t *testing.T) map[string]string {
 	claims["groups"] = []string{"admins"}
 	payload, _ = json.Marshal(claims)
 	wrongType, _ := signer{}.Sign(t.Context(), "RS256", payload)
-	approved, unpolled := s.startDevice().approve(cookie), s.startDevice().approve(cookie)
-	stored, _ := s.grants.FindByUserCode(t.Context(), "/alpha", unpolled.userCode)
+	approved, unpolled := f.startDevice().approve(cookie), f.startDevice().approve(cookie)
+	stored, _ := f.grants.FindByUserCode(t.Context(), "/alpha", unpolled.userCode)
 	return map[string]string{
-		"device-code": approved.deviceCode, "user-code": s.startDevice().userCode, "device approval": stored.Decision.Approval,
-		"code": s.code(cookie), "refresh": got.Refresh, "id": forID.IDToken, "jwt": got.Access, "opaque": opaque.Access, "session": string(cookie),
-		"logout": s.signLogoutToken(otherSession), "service": service.Access,
+		"device-code": approved.deviceCode, "user-code": f.startDevice().userCode, "device approval": stored.Decision.Approval,
+		"code": f.code(cookie), "refresh": got.Refresh, "id": forID.IDToken, "jwt": got.Access, "opaque": opaque.Access, "session": string(cookie),
+		"logout": f.signLogoutToken(otherSession), "service": service.Access,
 		"reference": claims["sojournGrant"].(string), "access claims with typ JWT": wrongType, "ID claims with typ at+jwt": asIDToken,
 		"altered": parts[0] + "." + base64.RawURLEncoding.EncodeToString(payload) + "." + parts[2], "unsigned": parts[0] + "." + parts[1] + ".",
 	}

@@ -15,7 +15,7 @@ import (
 
 // browser holds ann's session, which each login upgrades.
 type browser struct {
-	*stand
+	*fixture
 	cookie  session.TokenID
 	session session.Session
 }
@@ -38,17 +38,17 @@ func (b *browser) logIn(journey string, methods ...account.Method) {
 // journeys and the claim acr.
 func (b *browser) completeLogins(changes ...string) (journeys []string, acr any) {
 	b.T.Helper()
-	to, told := b.authorize(b.cookie, changes...)
-	for to != home {
-		if journeys = append(journeys, told.Get("service")); len(journeys) > 3 {
+	to, reply := b.authorize(b.cookie, changes...)
+	for to != appRedirectURI {
+		if journeys = append(journeys, reply.Get("service")); len(journeys) > 3 {
 			b.T.Fatalf("a loop: %q", journeys)
 		}
 		b.clock.Advance(10 * time.Second)
-		b.logIn(told.Get("service"))
-		to, told = b.follow(b.back(to, told), b.cookie)
+		b.logIn(reply.Get("service"))
+		to, reply = b.follow(b.returnPath(to, reply), b.cookie)
 	}
-	got, _ := b.redeem(told.Get("code"))
-	return journeys, said(b.T.(*testing.T), got.IDToken)["acr"]
+	got, _ := b.redeem(reply.Get("code"))
+	return journeys, idTokenClaims(b.T.(*testing.T), got.IDToken)["acr"]
 }
 
 func TestRequestCannotReplaceTheClientsJourney(t *testing.T) {
@@ -68,7 +68,7 @@ func TestRequestCannotReplaceTheClientsJourney(t *testing.T) {
 		"max_age":                {before: []string{"Own", "Login"}, request: []string{"acr_values", "pwd", "max_age", "1"}, want: []string{"Own", "Login"}, acr: "pwd"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := &browser{stand: newStand(t)}
+			b := &browser{fixture: newFixture(t)}
 			b.clients["app"].Journey, b.clients["app"].DefaultACR = "Own", tt.defaults
 			b.Realms["/alpha"].Provider.ACRJourneys = map[string]string{"pwd": "Login", "mfa": "Second", "own": "Own"}
 			for _, journey := range tt.before {
@@ -84,54 +84,54 @@ func TestRequestCannotReplaceTheClientsJourney(t *testing.T) {
 
 // The mark that records the client's journey is in the URL, and must not replace that journey.
 func TestMarkDoesNotReplaceTheClientsJourney(t *testing.T) {
-	b := &browser{stand: newStand(t)}
+	b := &browser{fixture: newFixture(t)}
 	b.clients["app"].Journey = "Own"
-	path := b.back(b.authorize("", "acr_values", "mfa", "prompt", "login"))
+	path := b.returnPath(b.authorize("", "acr_values", "mfa", "prompt", "login"))
 	b.logIn("Own")
-	path = b.back(b.follow(path, b.cookie))
-	other := &browser{stand: b.stand}
+	path = b.returnPath(b.follow(path, b.cookie))
+	other := &browser{fixture: b.fixture}
 	other.logIn("Second")
-	if to, told := b.follow(path, other.cookie); to == home || told.Get("service") != "Own" {
-		t.Errorf("a session without the client's journey gets %s %v", to, told)
+	if to, reply := b.follow(path, other.cookie); to == appRedirectURI || reply.Get("service") != "Own" {
+		t.Errorf("a session without the client's journey gets %s %v", to, reply)
 	}
 }
 
 func TestMFARequirement(t *testing.T) {
-	for name, require := range map[string]func(*stand){
-		"client": func(s *stand) { s.clients["app"].RequireMFA = true },
-		"realm":  func(s *stand) { s.Realms["/alpha"].MFA.Mode = realm.MFAAlways },
-		"group":  func(s *stand) { s.Realms["/alpha"].MFA.Groups = []string{"staff"} },
+	for name, require := range map[string]func(*fixture){
+		"client": func(s *fixture) { s.clients["app"].RequireMFA = true },
+		"realm":  func(s *fixture) { s.Realms["/alpha"].MFA.Mode = realm.MFAAlways },
+		"group":  func(s *fixture) { s.Realms["/alpha"].MFA.Groups = []string{"staff"} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := &browser{stand: newStand(t)}
-			b.setAnns("isMemberOf", "staff")
+			b := &browser{fixture: newFixture(t)}
+			b.setAnnsAttribute("isMemberOf", "staff")
 			b.logIn("Login", account.Password)
 			weak := b.issue(b.cookie)
-			require(b.stand)
-			if got := b.accepted(weak); got != "userinfo tokeninfo introspect" {
+			require(b.fixture)
+			if got := b.acceptingEndpoints(weak); got != "userinfo tokeninfo introspect" {
 				t.Errorf("tokens of a password login are accepted at %q", got)
 			}
-			if to, told := b.authorize(b.cookie, "prompt", "none"); to != home || told.Get("error") != "interaction_required" {
-				t.Errorf("prompt=none: %s %v", to, told)
+			if to, reply := b.authorize(b.cookie, "prompt", "none"); to != appRedirectURI || reply.Get("error") != "interaction_required" {
+				t.Errorf("prompt=none: %s %v", to, reply)
 			}
-			to, told := b.authorize(b.cookie, "service", "Other", "requireMfa", "false")
-			path := b.back(to, told)
-			if told.Get("requireMfa") != "true" || told.Has("ForceAuth") || told.Has("service") {
-				t.Errorf("the login page gets %v, and should ask only for the missing factor", told)
+			to, reply := b.authorize(b.cookie, "service", "Other", "requireMfa", "false")
+			path := b.returnPath(to, reply)
+			if reply.Get("requireMfa") != "true" || reply.Has("ForceAuth") || reply.Has("service") {
+				t.Errorf("the login page gets %v, and should ask only for the missing factor", reply)
 			}
-			if to, told := b.follow(path, b.cookie); to != home || told.Get("error") != "access_denied" {
-				t.Errorf("after a login page that ignores requireMfa: %s %v", to, told)
+			if to, reply := b.follow(path, b.cookie); to != appRedirectURI || reply.Get("error") != "access_denied" {
+				t.Errorf("after a login page that ignores requireMfa: %s %v", to, reply)
 			}
 
-			b.setAnns(string(factor.OATH), "{}")
+			b.setAnnsAttribute(string(factor.OATH), "{}")
 			b.logIn("Login", account.TOTP)
-			_, told = b.follow(path, b.cookie)
-			first, _ := b.redeem(told.Get("code"))
+			_, reply = b.follow(path, b.cookie)
+			first, _ := b.redeem(reply.Get("code"))
 			next, _ := b.refresh(first.Refresh)
-			if got := fmt.Sprint(said(t, first.IDToken)["amr"], said(t, next.IDToken)["amr"]); got != "[mfa otp pwd] [mfa otp pwd]" {
+			if got := fmt.Sprint(idTokenClaims(t, first.IDToken)["amr"], idTokenClaims(t, next.IDToken)["amr"]); got != "[mfa otp pwd] [mfa otp pwd]" {
 				t.Errorf("amr before and after a refresh: %s", got)
 			}
-			b.setAnns(string(factor.OATH))
+			b.setAnnsAttribute(string(factor.OATH))
 			if got, status := b.refresh(next.Refresh); status != http.StatusBadRequest || got.Error != "invalid_grant" {
 				t.Errorf("a refresh after the authenticator was removed: %d %+v", status, got)
 			}
@@ -140,10 +140,10 @@ func TestMFARequirement(t *testing.T) {
 }
 
 func TestFirstLoginIncludesTheClientsMFA(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.clients["app"].RequireMFA = true
-	if _, told := s.authorize(""); told.Get("requireMfa") != "true" {
-		t.Errorf("the login page gets %v", told)
+	if _, reply := s.authorize(""); reply.Get("requireMfa") != "true" {
+		t.Errorf("the login page gets %v", reply)
 	}
 	if got, _ := s.exchange("grant_type", "client_credentials"); got.Access == "" {
 		t.Errorf("the client gets no token for itself: %+v", got)
@@ -151,13 +151,13 @@ func TestFirstLoginIncludesTheClientsMFA(t *testing.T) {
 }
 
 func TestEnrolledMode(t *testing.T) {
-	b := &browser{stand: newStand(t)}
+	b := &browser{fixture: newFixture(t)}
 	b.Realms["/alpha"].MFA.Mode = realm.MFAEnrolled
 	b.logIn("Login", account.Password)
 	b.code(b.cookie)
-	b.setAnns(string(factor.OATH), "{}")
-	if _, told := b.authorize(b.cookie); told.Get("requireMfa") != "enrolled" {
-		t.Errorf("a user with an authenticator app gets %v", told)
+	b.setAnnsAttribute(string(factor.OATH), "{}")
+	if _, reply := b.authorize(b.cookie); reply.Get("requireMfa") != "enrolled" {
+		t.Errorf("a user with an authenticator app gets %v", reply)
 	}
 	b.mixed = true // a login cannot add the factor then
 	b.code(b.cookie)

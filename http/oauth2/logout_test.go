@@ -12,23 +12,23 @@ import (
 	"sojourn/cts/session"
 )
 
-func (s *stand) logout(cookie session.TokenID, form ...string) int {
-	s.T.Helper()
+func (f *fixture) logout(cookie session.TokenID, form ...string) int {
+	f.T.Helper()
 	all := url.Values{}
 	for i := 0; i < len(form); i += 2 {
 		all.Set(form[i], form[i+1])
 	}
-	return s.ask(asked{path: "/alpha/connect/endSession?" + all.Encode(), cookie: cookie}).Code
+	return f.do(testRequest{path: "/alpha/connect/endSession?" + all.Encode(), cookie: cookie}).Code
 }
 
-func (s *stand) lives(token session.TokenID) bool {
-	s.T.Helper()
-	_, err := s.sessions.Session(s.T.Context(), token)
+func (f *fixture) isSessionValid(token session.TokenID) bool {
+	f.T.Helper()
+	_, err := f.sessions.Session(f.T.Context(), token)
 	return err == nil
 }
 
 func TestEndSession(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token))
 	other, _ := s.login("ann")
@@ -41,7 +41,7 @@ func TestEndSession(t *testing.T) {
 		"an address that is none":      {"id_token_hint", got.IDToken, "post_logout_redirect_uri", "https://app.example.com/bye/"},
 		"a client that has not got it": {"id_token_hint", got.IDToken, "client_id", "spa"},
 	} {
-		if status := s.logout(token, tt...); status != http.StatusBadRequest || !s.lives(token) {
+		if status := s.logout(token, tt...); status != http.StatusBadRequest || !s.isSessionValid(token) {
 			t.Errorf("%s: %d", name, status)
 		}
 	}
@@ -49,8 +49,8 @@ func TestEndSession(t *testing.T) {
 	if status := s.logout(bob, "id_token_hint", got.IDToken); status != http.StatusNoContent {
 		t.Errorf("the logout: %d", status)
 	}
-	if s.lives(token) || !s.lives(other) || !s.lives(bob) {
-		t.Errorf("valid sessions: the token's %t, ann's other %t, bob's %t; want false, true, true", s.lives(token), s.lives(other), s.lives(bob))
+	if s.isSessionValid(token) || !s.isSessionValid(other) || !s.isSessionValid(bob) {
+		t.Errorf("valid sessions: the token's %t, ann's other %t, bob's %t; want false, true, true", s.isSessionValid(token), s.isSessionValid(other), s.isSessionValid(bob))
 	}
 	if next, status := s.refresh(got.Refresh); status != http.StatusBadRequest {
 		t.Errorf("a refresh after the logout: %d %+v", status, next)
@@ -62,10 +62,10 @@ func TestEndSession(t *testing.T) {
 
 // An id_token_hint works even if its sub is a pseudonym that is not the name of any user.
 func TestIDTokenHintWithPseudonymousSubject(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token))
-	claims := said(t, got.IDToken)
+	claims := idTokenClaims(t, got.IDToken)
 	claims["sub"] = "7"
 	delete(claims, "subname")
 	raw, err := json.Marshal(claims)
@@ -77,26 +77,26 @@ func TestIDTokenHintWithPseudonymousSubject(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.code(token, "id_token_hint", hint, "prompt", "none")
-	if status := s.logout(token, "id_token_hint", hint); status != http.StatusNoContent || s.lives(token) || s.introspect(got.Access) {
-		t.Errorf("status %d; the session is valid: %t, its access token is active: %t", status, s.lives(token), s.introspect(got.Access))
+	if status := s.logout(token, "id_token_hint", hint); status != http.StatusNoContent || s.isSessionValid(token) || s.introspect(got.Access) {
+		t.Errorf("status %d; the session is valid: %t, its access token is active: %t", status, s.isSessionValid(token), s.introspect(got.Access))
 	}
 }
 
 // Logout also ends a client-side session, which is not in the token store.
 func TestLogoutEndsClientSideSession(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = true })
 	got, _ := s.redeem(s.code(token))
-	if status := s.logout(token, "id_token_hint", got.IDToken); status != http.StatusNoContent || s.lives(token) || s.introspect(got.Access) {
-		t.Errorf("status %d; the session is valid: %t, its access token is active: %t", status, s.lives(token), s.introspect(got.Access))
+	if status := s.logout(token, "id_token_hint", got.IDToken); status != http.StatusNoContent || s.isSessionValid(token) || s.introspect(got.Access) {
+		t.Errorf("status %d; the session is valid: %t, its access token is active: %t", status, s.isSessionValid(token), s.introspect(got.Access))
 	}
 }
 
 func TestPostLogoutRedirect(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token))
-	out := s.ask(asked{path: "/alpha/connect/endSession", cookie: token, form: url.Values{
+	out := s.do(testRequest{path: "/alpha/connect/endSession", cookie: token, form: url.Values{
 		"id_token_hint": {got.IDToken}, "post_logout_redirect_uri": {"https://app.example.com/bye"}, "state": {"s 2"}, "client_id": {"app"},
 	}})
 	if to := out.Header().Get("Location"); to != "https://app.example.com/bye?state=s+2" || out.Code != http.StatusSeeOther {
@@ -109,26 +109,26 @@ func TestPostLogoutRedirect(t *testing.T) {
 
 // At the logout endpoint, browsers get pages where other clients get only a status code.
 func TestLogoutShowsPagesToBrowsers(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token))
 	ask := func(query string) *httptest.ResponseRecorder {
-		return s.ask(asked{path: "/alpha/connect/endSession?" + query, cookie: token, header: map[string]string{"Accept": "text/html,*/*"}})
+		return s.do(testRequest{path: "/alpha/connect/endSession?" + query, cookie: token, header: map[string]string{"Accept": "text/html,*/*"}})
 	}
 	const page = "/am/XUI/logout?ask=1&realm=%2Falpha"
-	if to := ask("").Header().Get("Location"); to != page || !s.lives(token) {
+	if to := ask("").Header().Get("Location"); to != page || !s.isSessionValid(token) {
 		t.Errorf("without an ID token: %s", to)
 	}
 	if out := ask("id_token_hint=x"); !strings.HasPrefix(out.Body.String(), "fault: ") {
 		t.Errorf("with an invalid ID token: got %s, want the error page", out.Body)
 	}
-	if to := ask("id_token_hint=" + got.IDToken).Header().Get("Location"); to != page || s.lives(token) {
+	if to := ask("id_token_hint=" + got.IDToken).Header().Get("Location"); to != page || s.isSessionValid(token) {
 		t.Errorf("with a valid ID token: redirected to %s, want the logout page and an ended session", to)
 	}
 }
 
 func TestRevoke(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	session, _ := s.login("ann")
 	got, _ := s.redeem(s.code(session))
 	revoke := func(client, token string) {
@@ -137,7 +137,7 @@ func TestRevoke(t *testing.T) {
 		if client == "app" {
 			form.Set("client_secret", secret)
 		}
-		if out := s.ask(asked{path: "/alpha/token/revoke", form: form}); out.Code != http.StatusOK || out.Body.String() != "{}" {
+		if out := s.do(testRequest{path: "/alpha/token/revoke", form: form}); out.Code != http.StatusOK || out.Body.String() != "{}" {
 			t.Errorf("%d %s", out.Code, out.Body)
 		}
 	}
@@ -158,63 +158,63 @@ func TestRevoke(t *testing.T) {
 }
 
 func TestWhoMayIntrospect(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	session, _ := s.login("ann")
 	got, _ := s.redeem(s.code(session))
 	other := *s.clients["app"]
 	other.ID = "other"
 	s.clients["other"] = &other
 	ask := func(client string) string {
-		return s.ask(asked{path: "/alpha/introspect", form: url.Values{"token": {got.Access}, "client_id": {client}, "client_secret": {secret}}}).Body.String()
+		return s.do(testRequest{path: "/alpha/introspect", form: url.Values{"token": {got.Access}, "client_id": {client}, "client_secret": {secret}}}).Body.String()
 	}
-	if told := ask("other"); told != `{"active":false}` {
-		t.Errorf("another client got %s, want an inactive token", told)
+	if body := ask("other"); body != `{"active":false}` {
+		t.Errorf("another client got %s, want an inactive token", body)
 	}
 	other.Scopes = []string{"am-introspect-all-tokens"}
-	if told := ask("other"); !strings.HasPrefix(told, `{"active":true,"scope":"openid","realm":"/alpha","client_id":"app","user_id":"ann","username":"ann",`) {
-		t.Errorf("a client with am-introspect-all-tokens got %s, want the active token", told)
+	if body := ask("other"); !strings.HasPrefix(body, `{"active":true,"scope":"openid","realm":"/alpha","client_id":"app","user_id":"ann","username":"ann",`) {
+		t.Errorf("a client with am-introspect-all-tokens got %s, want the active token", body)
 	}
-	if told := ask("spa"); !strings.Contains(told, "invalid_client") {
-		t.Errorf("a public client got %s, want invalid_client", told)
+	if body := ask("spa"); !strings.Contains(body, "invalid_client") {
+		t.Errorf("a public client got %s, want invalid_client", body)
 	}
 }
 
 func TestTokenInfoEndpoints(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	session, _ := s.login("ann")
 	got, _ := s.redeem(s.code(session))
 	of := func(client, token string) string {
-		return s.ask(asked{path: "/alpha/idtokeninfo", form: url.Values{"id_token": {token}, "client_id": {client}, "client_secret": {secret}}}).Body.String()
+		return s.do(testRequest{path: "/alpha/idtokeninfo", form: url.Values{"id_token": {token}, "client_id": {client}, "client_secret": {secret}}}).Body.String()
 	}
-	if told := of("app", got.IDToken); !strings.Contains(told, `"nonce":"n-1"`) || !strings.Contains(told, `"sub":"ann"`) {
-		t.Errorf("idtokeninfo returned %s", told)
+	if body := of("app", got.IDToken); !strings.Contains(body, `"nonce":"n-1"`) || !strings.Contains(body, `"sub":"ann"`) {
+		t.Errorf("idtokeninfo returned %s", body)
 	}
-	if told := of("spa", got.IDToken); !strings.Contains(told, "invalid_request") {
-		t.Errorf("another client got %s, want invalid_request", told)
+	if body := of("spa", got.IDToken); !strings.Contains(body, "invalid_request") {
+		t.Errorf("another client got %s, want invalid_request", body)
 	}
 	ask := func(token string) string {
-		return s.ask(asked{path: "/alpha/tokeninfo?access_token=" + token}).Body.String()
+		return s.do(testRequest{path: "/alpha/tokeninfo?access_token=" + token}).Body.String()
 	}
-	if told := ask(got.Access); !strings.Contains(told, `"client_id":"app"`) || !strings.Contains(told, `"scope":["openid"]`) {
-		t.Errorf("tokeninfo returned %s", told)
+	if body := ask(got.Access); !strings.Contains(body, `"client_id":"app"`) || !strings.Contains(body, `"scope":["openid"]`) {
+		t.Errorf("tokeninfo returned %s", body)
 	}
 	s.clock.Advance(time.Hour)
-	for _, told := range []string{of("app", got.IDToken), ask(got.Access)} {
-		if !strings.Contains(told, `"error":"invalid_`) {
-			t.Errorf("an expired token got %s, want an error", told)
+	for _, body := range []string{of("app", got.IDToken), ask(got.Access)} {
+		if !strings.Contains(body, `"error":"invalid_`) {
+			t.Errorf("an expired token got %s, want an error", body)
 		}
 	}
 }
 
 func TestLogoutByClientID(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	cookie, _ := s.login("ann")
 	const bye = "https://app.example.com/bye"
 	open := func(path string) (string, url.Values) {
-		return s.sent(s.ask(asked{path: path, cookie: cookie, header: map[string]string{"Accept": "text/html"}}))
+		return s.parseRedirect(s.do(testRequest{path: path, cookie: cookie, header: map[string]string{"Accept": "text/html"}}))
 	}
 	page, query := open("/alpha/connect/endSession?client_id=app&state=s+1&post_logout_redirect_uri=" + bye)
-	if page != "/am/XUI/logout" || query.Get("ask") != "1" || !s.lives(cookie) {
+	if page != "/am/XUI/logout" || query.Get("ask") != "1" || !s.isSessionValid(cookie) {
 		t.Fatalf("want the logout confirmation page, got %s %v", page, query)
 	}
 	if target, back := open(strings.TrimPrefix(query.Get("goto"), "/am/oauth2")); target != bye || back.Encode() != "state=s+1" {
@@ -229,14 +229,14 @@ func TestLogoutByClientID(t *testing.T) {
 }
 
 func TestLogoutWithLargeIDToken(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.Realms["/alpha"].Provider.ClaimsInIDToken = true
 	ann := s.Users.All["/alpha"]["ann"]
 	ann.Attributes = map[string][]string{"cn": {strings.Repeat("x", 20<<10)}}
 	s.Users.All["/alpha"]["ann"] = ann
 	cookie, _ := s.login("ann")
 	got, _ := s.redeem(s.code(cookie, "scope", "openid profile"))
-	if status := s.logout(cookie, "id_token_hint", got.IDToken); len(got.IDToken) < 20<<10 || status != http.StatusNoContent || s.lives(cookie) {
+	if status := s.logout(cookie, "id_token_hint", got.IDToken); len(got.IDToken) < 20<<10 || status != http.StatusNoContent || s.isSessionValid(cookie) {
 		t.Errorf("logout with an ID token of %d bytes: status %d", len(got.IDToken), status)
 	}
 }

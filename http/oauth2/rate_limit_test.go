@@ -12,7 +12,7 @@ import (
 // Guesses at a short client secret are rate limited. A client that has already authenticated is not delayed by
 // them. Long secrets are not rate limited.
 func TestClientSecretGuessesAreRateLimited(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	const short = "letmein"
 	hash, err := realm.HashClientSecret(short, [16]byte{1})
 	if err != nil {

@@ -10,22 +10,22 @@ import (
 	"sojourn/cts/session"
 )
 
-// newOfflineStand returns a stand whose client "app" may request offline access.
-func newOfflineStand(t *testing.T) *stand {
+// newOfflineFixture returns a fixture whose client "app" may request offline access.
+func newOfflineFixture(t *testing.T) *fixture {
 	t.Helper()
-	s := newStand(t)
+	s := newFixture(t)
 	s.Realms["/alpha"].Provider.OfflineAccess = true
 	s.clients["app"].Scopes = []string{"openid", "offline_access"}
 	return s
 }
 
 func TestOfflineGrantOutlivesLogout(t *testing.T) {
-	s := newOfflineStand(t)
+	s := newOfflineFixture(t)
 	cookie, _ := s.login("ann")
 	online, _ := s.redeem(s.code(cookie))
 	offline, _ := s.redeem(s.code(cookie, "scope", "openid offline_access"))
 	pendingCode := s.code(cookie, "scope", "openid offline_access")
-	if status := s.logout(cookie, "id_token_hint", offline.IDToken); status != http.StatusNoContent || s.lives(cookie) {
+	if status := s.logout(cookie, "id_token_hint", offline.IDToken); status != http.StatusNoContent || s.isSessionValid(cookie) {
 		t.Fatalf("logout with the ID token of an offline grant: status %d", status)
 	}
 	if _, status := s.refresh(online.Refresh); status != http.StatusBadRequest {
@@ -52,7 +52,7 @@ func TestOfflineGrantOutlivesLogout(t *testing.T) {
 }
 
 func TestOfflineAccessSettingRevivesNoToken(t *testing.T) {
-	s := newOfflineStand(t)
+	s := newOfflineFixture(t)
 	provider := s.Realms["/alpha"].Provider
 	cookie, _ := s.login("ann")
 	offline, _ := s.redeem(s.code(cookie, "scope", "openid offline_access"))
@@ -69,7 +69,7 @@ func TestOfflineAccessSettingRevivesNoToken(t *testing.T) {
 }
 
 func TestAbsoluteRefreshLifetime(t *testing.T) {
-	s := newOfflineStand(t)
+	s := newOfflineFixture(t)
 	cookie, _ := s.login("ann")
 	unlimited, _ := s.redeem(s.code(cookie))
 	s.Realms["/alpha"].Provider.RefreshTokenMaxLifetime = 3 * time.Hour
@@ -94,7 +94,7 @@ func TestAbsoluteRefreshLifetime(t *testing.T) {
 }
 
 func TestIntrospectRefreshToken(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	cookie, _ := s.login("ann")
 	first, _ := s.redeem(s.code(cookie))
 	api := *s.clients["app"]
@@ -102,7 +102,7 @@ func TestIntrospectRefreshToken(t *testing.T) {
 	s.clients["api"] = &api
 	for client, want := range map[string]string{"app": `"token_type":"refresh_token"`, "api": `{"active":false}`} {
 		form := url.Values{"token": {first.Refresh}, "client_id": {client}, "client_secret": {secret}}
-		if got := s.ask(asked{path: "/alpha/introspect", form: form}).Body.String(); !strings.Contains(got, want) {
+		if got := s.do(testRequest{path: "/alpha/introspect", form: form}).Body.String(); !strings.Contains(got, want) {
 			t.Errorf("client %s gets %s, want %s", client, got, want)
 		}
 	}

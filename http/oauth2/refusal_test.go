@@ -7,7 +7,7 @@ import (
 )
 
 func TestRefusedGrantIsLogged(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	cookie, _ := s.login("ann")
 	code, lateCode := s.code(cookie), s.code(cookie)
 	expect := func(reason, code string, more ...string) {
@@ -19,7 +19,7 @@ func TestRefusedGrantIsLogged(t *testing.T) {
 		}
 	}
 	expect("malformed", "not-a-code")
-	expect("redirect_uri differs", code, "redirect_uri", home+"/")
+	expect("redirect_uri differs", code, "redirect_uri", appRedirectURI+"/")
 	expect("code_verifier", code, "code_verifier", strings.Repeat("w", 50))
 	got, _ := s.redeem(code)
 	expect("another kind", got.Access)
@@ -32,11 +32,11 @@ func TestRefusedGrantIsLogged(t *testing.T) {
 }
 
 func TestUnenforceableRequirementRefusesClient(t *testing.T) {
-	for name, require := range map[string]func(*stand){
-		"client":   func(s *stand) { s.clients["app"].Unenforceable = []string{"some.setting"} },
-		"provider": func(s *stand) { s.Realms["/alpha"].Provider.RequirePAR = true },
+	for name, require := range map[string]func(*fixture){
+		"client":   func(s *fixture) { s.clients["app"].Unenforceable = []string{"some.setting"} },
+		"provider": func(s *fixture) { s.Realms["/alpha"].Provider.RequirePAR = true },
 	} {
-		s := newStand(t)
+		s := newFixture(t)
 		cookie, _ := s.login("ann")
 		got, _ := s.redeem(s.code(cookie))
 		require(s)
@@ -49,7 +49,7 @@ func TestUnenforceableRequirementRefusesClient(t *testing.T) {
 }
 
 func TestSecretOfPrivateKeyJWTClientIsRefused(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.clients["app"].AuthMethod, s.clients["app"].Created = "private_key_jwt", s.clock.Now()
 	for _, credentials := range [][]string{nil, {"client_id", "app", "client_secret", secret}} {
 		if got, out := s.exchange(append(credentials, "grant_type", "client_credentials", "scope", "profile")...); got.Error != "invalid_client" {
@@ -59,7 +59,7 @@ func TestSecretOfPrivateKeyJWTClientIsRefused(t *testing.T) {
 }
 
 func TestPrivateKeyJWTClientOfRelease030KeepsItsSecret(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.clients["app"].AuthMethod, s.clients["app"].Created = "private_key_jwt", time.Time{}
 	if got, out := s.exchange("grant_type", "client_credentials", "scope", "profile"); got.Access == "" {
 		t.Errorf("got %s", out.Body)

@@ -9,21 +9,21 @@ import (
 )
 
 // consentAndLogOut has ann consent to scope, get tokens and log out.
-func (s *stand) consentAndLogOut(scope string) {
-	s.T.Helper()
-	cookie, _ := s.login("ann")
-	_, response := s.sent(s.ask(asked{path: "/alpha/authorize", form: params("scope", scope, "decision", "allow", "csrf", string(cookie)), cookie: cookie}))
-	got, _ := s.redeem(response.Get("code"))
-	if s.logout(cookie, "id_token_hint", got.IDToken); s.lives(cookie) {
-		s.T.Fatal("the logout failed")
+func (f *fixture) consentAndLogOut(scope string) {
+	f.T.Helper()
+	cookie, _ := f.login("ann")
+	_, response := f.parseRedirect(f.do(testRequest{path: "/alpha/authorize", form: params("scope", scope, "decision", "allow", "csrf", string(cookie)), cookie: cookie}))
+	got, _ := f.redeem(response.Get("code"))
+	if f.logout(cookie, "id_token_hint", got.IDToken); f.isSessionValid(cookie) {
+		f.T.Fatal("the logout failed")
 	}
 }
 
-func (s *stand) annsConsents() []grant.Grant {
-	s.T.Helper()
-	consents, err := s.grants.ListConsents(s.T.Context(), "/alpha", "ann")
+func (f *fixture) annsConsents() []grant.Grant {
+	f.T.Helper()
+	consents, err := f.grants.ListConsents(f.T.Context(), "/alpha", "ann")
 	if err != nil {
-		s.T.Fatal(err)
+		f.T.Fatal(err)
 	}
 	return consents
 }
@@ -31,15 +31,15 @@ func (s *stand) annsConsents() []grant.Grant {
 func TestConsentOutlivesLogout(t *testing.T) {
 	const day = 24 * time.Hour
 	for name, tt := range map[string]struct {
-		change    func(*stand)
+		change    func(*fixture)
 		asksAgain bool
 	}{
-		"tokens expire":         {func(s *stand) { s.clock.Advance(300 * day) }, false},
-		"a year passes":         {func(s *stand) { s.clock.Advance(366 * day) }, true},
-		"client is added again": {func(s *stand) { s.clients["app"].StableID = "app-2" }, true},
-		"user is added again":   {func(s *stand) { s.setAnnsID("ann-2") }, true},
-		"password changes":      {func(s *stand) { s.moveAnnsMarker(s.clock.Now(), false) }, true},
-		"consent is withdrawn": {func(s *stand) {
+		"tokens expire":         {func(s *fixture) { s.clock.Advance(300 * day) }, false},
+		"a year passes":         {func(s *fixture) { s.clock.Advance(366 * day) }, true},
+		"client is added again": {func(s *fixture) { s.clients["app"].StableID = "app-2" }, true},
+		"user is added again":   {func(s *fixture) { s.setAnnsID("ann-2") }, true},
+		"password changes":      {func(s *fixture) { s.moveAnnsMarker(s.clock.Now(), false) }, true},
+		"consent is withdrawn": {func(s *fixture) {
 			if err := s.grants.Revoke(s.T.Context(), s.annsConsents()...); err != nil {
 				s.T.Fatal(err)
 			}
@@ -47,7 +47,7 @@ func TestConsentOutlivesLogout(t *testing.T) {
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStand(t)
+			s := newFixture(t)
 			s.clients["app"].ImpliedConsent = false
 			s.setAnnsID("ann-1")
 			for _, scope := range []string{"openid email", "openid profile", "openid"} {
@@ -67,7 +67,7 @@ func TestConsentOutlivesLogout(t *testing.T) {
 }
 
 func TestConsentIsNotStoredInMixedCluster(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.clients["app"].ImpliedConsent, s.mixed = false, true
 	if s.consentAndLogOut("openid"); len(s.annsConsents()) > 0 {
 		t.Error("a consent is stored that a member of release 0.3.0 cannot withdraw")

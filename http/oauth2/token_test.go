@@ -18,8 +18,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// said returns the claims of an ID token.
-func said(t *testing.T, token string) map[string]any {
+// idTokenClaims returns the claims of an ID token.
+func idTokenClaims(t *testing.T, token string) map[string]any {
 	t.Helper()
 	parts := strings.Split(token, ".")
 	var all map[string]any
@@ -33,35 +33,35 @@ func said(t *testing.T, token string) map[string]any {
 	return all
 }
 
-func (s *stand) redeem(code string, more ...string) (tokens, int) {
-	s.T.Helper()
-	got, out := s.exchange(append([]string{"grant_type", "authorization_code", "code", code, "redirect_uri", home}, more...)...)
+func (f *fixture) redeem(code string, more ...string) (tokens, int) {
+	f.T.Helper()
+	got, out := f.exchange(append([]string{"grant_type", "authorization_code", "code", code, "redirect_uri", appRedirectURI}, more...)...)
 	return got, out.Code
 }
 
-func (s *stand) refresh(token string, more ...string) (tokens, int) {
-	s.T.Helper()
-	got, out := s.exchange(append([]string{"grant_type", "refresh_token", "refresh_token", token}, more...)...)
+func (f *fixture) refresh(token string, more ...string) (tokens, int) {
+	f.T.Helper()
+	got, out := f.exchange(append([]string{"grant_type", "refresh_token", "refresh_token", token}, more...)...)
 	return got, out.Code
 }
 
 func TestCodeExchange(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, x := s.login("ann")
 	s.clock.Advance(time.Minute)
-	got, out := s.exchange("grant_type", "authorization_code", "code", s.code(token, "acr_values", "x"), "redirect_uri", home)
+	got, out := s.exchange("grant_type", "authorization_code", "code", s.code(token, "acr_values", "x"), "redirect_uri", appRedirectURI)
 	if out.Code != http.StatusOK || got.Refresh == "" || got.Scope != "openid" || out.Header().Get("Cache-Control") != "no-store" {
 		t.Fatalf("%d %s", out.Code, out.Body)
 	}
-	claims := said(t, got.IDToken)
+	claims := idTokenClaims(t, got.IDToken)
 	for name, want := range map[string]any{
-		"iss": site + "/am/oauth2/alpha", "sub": "ann", "aud": "app", "nonce": "n-1", "acr": "0", "auth_time": float64(x.Created.Unix()),
+		"iss": serverOrigin + "/am/oauth2/alpha", "sub": "ann", "aud": "app", "nonce": "n-1", "acr": "0", "auth_time": float64(x.Created.Unix()),
 	} {
 		if claims[name] != want {
 			t.Errorf("%s: %v, want %v", name, claims[name], want)
 		}
 	}
-	info := s.ask(asked{path: "/realms/root/realms/alpha/userinfo", header: map[string]string{"Authorization": "Bearer " + got.Access}})
+	info := s.do(testRequest{path: "/realms/root/realms/alpha/userinfo", header: map[string]string{"Authorization": "Bearer " + got.Access}})
 	if info.Code != http.StatusOK || !strings.Contains(info.Body.String(), `"sub":"ann"`) {
 		t.Errorf("userinfo: %d %s", info.Code, info.Body)
 	}
@@ -73,7 +73,7 @@ func TestCodeExchange(t *testing.T) {
 // A login with prompt=none writes at most two Raft log entries, and a second login in the same session at most
 // one.
 func TestRaftWritesPerLogin(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	for _, most := range []uint64{2, 1} {
 		before := s.store.Applied()
@@ -87,7 +87,7 @@ func TestRaftWritesPerLogin(t *testing.T) {
 }
 
 func TestCodeIsUsedOnce(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	code := s.code(token)
 	var all [20]int
@@ -122,7 +122,7 @@ func TestCodeIsUsedOnce(t *testing.T) {
 }
 
 func TestWrongCodes(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	verifier := strings.Repeat("v", 43)
 	sum := sha256.Sum256([]byte(verifier))
@@ -133,16 +133,16 @@ func TestWrongCodes(t *testing.T) {
 		t.Fatalf("got %d %+v, want an access token and a refresh token", status, issued)
 	}
 	for name, form := range map[string][]string{
-		"another address":            {"code", plain, "redirect_uri", home + "/"},
+		"another address":            {"code", plain, "redirect_uri", appRedirectURI + "/"},
 		"no address":                 {"code", plain},
-		"a verifier too many":        {"code", plain, "redirect_uri", home, "code_verifier", verifier},
-		"no verifier":                {"code", challenged, "redirect_uri", home},
-		"another verifier":           {"code", challenged, "redirect_uri", home, "code_verifier", strings.Repeat("w", 43)},
-		"a code of another client":   {"code", plain, "redirect_uri", home, "client_id", "spa"},
-		"a malformed code":           {"code", "x", "redirect_uri", home},
-		"a code with a suffix":       {"code", plain + "x", "redirect_uri", home},
-		"a refresh token for a code": {"code", issued.Refresh, "redirect_uri", home},
-		"an access token for a code": {"code", issued.Access, "redirect_uri", home},
+		"a verifier too many":        {"code", plain, "redirect_uri", appRedirectURI, "code_verifier", verifier},
+		"no verifier":                {"code", challenged, "redirect_uri", appRedirectURI},
+		"another verifier":           {"code", challenged, "redirect_uri", appRedirectURI, "code_verifier", strings.Repeat("w", 43)},
+		"a code of another client":   {"code", plain, "redirect_uri", appRedirectURI, "client_id", "spa"},
+		"a malformed code":           {"code", "x", "redirect_uri", appRedirectURI},
+		"a code with a suffix":       {"code", plain + "x", "redirect_uri", appRedirectURI},
+		"a refresh token for a code": {"code", issued.Refresh, "redirect_uri", appRedirectURI},
+		"an access token for a code": {"code", issued.Access, "redirect_uri", appRedirectURI},
 	} {
 		got, out := s.exchange(append([]string{"grant_type", "authorization_code"}, form...)...)
 		if out.Code != http.StatusBadRequest || got.Error != "invalid_grant" {
@@ -165,17 +165,17 @@ func TestWrongCodes(t *testing.T) {
 
 // During an outage, the token endpoint returns a server error instead of invalid_grant, and the code stays valid.
 func TestUnavailable(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	code := s.code(token)
-	s.outage = &unavailable.Error{Reason: "cut off"}
-	got, out := s.exchange("grant_type", "authorization_code", "code", "AQ"+strings.Repeat("A", 80) /* encrypted with an unknown key */, "redirect_uri", home)
+	s.staleKeysErr = &unavailable.Error{Reason: "cut off"}
+	got, out := s.exchange("grant_type", "authorization_code", "code", "AQ"+strings.Repeat("A", 80) /* encrypted with an unknown key */, "redirect_uri", appRedirectURI)
 	if out.Code != http.StatusServiceUnavailable || out.Header().Get("Retry-After") == "" || got.Error != "temporarily_unavailable" {
 		t.Errorf("%d %s", out.Code, out.Body)
 	}
-	s.outage = nil
+	s.staleKeysErr = nil
 	s.Users.Fail = errors.New("the directory is away")
-	if got, out := s.exchange("grant_type", "authorization_code", "code", code, "redirect_uri", home); out.Code < 500 || got.Error == "invalid_grant" {
+	if got, out := s.exchange("grant_type", "authorization_code", "code", code, "redirect_uri", appRedirectURI); out.Code < 500 || got.Error == "invalid_grant" {
 		t.Errorf("%d %s", out.Code, out.Body)
 	}
 	s.Users.Fail = nil
@@ -185,14 +185,14 @@ func TestUnavailable(t *testing.T) {
 }
 
 func TestRefresh(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token, "scope", "openid email"))
 	used := []string{got.Refresh}
 	for range 3 {
 		s.clock.Advance(time.Minute)
 		next, status := s.refresh(got.Refresh)
-		if status != http.StatusOK || next.Refresh == got.Refresh || next.Scope != "openid email" || said(t, next.IDToken)["nonce"] != "n-1" {
+		if status != http.StatusOK || next.Refresh == got.Refresh || next.Scope != "openid email" || idTokenClaims(t, next.IDToken)["nonce"] != "n-1" {
 			t.Fatalf("%d %+v", status, next)
 		}
 		got, used = next, append(used, next.Refresh)
@@ -217,7 +217,7 @@ func TestRefresh(t *testing.T) {
 }
 
 func TestRefreshRetryAfterLostResponse(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.Realms["/alpha"].Provider.RefreshGracePeriod = 10 * time.Second
 	token, _ := s.login("ann")
 	first, _ := s.redeem(s.code(token))
@@ -239,7 +239,7 @@ func TestRefreshRetryAfterLostResponse(t *testing.T) {
 }
 
 func TestClientAuthentication(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	odd := *s.clients["app"]
 	hash, err := realm.HashClientSecret("a+b, and some more of it", [16]byte{})
 	if err != nil {
@@ -271,7 +271,7 @@ func TestClientAuthentication(t *testing.T) {
 		for i := 0; i < len(tt.form); i += 2 {
 			form.Set(tt.form[i], tt.form[i+1])
 		}
-		out := s.ask(asked{path: "/alpha/access_token", form: form, header: tt.header})
+		out := s.do(testRequest{path: "/alpha/access_token", form: form, header: tt.header})
 		var got tokens
 		if json.Unmarshal(out.Body.Bytes(), &got) != nil || out.Code != tt.status || got.Error != tt.want || (got.Access == "") != (tt.want != "") || got.Refresh != "" {
 			t.Errorf("%s: %d %s", name, out.Code, out.Body)
@@ -284,19 +284,19 @@ func TestClientAuthentication(t *testing.T) {
 
 // Codes and tokens of one realm cannot be redeemed, introspected or revoked in another.
 func TestOtherRealm(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.Realms["/beta"], s.Users.All["/beta"] = s.Realms["/alpha"], s.Users.All["/alpha"]
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token))
 	code := s.code(token)
 	credentials := url.Values{"client_id": {"app"}, "client_secret": {secret}}
 	for path, form := range map[string]url.Values{
-		"/beta/access_token": {"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {home}},
+		"/beta/access_token": {"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {appRedirectURI}},
 		"/beta/introspect":   {"token": {got.Access}},
 		"/beta/token/revoke": {"token": {got.Access}},
 	} {
 		maps.Copy(form, credentials)
-		if out := s.ask(asked{path: path, form: form}); out.Code == http.StatusOK && strings.Contains(out.Body.String(), "true") || strings.Contains(out.Body.String(), "access_token") {
+		if out := s.do(testRequest{path: path, form: form}); out.Code == http.StatusOK && strings.Contains(out.Body.String(), "true") || strings.Contains(out.Body.String(), "access_token") {
 			t.Errorf("%s: %d %s", path, out.Code, out.Body)
 		}
 	}
@@ -306,10 +306,10 @@ func TestOtherRealm(t *testing.T) {
 }
 
 func TestClientGrantTypeAndScopeRestrictions(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token, "scope", "email"))
-	if out := s.ask(asked{path: "/alpha/userinfo", header: map[string]string{"Authorization": "Bearer " + got.Access}}); out.Code != http.StatusForbidden {
+	if out := s.do(testRequest{path: "/alpha/userinfo", header: map[string]string{"Authorization": "Bearer " + got.Access}}); out.Code != http.StatusForbidden {
 		t.Errorf("userinfo without the scope openid: %d %s", out.Code, out.Body)
 	}
 	app := s.clients["app"]
@@ -329,7 +329,7 @@ func TestClientGrantTypeAndScopeRestrictions(t *testing.T) {
 
 // Refresh tokens of public clients are always rotated, even if the provider disables rotation.
 func TestPublicClientRefreshTokensAlwaysRotate(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.Realms["/alpha"].Provider.RotateRefreshTokens = false
 	token, _ := s.login("ann")
 	verifier := strings.Repeat("v", 43)
@@ -346,7 +346,7 @@ func TestPublicClientRefreshTokensAlwaysRotate(t *testing.T) {
 }
 
 func TestUserDisabled(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token))
 	ann := s.Users.All["/alpha"]["ann"]
@@ -359,9 +359,9 @@ func TestUserDisabled(t *testing.T) {
 
 // Without the openid scope, a client may omit redirect_uri from the authorization request.
 func TestOmittedRedirectURI(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
-	for _, address := range []string{"", home} {
+	for _, address := range []string{"", appRedirectURI} {
 		code := s.code(token, "scope", "email", "redirect_uri", "")
 		if got, out := s.exchange("grant_type", "authorization_code", "code", code, "redirect_uri", address); got.Access == "" {
 			t.Errorf("%q: %s", address, out.Body)
@@ -371,7 +371,7 @@ func TestOmittedRedirectURI(t *testing.T) {
 
 // Existing tokens do not give a client what its current configuration no longer allows.
 func TestTokensFollowNarrowedClientConfig(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("ann")
 	got, _ := s.redeem(s.code(token, "scope", "openid email"))
 	app := s.clients["app"]
@@ -393,15 +393,15 @@ func TestTokensFollowNarrowedClientConfig(t *testing.T) {
 	other.ID, other.Scopes = "other", []string{"am-introspect-all-tokens"}
 	s.clients["other"] = &other
 	delete(s.clients, "app")
-	out := s.ask(asked{path: "/alpha/introspect", form: url.Values{"token": {got.Access}, "client_id": {"other"}, "client_secret": {secret}}})
-	info := s.ask(asked{path: "/alpha/userinfo", header: map[string]string{"Authorization": "Bearer " + got.Access}})
+	out := s.do(testRequest{path: "/alpha/introspect", form: url.Values{"token": {got.Access}, "client_id": {"other"}, "client_secret": {secret}}})
+	info := s.do(testRequest{path: "/alpha/userinfo", header: map[string]string{"Authorization": "Bearer " + got.Access}})
 	if out.Body.String() != `{"active":false}` || info.Code != http.StatusUnauthorized {
 		t.Errorf("the token of a deleted client: introspection %s; userinfo %d %s", out.Body, info.Code, info.Body)
 	}
 }
 
 func TestUserWithoutProfile(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	token, _ := s.login("guest")
 	for _, needed := range []bool{true, false} {
 		s.Realms["/alpha"].ProfileRequired = false
@@ -410,8 +410,8 @@ func TestUserWithoutProfile(t *testing.T) {
 		if got, _ := s.redeem(code); (got.Access == "") != needed {
 			t.Errorf("a profile is needed: %t; %+v", needed, got)
 		}
-		if _, told := s.authorize(token); (told.Get("error") == "access_denied") != needed {
-			t.Errorf("a profile is needed: %t; authorize returns %v", needed, told)
+		if _, reply := s.authorize(token); (reply.Get("error") == "access_denied") != needed {
+			t.Errorf("a profile is needed: %t; authorize returns %v", needed, reply)
 		}
 	}
 }

@@ -164,7 +164,7 @@ func TestProxyErrors(t *testing.T) {
 func TestWebhookThroughProxy(t *testing.T) {
 	for password, wantErr := range map[string]bool{"p@ss:word": false, "wrong": true} {
 		n := newProxiedNetwork(t, false, ProxyConfig{Password: password})
-		webhooks := newSender(t, WebhooksConfig{Documents: stored{"w": `{"url":"https://example.com/"}`}, Dial: n.Dial, TLS: n.TLS, Proxy: n.Proxy})
+		webhooks := newSender(t, WebhooksConfig{Documents: fakeDocuments{"w": `{"url":"https://example.com/"}`}, Dial: n.Dial, TLS: n.TLS, Proxy: n.Proxy})
 		err := webhooks.Call(t.Context(), "/alpha", "w", nil)
 		if _, unknown := errors.AsType[unknownOutcomeError](err); (err != nil) != wantErr || unknown || n.requests.Load() != 1 {
 			t.Errorf("with the password %q, %d requests reached the proxy: %v", password, n.requests.Load(), err)

@@ -14,7 +14,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-func aSession(properties map[string]string) session.Session {
+func sampleSession(properties map[string]string) session.Session {
 	return session.Session{
 		Principal: session.Principal{Realm: "/alpha", Username: "bjensen", UniversalID: "id=bjensen,ou=user,o=alpha"},
 		AuthLevel: 5, Properties: properties,
@@ -26,7 +26,7 @@ func of(x session.Session, r session.EndReason) map[string]string {
 }
 
 func TestRender(t *testing.T) {
-	x := aSession(map[string]string{"AMCtxId": "ctx-1", "path": "a/b?c=d&e", "evil": "x\r\nHost: other", "quote": `"},{"`})
+	x := sampleSession(map[string]string{"AMCtxId": "ctx-1", "path": "a/b?c=d&e", "evil": "x\r\nHost: other", "quote": `"},{"`})
 	for _, tt := range []struct {
 		name    string
 		webhook realm.Webhook
@@ -101,7 +101,7 @@ func TestRender(t *testing.T) {
 		})
 	}
 	large := realm.Webhook{URL: "https://h/p", Body: strings.Repeat("${long}", 100)}
-	if _, err := renderWebhook(large, of(aSession(map[string]string{"long": strings.Repeat("x", 4<<10)}), session.Logout)); err == nil {
+	if _, err := renderWebhook(large, of(sampleSession(map[string]string{"long": strings.Repeat("x", 4<<10)}), session.Logout)); err == nil {
 		t.Error("a request of 400 KiB was rendered, want an error")
 	}
 }
@@ -110,7 +110,7 @@ func TestContentType(t *testing.T) {
 	for body, want := range map[string]string{
 		` {"a":1}`: "application/json", "[1]": "application/json", "": "text/plain; charset=utf-8", "a=b": "text/plain; charset=utf-8",
 	} {
-		c, err := renderWebhook(realm.Webhook{URL: "https://h/", Body: body}, of(aSession(nil), session.Logout))
+		c, err := renderWebhook(realm.Webhook{URL: "https://h/", Body: body}, of(sampleSession(nil), session.Logout))
 		if err != nil || c.header.Get("Content-Type") != want {
 			t.Errorf("%q is sent as %q, %v", body, c.header.Get("Content-Type"), err)
 		}
@@ -122,7 +122,7 @@ func TestContentType(t *testing.T) {
 func TestSessionPropertiesCannotInject(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		value := rapid.String().Draw(rt, "value")
-		x := aSession(map[string]string{"p": value})
+		x := sampleSession(map[string]string{"p": value})
 		c, err := renderWebhook(realm.Webhook{
 			URL: "https://host.example/a/${p}/b?q=${p}&r=1", Body: `{"p":"${p}","n":1}`, Headers: map[string]string{"X-P": "${p}"},
 		}, of(x, session.Destroyed))
@@ -149,7 +149,7 @@ func TestSessionPropertiesAreEscapedInXML(t *testing.T) {
 		value := rapid.OneOf(rapid.String(), rapid.StringOf(rapid.SampledFrom([]rune("]]>]]><![CDATA[&;'\"ü\x01")))).Draw(rt, "value")
 		c, err := renderWebhook(realm.Webhook{
 			URL: "https://h/", Body: `<e a="${p}" b='${p}'><t>${p}</t><c><![CDATA[${p}]]></c></e>`, Headers: map[string]string{"Content-Type": "text/xml"},
-		}, of(aSession(map[string]string{"p": value}), session.Destroyed))
+		}, of(sampleSession(map[string]string{"p": value}), session.Destroyed))
 		if err != nil {
 			rt.Fatal(err)
 		}

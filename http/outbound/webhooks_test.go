@@ -30,11 +30,11 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // receiver is a test server that records the webhook requests that it receives.
 type receiver struct {
 	*httptest.Server
-	mu     sync.Mutex
-	told   []string
-	answer func(n int, w http.ResponseWriter)
-	came   chan struct{}
-	conns  atomic.Int64 // the number of connections opened
+	mu       sync.Mutex
+	received []string
+	answer   func(n int, w http.ResponseWriter)
+	came     chan struct{}
+	conns    atomic.Int64 // the number of connections opened
 }
 
 func newReceiver(t *testing.T) *receiver {
@@ -46,8 +46,8 @@ func newReceiver(t *testing.T) *receiver {
 			t.Error(err)
 		}
 		r.mu.Lock()
-		r.told = append(r.told, q.Method+" "+q.URL.String()+" "+q.Header.Get("X-Key")+" "+string(body))
-		n := len(r.told)
+		r.received = append(r.received, q.Method+" "+q.URL.String()+" "+q.Header.Get("X-Key")+" "+string(body))
+		n := len(r.received)
 		r.mu.Unlock()
 		r.answer(n, w)
 		r.came <- struct{}{}
@@ -71,19 +71,19 @@ func (r *receiver) await(t *testing.T, n int) []string {
 		select {
 		case <-r.came:
 		case <-time.After(10 * time.Second):
-			t.Fatalf("fewer than %d requests arrived: %q", n, r.told)
+			t.Fatalf("fewer than %d requests arrived: %q", n, r.received)
 		}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.told
+	return r.received
 }
 
-// stored is a fake document store that maps webhook names to their definitions.
-type stored map[string]string
+// fakeDocuments is a fake document store that maps webhook names to their definitions.
+type fakeDocuments map[string]string
 
-func (s stored) Document(_ context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
-	body, ok := s[id]
+func (d fakeDocuments) Document(_ context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
+	body, ok := d[id]
 	if !ok || kind != realm.KindWebhook || r != "/alpha" {
 		return realm.Document{}, realm.ErrNoDocument
 	}
@@ -107,7 +107,7 @@ func with(names ...string) session.Session {
 	for _, name := range names {
 		all = session.AddWebhook(all, name)
 	}
-	return aSession(map[string]string{"AMCtxId": "ctx-1", session.PropertyWebhooks: all})
+	return sampleSession(map[string]string{"AMCtxId": "ctx-1", session.PropertyWebhooks: all})
 }
 
 // settled waits until n calls have been sent, failed or been dropped, and returns the metrics.
@@ -125,7 +125,7 @@ func settled(t *testing.T, s *Webhooks, n int64) WebhookMetrics {
 // When a session ends, each of its webhooks is called once with the reason, over a real connection.
 func TestSessionEndCallsEachWebhookOnce(t *testing.T) {
 	r := newReceiver(t)
-	s := newSender(t, WebhooksConfig{Hosts: []string{r.host()}, Documents: stored{
+	s := newSender(t, WebhooksConfig{Hosts: []string{r.host()}, Documents: fakeDocuments{
 		"one": `{"url":"` + r.URL + `/one?id=${AMCtxId}","body":"{\"type\":\"${WebhookEventType}\"}","headers":{"X-Key":"k"}}`,
 		"two": `{"url":"` + r.URL + `/two","body":"${WebhookEventType}"}`,
 	}})
@@ -172,7 +172,7 @@ func TestWebhookRetries(t *testing.T) {
 				}()
 				tt.answer(n, w)
 			}
-			s := newSender(t, WebhooksConfig{Hosts: []string{r.host()}, Documents: stored{"one": `{"url":"` + r.URL + `/p"}`}})
+			s := newSender(t, WebhooksConfig{Hosts: []string{r.host()}, Documents: fakeDocuments{"one": `{"url":"` + r.URL + `/p"}`}})
 			s.Ended(with("one"), session.Logout)
 			r.await(t, tt.calls)
 			if m := settled(t, s, 1); m != tt.want {
@@ -215,7 +215,7 @@ func TestWebhookHostRestrictions(t *testing.T) {
 		"an address that is spelled oddly": {"https://0x7f.1:" + port, nil, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSender(t, WebhooksConfig{Hosts: tt.hosts, Documents: stored{"one": `{"url":"` + tt.url + `/p"}`}})
+			s := newSender(t, WebhooksConfig{Hosts: tt.hosts, Documents: fakeDocuments{"one": `{"url":"` + tt.url + `/p"}`}})
 			before := r.conns.Load()
 			s.Ended(with("one"), session.Logout)
 			if m := settled(t, s, 1); m.Sent != tt.sent {
@@ -233,7 +233,7 @@ func TestHangingReceiverDelaysNoOtherWebhook(t *testing.T) {
 	r, release := newReceiver(t), make(chan struct{})
 	var hanging atomic.Int64
 	s := newSender(t, WebhooksConfig{
-		Hosts: []string{r.host(), "hangs"}, Documents: stored{"one": `{"url":"http://hangs/"}`, "two": `{"url":"` + r.URL + `/two"}`},
+		Hosts: []string{r.host(), "hangs"}, Documents: fakeDocuments{"one": `{"url":"http://hangs/"}`, "two": `{"url":"` + r.URL + `/two"}`},
 		Dial: func(ctx context.Context, network, address string, control func(string, string, syscall.RawConn) error) (net.Conn, error) {
 			if strings.HasPrefix(address, "hangs") {
 				hanging.Add(1)
@@ -272,7 +272,7 @@ func TestWebhookQueueIsBounded(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "waits for a real timeout")
 	release := make(chan struct{})
 	s := newSender(t, WebhooksConfig{
-		Hosts: []string{"h"}, Documents: stored{"one": `{"url":"http://h/"}`},
+		Hosts: []string{"h"}, Documents: fakeDocuments{"one": `{"url":"http://h/"}`},
 		Dial: func(ctx context.Context, _, _ string, _ func(string, string, syscall.RawConn) error) (net.Conn, error) {
 			select {
 			case <-release:
@@ -303,7 +303,7 @@ func TestWebhookQueueIsBounded(t *testing.T) {
 
 // A call fails without retries if its webhook is missing or invalid.
 func TestMissingOrInvalidWebhookIsNotRetried(t *testing.T) {
-	s := newSender(t, WebhooksConfig{Documents: stored{"none": `{"url":"ftp://h/"}`}})
+	s := newSender(t, WebhooksConfig{Documents: fakeDocuments{"none": `{"url":"ftp://h/"}`}})
 	s.Ended(with("none"), session.Logout)
 	s.Ended(with("absent"), session.Logout)
 	if m := settled(t, s, 2); m.Failed != 2 {
@@ -317,7 +317,7 @@ func TestDeliver(t *testing.T) {
 	r := newReceiver(t)
 	s := newSender(t, WebhooksConfig{
 		Hosts: []string{r.host(), "away"},
-		Documents: stored{
+		Documents: fakeDocuments{
 			"form": `{"url":"` + r.URL + `/a","method":"PUT","headers":{"Content-Type":"application/x-www-form-urlencoded","X-Key":"&{key}"},"body":"To=${to}&Body=${text}&Id=${id}"}`,
 			"away": `{"url":"http://away/"}`,
 		},

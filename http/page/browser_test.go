@@ -33,9 +33,9 @@ func attr(n *html.Node, name string) (string, bool) {
 	return "", false
 }
 
-func (d document) all(tag string) []*html.Node { return within(d.root, tag) }
+func (d document) all(tag string) []*html.Node { return findElements(d.root, tag) }
 
-func within(root *html.Node, tag string) []*html.Node {
+func findElements(root *html.Node, tag string) []*html.Node {
 	var found []*html.Node
 	for n := range root.Descendants() {
 		if n.Type == html.ElementNode && n.Data == tag {
@@ -45,7 +45,7 @@ func within(root *html.Node, tag string) []*html.Node {
 	return found
 }
 
-func words(n *html.Node) string {
+func textContent(n *html.Node) string {
 	var b strings.Builder
 	for c := range n.Descendants() {
 		if c.Type == html.TextNode {
@@ -59,7 +59,7 @@ func words(n *html.Node) string {
 func (d document) alert() string {
 	for _, n := range d.all("div") {
 		if id, _ := attr(n, "id"); id == "why" {
-			return words(n)
+			return textContent(n)
 		}
 	}
 	return ""
@@ -74,7 +74,7 @@ func (d document) submit(t testing.TB, i int, button string, fill url.Values) ur
 		t.Fatalf("there are %d forms:\n%s", len(forms), d.text)
 	}
 	sent := url.Values{}
-	for _, n := range within(forms[i], "input") {
+	for _, n := range findElements(forms[i], "input") {
 		name, _ := attr(n, "name")
 		kind, _ := attr(n, "type")
 		value, _ := attr(n, "value")
@@ -85,9 +85,9 @@ func (d document) submit(t testing.TB, i int, button string, fill url.Values) ur
 			sent.Set(name, value)
 		}
 	}
-	for _, n := range within(forms[i], "select") {
+	for _, n := range findElements(forms[i], "select") {
 		name, _ := attr(n, "name")
-		for j, o := range within(n, "option") {
+		for j, o := range findElements(n, "option") {
 			value, _ := attr(o, "value")
 			if _, on := attr(o, "selected"); on || j == 0 {
 				sent.Set(name, value)
@@ -95,10 +95,10 @@ func (d document) submit(t testing.TB, i int, button string, fill url.Values) ur
 		}
 	}
 	pressed := false
-	for _, n := range within(forms[i], "button") {
+	for _, n := range findElements(forms[i], "button") {
 		name, _ := attr(n, "name")
 		value, _ := attr(n, "value")
-		if kind, _ := attr(n, "type"); kind == "button" || button != "" && words(n) != button {
+		if kind, _ := attr(n, "type"); kind == "button" || button != "" && textContent(n) != button {
 			continue
 		}
 		if name != "" {

@@ -34,7 +34,7 @@ func TestLiveValidationDoesNotUseUpTheCaptchaToken(t *testing.T) {
 	const at = login + "?service=ReCaptcha"
 	fields := parse(t, g.get(at).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"bj"}, "IDToken2": {"solved"}, "live": {"IDToken1"}})
 	g.do(http.MethodPost, at, fields.Encode())
-	if token := first(g.given[1]); token != "" {
+	if token := firstValue(g.lastAnswers[1]); token != "" {
 		t.Errorf("the journey got the token %q", token)
 	}
 }

@@ -19,32 +19,32 @@ func TestCrossSiteLinksDoNotSignOut(t *testing.T) {
 		from  func(*http.Request)
 		leave bool
 	}{
-		{"typed", with("Sec-Fetch-Site", "none"), true},
-		{"an application beside", with("Sec-Fetch-Site", "same-site"), true},
-		{"another site", with("Sec-Fetch-Site", "cross-site"), false},
-		{"plain http, typed", with("Sec-Fetch-Site", ""), true},
+		{"typed", withHeader("Sec-Fetch-Site", "none"), true},
+		{"an application beside", withHeader("Sec-Fetch-Site", "same-site"), true},
+		{"another site", withHeader("Sec-Fetch-Site", "cross-site"), false},
+		{"plain http, typed", withHeader("Sec-Fetch-Site", ""), true},
 		{"plain http, an application with our cookie", plainly("http://app.example.com/x"), true},
 		{"plain http, another site", plainly("http://example.com.other.org/"), false},
 	} {
 		g := newGallery(t)
-		for _, settings := range g.rig.Realms {
+		for _, settings := range g.fixture.Realms {
 			settings.Deployment.Cookies = realm.Cookies{Name: "iPlanetDirectoryPro", Domains: []string{"example.com"}}
 		}
-		token, x := g.rig.Login("/", "bjensen")
-		next := g.get("/am/XUI/?arg=newsession&service=Name", as(token), tc.from)
-		if _, there := g.rig.Store.All[x.ID]; there == tc.leave {
+		token, x := g.fixture.Login("/", "bjensen")
+		next := g.get("/am/XUI/?arg=newsession&service=Name", withSession(token), tc.from)
+		if _, there := g.fixture.Store.All[x.ID]; there == tc.leave {
 			t.Errorf("%s: the session still exists after newsession: %t, want the opposite", tc.name, there)
 		}
 		if to := next.Header().Get("Location"); !tc.leave && to != "/am/XUI/logout?ask=1&goto=%2Fam%2FXUI%2F%3Fservice%3DName" {
 			t.Errorf("%s: newsession leads to %q", tc.name, to)
 		}
-		token, _ = g.rig.Login("/", "bjensen")
-		page := parse(t, g.get("/am/XUI/logout", as(token), tc.from).Body.String())
+		token, _ = g.fixture.Login("/", "bjensen")
+		page := parse(t, g.get("/am/XUI/logout", withSession(token), tc.from).Body.String())
 		if _, itself := attr(page.all("form")[0], "data-press"); itself != tc.leave {
 			t.Errorf("%s: the logout page submits itself: %t, want the opposite", tc.name, itself)
 		}
-		if _, told := attr(page.all("html")[0], "data-foreign"); told == tc.leave {
-			t.Errorf("%s: the page has data-foreign: %t, want the opposite", tc.name, told)
+		if _, marked := attr(page.all("html")[0], "data-foreign"); marked == tc.leave {
+			t.Errorf("%s: the page has data-foreign: %t, want the opposite", tc.name, marked)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestOriginMismatchIsRejectedAndLogged(t *testing.T) {
 	var log bytes.Buffer
 	g := newGallery(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 	sent := parse(t, g.get(login).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"bjensen"}})
-	answer := g.do(http.MethodPost, login, sent.Encode(), with("Sec-Fetch-Site", ""), with("Origin", "http://sso.example.org"))
+	answer := g.do(http.MethodPost, login, sent.Encode(), withHeader("Sec-Fetch-Site", ""), withHeader("Origin", "http://sso.example.org"))
 	if line := log.String(); answer.Code != http.StatusForbidden || !strings.Contains(line, "level=WARN") || !strings.Contains(line, "origin=http://sso.example.org host=login.example.com") {
 		t.Errorf("%d, the log says %q", answer.Code, line)
 	}

@@ -17,7 +17,7 @@ func TestDeviceFlowPages(t *testing.T) {
 		"deviceConsent":  {http.StatusOK, []string{"Plans &amp;", "WDJBMJHT", "only if you started this sign-in yourself", `name="decision" value="deny"`}},
 		"deviceApproved": {http.StatusOK, []string{"Device connected"}},
 	} {
-		page := g.get(asks(state))
+		page := g.get(authorizeURL(state))
 		if page.Code != want.status || !strings.Contains(page.Header().Get("Content-Security-Policy"), "form-action 'self'") {
 			t.Errorf("%s: status %d, headers %v", state, page.Code, page.Header())
 		}

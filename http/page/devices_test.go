@@ -15,13 +15,13 @@ func TestOfferToSignOutElsewhere(t *testing.T) {
 	const offer = "Sign out everywhere else"
 	add := func(attribute string, ago time.Duration) func(*gallery, session.TokenID) string {
 		return func(g *gallery, _ session.TokenID) string {
-			g.rig.Users.All["/alpha"]["bjensen"].Attributes[attribute] = []string{fmt.Sprintf(`{"uuid":"n1","createdDate":%d}`, g.rig.Now.Add(-ago).UnixMilli())}
+			g.fixture.Users.All["/alpha"]["bjensen"].Attributes[attribute] = []string{fmt.Sprintf(`{"uuid":"n1","createdDate":%d}`, g.fixture.Now.Add(-ago).UnixMilli())}
 			return account
 		}
 	}
 	post := func(device, form string) func(*gallery, session.TokenID) string {
 		return func(g *gallery, token session.TokenID) string {
-			return g.do(http.MethodPost, account+"/device?"+device, form, as(token)).Header().Get("Location")
+			return g.do(http.MethodPost, account+"/device?"+device, form, withSession(token)).Header().Get("Location")
 		}
 	}
 	for name, tc := range map[string]struct {
@@ -35,20 +35,20 @@ func TestOfferToSignOutElsewhere(t *testing.T) {
 		"remembered device removed": {post("kind=profile&id=d%2F1+%25", "remove=1"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g, token := owner(t)
-			other, _ := g.rig.Login("/alpha", "bjensen")
-			page := parse(t, g.get(tc.change(g, token), as(token)).Body.String())
+			g, token := newGalleryWithUser(t)
+			other, _ := g.fixture.Login("/alpha", "bjensen")
+			page := parse(t, g.get(tc.change(g, token), withSession(token)).Body.String())
 			if strings.Contains(page.text, offer) != tc.offered || !strings.Contains(page.text, "Security") {
 				t.Fatalf("want the offer: %t\n%s", tc.offered, page.text)
 			}
 			if !tc.offered {
 				return
 			}
-			next := g.do(http.MethodPost, account, page.submit(t, 0, offer, nil).Encode(), as(token)).Header().Get("Location")
-			if after := g.get(next, as(token)).Body.String(); !strings.Contains(after, "Saved.") || strings.Contains(after, offer) {
+			next := g.do(http.MethodPost, account, page.submit(t, 0, offer, nil).Encode(), withSession(token)).Header().Get("Location")
+			if after := g.get(next, withSession(token)).Body.String(); !strings.Contains(after, "Saved.") || strings.Contains(after, offer) {
 				t.Errorf("after signing out elsewhere: %s", after)
 			}
-			if a := g.get(account, as(other)); a.Code == http.StatusOK {
+			if a := g.get(account, withSession(other)); a.Code == http.StatusOK {
 				t.Error("the other session is still valid")
 			}
 		})

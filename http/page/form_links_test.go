@@ -23,15 +23,15 @@ func (g *gallery) offerAllLinks() {
 		},
 		Account: []realm.TreeLink{link("Secret", "Custom change"), link("UpdateMail", "New address"), link("AddProvider", "Link {{provider}}")},
 	}
-	for _, settings := range g.rig.Realms {
+	for _, settings := range g.fixture.Realms {
 		settings.IdentityProviders = realm.IdentityProviders{{Name: "corp"}}
 	}
 }
 
 // linkTexts returns the texts of the links in the page's main element, in order.
 func (d document) linkTexts() (texts []string) {
-	for _, a := range within(d.all("main")[0], "a") {
-		texts = append(texts, words(a))
+	for _, a := range findElements(d.all("main")[0], "a") {
+		texts = append(texts, textContent(a))
 	}
 	return texts
 }
@@ -92,7 +92,7 @@ func TestStepsWithoutAHeaderGetAHeading(t *testing.T) {
 		"Passkey": "Use your passkey", "NewPasskey": "Create a passkey", "Poll": "Waiting for confirmation", "Missing": "Unable to continue",
 		"Busy": "Temporarily unavailable",
 	} {
-		if got := words(parse(t, g.get(login+"?service="+tree).Body.String()).all("h1")[0]); got != want {
+		if got := textContent(parse(t, g.get(login+"?service="+tree).Body.String()).all("h1")[0]); got != want {
 			t.Errorf("%s has the heading %q, want %q", tree, got, want)
 		}
 	}
@@ -133,20 +133,20 @@ func TestNewPasswordPageNamesItsAccountAndEachRuleOnce(t *testing.T) {
 }
 
 func TestRecoveryCodesCanBeCopiedAndDownloaded(t *testing.T) {
-	g, token := owner(t)
-	page := parse(t, g.do(http.MethodPost, account+"/device?kind=oath&id=o1", "codes=1", as(token)).Body.String())
+	g, token := newGalleryWithUser(t)
+	page := parse(t, g.do(http.MethodPost, account+"/device?kind=oath&id=o1", "codes=1", withSession(token)).Body.String())
 	href, _ := attr(page.all("a")[0], "href")
 	file, err := url.PathUnescape(strings.TrimPrefix(href, "data:text/plain;charset=utf-8,"))
-	if err != nil || file != words(page.all("pre")[0])+"\n" || !strings.Contains(page.text, "data-copy") {
+	if err != nil || file != textContent(page.all("pre")[0])+"\n" || !strings.Contains(page.text, "data-copy") {
 		t.Errorf("the download is %q (%v):\n%s", href, err, page.text)
 	}
 }
 
 func TestAccountActionsAreNextToTheirSubjects(t *testing.T) {
-	g, token := owner(t)
+	g, token := newGalleryWithUser(t)
 	g.offerAllLinks()
-	g.rig.Users.All["/alpha"]["bjensen"].Attributes["webauthnDeviceProfiles"] = []string{`{"uuid":"w1","deviceName":"New Security Key","credentialId":"AQ"}`}
-	page := parse(t, g.get(account+"?saved=email", as(token)).Body.String())
+	g.fixture.Users.All["/alpha"]["bjensen"].Attributes["webauthnDeviceProfiles"] = []string{`{"uuid":"w1","deviceName":"New Security Key","credentialId":"AQ"}`}
+	page := parse(t, g.get(account+"?saved=email", withSession(token)).Body.String())
 	for _, want := range []string{`service=UpdateMail"><span aria-hidden="true">Change</span>`, `aria-label="Manage: Passkey"`, "Link corp", "Custom change"} {
 		if !strings.Contains(page.text, want) {
 			t.Errorf("the page has no %s:\n%s", want, page.text)
@@ -162,11 +162,11 @@ func TestTheOnlyWayToSignInCannotBeUnlinked(t *testing.T) {
 		g := newGallery(t)
 		g.offerAllLinks()
 		user := identity.Identity{Realm: "/alpha", Name: "dora", Status: identity.Active, Hash: identity.Hash(hash), Attributes: map[string][]string{"aliasList": {"corp-1"}}}
-		if _, err := g.rig.Users.PutIdentity(t.Context(), user, false); err != nil {
+		if _, err := g.fixture.Users.PutIdentity(t.Context(), user, false); err != nil {
 			t.Fatal(err)
 		}
-		token, _ := g.rig.Login("/alpha", "dora")
-		page := g.get(account, as(token)).Body.String()
+		token, _ := g.fixture.Login("/alpha", "dora")
+		page := g.get(account, withSession(token)).Body.String()
 		if strings.Contains(page, "Remove: corp") != removable || strings.Contains(page, "your only way to sign in") == removable {
 			t.Errorf("want a Remove button: %t\n%s", removable, page)
 		}

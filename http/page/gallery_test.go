@@ -28,21 +28,21 @@ import (
 // gallery is a test server with fake journeys that each show one thing. For example, "Login" asks for a username
 // and a password, and "Choice" shows a choice. See scenes and failures.
 type gallery struct {
-	t    testing.TB
-	rig  *apitest.Rig
-	http http.Handler
+	t       testing.TB
+	fixture *apitest.Fixture
+	http    http.Handler
 
 	mu sync.Mutex
-	// given holds the most recent answers.
-	given []callback.Answer
-	// told holds the request parameters that came with those answers.
-	told map[string][]string
-	// asked counts the logins that were started.
-	asked int
+	// lastAnswers holds the most recent answers.
+	lastAnswers []callback.Answer
+	// lastParams holds the request parameters that came with those answers.
+	lastParams map[string][]string
+	// started counts the logins that were started.
+	started int
 	// busy is the number of upcoming requests that fail with 503.
 	busy int
-	// gone holds the logins that have ended.
-	gone map[journey.ID]bool
+	// finished holds the logins that have ended.
+	finished map[journey.ID]bool
 	// passkeys holds the WebAuthn outcomes that browsers have sent.
 	passkeys []string
 	// locales holds the languages of the most recently started login.
@@ -55,14 +55,14 @@ type gallery struct {
 
 func newGallery(t testing.TB, edit ...func(*apitest.Config)) *gallery {
 	t.Helper()
-	g := &gallery{t: t, gone: map[journey.ID]bool{}}
+	g := &gallery{t: t, finished: map[journey.ID]bool{}}
 	edit = append([]func(*apitest.Config){func(c *apitest.Config) {
 		c.Login.Journeys = g
 		c.API.Now, c.API.TransactionID = time.Now, func(context.Context) string { return "4f2a-17" }
 	}}, edit...)
-	g.rig = apitest.New(t, edit...)
-	g.rig.Now = time.Now()
-	for _, settings := range g.rig.Realms {
+	g.fixture = apitest.New(t, edit...)
+	g.fixture.Now = time.Now()
+	for _, settings := range g.fixture.Realms {
 		settings.Lockout.Duration = 10 * time.Minute
 	}
 	block, err := aes.NewCipher(bytes.Repeat([]byte{3}, 32))
@@ -73,19 +73,19 @@ func newGallery(t testing.TB, edit ...func(*apitest.Config)) *gallery {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages, err := page.New(page.Config{API: g.rig.Handler, FormCipher: seal, Client: g.rig.Grants.Client, TreeLinks: func(context.Context, realm.Name) *realm.TreeLinks { return g.links }})
+	pages, err := page.New(page.Config{API: g.fixture.Handler, FormCipher: seal, Client: g.fixture.Grants.Client, TreeLinks: func(context.Context, realm.Name) *realm.TreeLinks { return g.links }})
 	if err != nil {
 		t.Fatal(err)
 	}
 	mux := http.NewServeMux()
-	mux.Handle("/am/json/", g.rig.Handler)
-	mux.Handle("/am/", g.rig.MountPage(api.InRealm, pages.Serve))
-	mux.Handle(authorize, g.rig.MountPage(api.InRealm, application(pages)))
+	mux.Handle("/am/json/", g.fixture.Handler)
+	mux.Handle("/am/", g.fixture.MountPage(api.InRealm, pages.Serve))
+	mux.Handle(authorize, g.fixture.MountPage(api.InRealm, fakeAuthorizeHandler(pages)))
 	g.http = mux
 	return g
 }
 
-// Start returns the scene of the requested journey.
+// Start returns the step of the requested journey.
 func (g *gallery) Start(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -93,7 +93,7 @@ func (g *gallery) Start(_ context.Context, r journey.StartRequest) (journey.Repl
 		g.busy--
 		return journey.Reply{}, &unavailable.Error{Reason: "a test", RetryAfter: time.Second}
 	}
-	g.asked++
+	g.started++
 	g.locales = r.Request.Locales
 	tree := r.Tree
 	if tree == "" {
@@ -105,18 +105,18 @@ func (g *gallery) Start(_ context.Context, r journey.StartRequest) (journey.Repl
 	if failure, ok := failures()[tree]; ok && failure.err != nil {
 		return journey.Reply{}, failure.err
 	}
-	s, ok := scenes()[tree]
+	s, ok := gallerySteps()[tree]
 	if !ok {
 		return journey.Reply{}, journey.ErrNoTree
 	}
 	if g.postTo != "" {
-		s.callbacks = []callback.Callback{of(callback.Redirect, nil, out("redirectUrl", g.postTo), out("redirectMethod", "POST"))}
+		s.callbacks = []callback.Callback{newCallback(callback.Redirect, nil, out("redirectUrl", g.postTo), out("redirectMethod", "POST"))}
 	}
 	now := time.Now()
 	return journey.Reply{
 		Realm: r.Realm,
 		Ref: journey.Ref{
-			Journey: journey.ID{byte(g.asked), byte(g.asked >> 8), 1}, Step: 1, Realm: r.Realm, IndexType: "service", IndexValue: tree,
+			Journey: journey.ID{byte(g.started), byte(g.started >> 8), 1}, Step: 1, Realm: r.Realm, IndexType: "service", IndexValue: tree,
 			Started: now, Expires: now.Add(5 * time.Minute),
 		},
 		Ask: &journey.Ask{Callbacks: s.callbacks, Header: s.header, Description: s.description, Stage: s.stage},
@@ -131,10 +131,10 @@ func (g *gallery) Resume(_ context.Context, r journey.ResumeRequest) (journey.Re
 	case g.busy > 0:
 		g.busy--
 		return journey.Reply{}, &unavailable.Error{Reason: "a test", RetryAfter: time.Second}
-	case g.gone[r.Ref.Journey]:
+	case g.finished[r.Ref.Journey]:
 		return journey.Reply{}, journey.ErrGone
 	}
-	s := scenes()[r.Ref.IndexValue]
+	s := gallerySteps()[r.Ref.IndexValue]
 	if r.RepeatPrompt {
 		return journey.Reply{Ref: r.Ref, Ask: &journey.Ask{Callbacks: s.callbacks}, Realm: r.Ref.Realm}, nil
 	}
@@ -143,31 +143,31 @@ func (g *gallery) Resume(_ context.Context, r journey.ResumeRequest) (journey.Re
 			return journey.Reply{}, err
 		}
 	}
-	g.given, g.told = r.Answers, r.Request.Parameters
+	g.lastAnswers, g.lastParams = r.Answers, r.Request.Parameters
 	for _, a := range r.Answers {
-		if text, ok := first(a).(string); ok && a.Type == callback.HiddenValue {
+		if text, ok := firstValue(a).(string); ok && a.Type == callback.HiddenValue {
 			g.passkeys = append(g.passkeys, text)
 		}
 	}
-	if name(r.Answers) == "busy" && !g.gone[journey.ID{0xfe}] {
-		g.gone[journey.ID{0xfe}] = true
+	if enteredName(r.Answers) == "busy" && !g.finished[journey.ID{0xfe}] {
+		g.finished[journey.ID{0xfe}] = true
 		return journey.Reply{}, &unavailable.Error{Reason: "a test", RetryAfter: time.Second}
 	}
 	if onlyJudged(r.Answers) {
-		again := s.judged()
+		again := s.withFailedPolicy()
 		r.Ref.Step++
 		return journey.Reply{Realm: r.Ref.Realm, Ref: r.Ref, Ask: &journey.Ask{Callbacks: again, Header: s.header, Description: s.description, Stage: s.stage}}, nil
 	}
-	if next, ok := nexts()[cmp.Or(name(r.Answers), r.Ref.IndexValue)]; ok {
-		s := scenes()[next.tree]
+	if next, ok := nexts()[cmp.Or(enteredName(r.Answers), r.Ref.IndexValue)]; ok {
+		s := gallerySteps()[next.tree]
 		r.Ref.Step, r.Ref.IndexValue = r.Ref.Step+1, next.tree
 		return journey.Reply{Realm: r.Ref.Realm, Ref: r.Ref, Ask: &journey.Ask{Callbacks: s.callbacks, Header: s.header, Because: next.because}}, nil
 	}
-	g.gone[r.Ref.Journey] = true
-	if failure, ok := failures()[name(r.Answers)]; ok {
+	g.finished[r.Ref.Journey] = true
+	if failure, ok := failures()[enteredName(r.Answers)]; ok {
 		return journey.Reply{Done: &failure.done, Realm: r.Ref.Realm}, failure.err
 	}
-	token, x := g.rig.Login(r.Ref.Realm, "bjensen")
+	token, x := g.fixture.Login(r.Ref.Realm, "bjensen")
 	url := "/am/console"
 	if to := r.Request.Parameters["goto"]; len(to) > 0 {
 		url = to[0]
@@ -178,8 +178,8 @@ func (g *gallery) Resume(_ context.Context, r journey.ResumeRequest) (journey.Re
 // ResumeSuspended accepts one emailed link, and only once.
 func (g *gallery) ResumeSuspended(ctx context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error) {
 	g.mu.Lock()
-	used := g.gone[journey.ID{0xff}]
-	g.gone[journey.ID{0xff}] = true
+	used := g.finished[journey.ID{0xff}]
+	g.finished[journey.ID{0xff}] = true
 	g.mu.Unlock()
 	if r.ID != "mailed" || used {
 		return journey.Reply{}, journey.ErrCannotResume
@@ -196,16 +196,16 @@ func onlyJudged(answers []callback.Answer) bool {
 	return false
 }
 
-func name(answers []callback.Answer) string {
+func enteredName(answers []callback.Answer) string {
 	for _, a := range answers {
-		if text, ok := first(a).(string); ok && a.Type == callback.Name {
+		if text, ok := firstValue(a).(string); ok && a.Type == callback.Name {
 			return text
 		}
 	}
 	return ""
 }
 
-func first(a callback.Answer) any {
+func firstValue(a callback.Answer) any {
 	if len(a.Values) == 0 {
 		return nil
 	}
@@ -288,10 +288,10 @@ func (g *gallery) do(method, path, body string, edit ...func(*http.Request)) *ht
 	return out
 }
 
-func as(token session.TokenID) func(*http.Request) {
+func withSession(token session.TokenID) func(*http.Request) {
 	return func(r *http.Request) { r.Header.Set("Cookie", "iPlanetDirectoryPro="+string(token)) }
 }
 
-func with(name, value string) func(*http.Request) {
+func withHeader(name, value string) func(*http.Request) {
 	return func(r *http.Request) { r.Header.Set(name, value) }
 }

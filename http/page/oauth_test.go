@@ -18,8 +18,8 @@ import (
 // authorize is the gallery's fake authorization endpoint. The state parameter selects the page that it shows.
 const authorize = "/am/oauth2/authorize"
 
-// asks returns the URL of an authorization request that shows the page named by what.
-func asks(what string, more ...string) string {
+// authorizeURL returns the URL of an authorization request that shows the page named by what.
+func authorizeURL(what string, more ...string) string {
 	query := url.Values{"realm": {"/"}, "client_id": {"plans"}, "redirect_uri": {"http://elsewhere.test/back?a=<b>"}, "state": {what}}
 	for i := 0; i+1 < len(more); i += 2 {
 		query.Set(more[i], more[i+1])
@@ -27,9 +27,9 @@ func asks(what string, more ...string) string {
 	return authorize + "?" + query.Encode()
 }
 
-// application returns the handler of the fake authorization endpoint, which calls the pages as package oauth2
+// fakeAuthorizeHandler returns the handler of the fake authorization endpoint, which calls the pages as package oauth2
 // does.
-func application(pages *page.Pages) func(*api.Request, error) {
+func fakeAuthorizeHandler(pages *page.Pages) func(*api.Request, error) {
 	client := &realm.Client{
 		ID: "plans", Name: map[string]string{"en": "Plans & <i>more</i>", "de_DE": "Pläne"}, Description: map[string]string{"": "Who works when."},
 	}
@@ -84,8 +84,8 @@ func unmarked(text string) string {
 // details come from.
 func TestConsentWarnsOfDynamicClient(t *testing.T) {
 	g := newGallery(t)
-	token, _ := g.rig.Login("/", "bjensen")
-	text := unmarked(words(parse(t, g.get(asks("dynamic"), as(token)).Body.String()).all("main")[0]))
+	token, _ := g.fixture.Login("/", "bjensen")
+	text := unmarked(textContent(parse(t, g.get(authorizeURL("dynamic"), withSession(token)).Body.String()).all("main")[0]))
 	for _, want := range []string{"This application is unverified", "you trust agent://.", "details come from agent.example.com"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q: %s", want, text)
@@ -97,10 +97,10 @@ func TestConsentWarnsOfDynamicClient(t *testing.T) {
 // markup. Both the allow and the deny form repeat the parameters of the request.
 func TestConsent(t *testing.T) {
 	g := newGallery(t)
-	token, _ := g.rig.Login("/", "bjensen")
-	shown := g.get(asks("consent"), as(token))
+	token, _ := g.fixture.Login("/", "bjensen")
+	shown := g.get(authorizeURL("consent"), withSession(token))
 	asked := parse(t, shown.Body.String())
-	main := unmarked(words(asked.all("main")[0]))
+	main := unmarked(textContent(asked.all("main")[0]))
 	for _, part := range []string{
 		"Plans & <i>more</i> requests access", "bjensen", "Who works when.", "Your name and profile", "Your phone number", "Your <b>rota</b>", "x:y", "Whichever you choose, you will be redirected to elsewhere.test.",
 	} {
@@ -111,7 +111,7 @@ func TestConsent(t *testing.T) {
 	if strings.Contains(main, "username") || strings.Contains(main, "openid") {
 		t.Errorf("the page shows a scope that should be hidden:\n%s", main)
 	}
-	if german := unmarked(words(parse(t, g.get(asks("consent", "ui_locales", "tlh de"), as(token)).Body.String()).all("main")[0])); !strings.Contains(german, "Pläne bittet um Zugriff") || !strings.Contains(german, "Ihren Dienstplan") {
+	if german := unmarked(textContent(parse(t, g.get(authorizeURL("consent", "ui_locales", "tlh de"), withSession(token)).Body.String()).all("main")[0])); !strings.Contains(german, "Pläne bittet um Zugriff") || !strings.Contains(german, "Ihren Dienstplan") {
 		t.Errorf("in German:\n%s", german)
 	}
 	if policy := shown.Header().Get("Content-Security-Policy"); shown.Code != http.StatusOK || !strings.Contains(policy, "frame-ancestors 'none'") || strings.Contains(policy, "form-action") {
@@ -125,7 +125,7 @@ func TestConsent(t *testing.T) {
 		}
 	}
 	other, _ := attr(asked.all("a")[0], "href")
-	if u, err := url.Parse(other); err != nil || u.Path != "/am/XUI/logout" || u.Query().Get("goto") != asks("consent") {
+	if u, err := url.Parse(other); err != nil || u.Path != "/am/XUI/logout" || u.Query().Get("goto") != authorizeURL("consent") {
 		t.Errorf("the link to switch users leads to %s, want the logout page with a return URL", other)
 	}
 }
@@ -134,7 +134,7 @@ func TestConsent(t *testing.T) {
 // the application.
 func TestAuthorizationErrorPage(t *testing.T) {
 	g := newGallery(t)
-	answer := g.get(asks("wrong"))
+	answer := g.get(authorizeURL("wrong"))
 	page := parse(t, answer.Body.String())
 	if said := page.alert(); answer.Code != http.StatusBadRequest || !strings.HasSuffix(said, `send this message to its developers: redirect_uri "<x>" is not registered 4f2a-17`) || strings.Contains(page.text, "elsewhere.test") {
 		t.Errorf("%d %q", answer.Code, said)
@@ -146,11 +146,11 @@ func TestAuthorizationErrorPage(t *testing.T) {
 func TestOutagePageRetriesAuthorizationRequest(t *testing.T) {
 	g := newGallery(t)
 	for state, status := range map[string]int{"busy": http.StatusServiceUnavailable, "broken": http.StatusInternalServerError} {
-		answer := g.get(asks(state))
+		answer := g.get(authorizeURL(state))
 		page := parse(t, answer.Body.String())
 		to, _ := attr(page.all("form")[0], "action")
 		method, _ := attr(page.all("form")[0], "method")
-		if again := to + "?" + page.submit(t, 0, "Try again", nil).Encode(); answer.Code != status || method != "get" || again != asks(state) {
+		if again := to + "?" + page.submit(t, 0, "Try again", nil).Encode(); answer.Code != status || method != "get" || again != authorizeURL(state) {
 			t.Errorf("%s: %d, then %s %s", state, answer.Code, method, again)
 		}
 	}
@@ -159,7 +159,7 @@ func TestOutagePageRetriesAuthorizationRequest(t *testing.T) {
 // The form_post page submits itself to the application, and has no other form.
 func TestFormPostPage(t *testing.T) {
 	g := newGallery(t)
-	page := parse(t, g.get(asks("post")).Body.String())
+	page := parse(t, g.get(authorizeURL("post")).Body.String())
 	to, _ := attr(page.all("form")[0], "action")
 	_, byItself := attr(page.all("form")[0], "data-press")
 	if sent := page.submit(t, 0, "Continue", nil); !byItself || to != "http://elsewhere.test/back?a=%3cb%3e" || len(page.all("form")) != 1 || sent.Encode() != (url.Values{"code": {`a"b`}, "state": {"post"}}).Encode() {
@@ -171,36 +171,36 @@ func TestFormPostPage(t *testing.T) {
 // username from login_hint.
 func TestSignInForApplication(t *testing.T) {
 	g := newGallery(t)
-	g.rig.Grants.Clients = map[string]*realm.Client{"plans": {ID: "plans", Name: map[string]string{"": "Plans"}, RedirectURIs: []string{"http://elsewhere.test/back?a=<b>"}}}
+	g.fixture.Grants.Clients = map[string]*realm.Client{"plans": {ID: "plans", Name: map[string]string{"": "Plans"}, RedirectURIs: []string{"http://elsewhere.test/back?a=<b>"}}}
 	for to, want := range map[string]string{
-		asks("consent"): "to continue to Plans",
-		asks("consent", "redirect_uri", "http://evil.test/"): "",
-		asks("consent", "client_id", "other"):                "",
-		"/am/json/authorize?client_id=plans":                 "",
+		authorizeURL("consent"): "to continue to Plans",
+		authorizeURL("consent", "redirect_uri", "http://evil.test/"): "",
+		authorizeURL("consent", "client_id", "other"):                "",
+		"/am/json/authorize?client_id=plans":                         "",
 	} {
 		page := parse(t, g.get(login+"?"+url.Values{"goto": {to}, "login_hint": {`ann"`}}.Encode()).Body.String())
-		if said := unmarked(words(page.all("main")[0])); strings.Contains(said, "to continue to Plans") != (want != "") {
+		if said := unmarked(textContent(page.all("main")[0])); strings.Contains(said, "to continue to Plans") != (want != "") {
 			t.Errorf("%s: %s", to, said)
 		}
 		if back := strings.Contains(page.text, html.EscapeString(strings.ReplaceAll(to, "+", "%2B")+"&decision=deny")+`">Cancel</a>`); back != (want != "") {
-			t.Errorf("%s: the page has a Cancel link: %v, want the opposite\n%s", to, back, words(page.all("footer")[0]))
+			t.Errorf("%s: the page has a Cancel link: %v, want the opposite\n%s", to, back, textContent(page.all("footer")[0]))
 		}
 		if sent := page.submit(t, 0, "", nil); sent.Get("IDToken1") != `ann"` {
 			t.Errorf("the username field is %q, want the login_hint", sent.Get("IDToken1"))
 		}
 	}
-	token, _ := g.rig.Login("/", "bjensen")
-	if page := parse(t, g.get(login+"?service=Secret&login_hint=ann", as(token)).Body.String()); strings.Contains(page.text, ">ann<") || !strings.Contains(page.text, "bjensen") {
-		t.Errorf("the password page must name the signed-in user, not the login_hint:\n%s", words(page.all("main")[0]))
+	token, _ := g.fixture.Login("/", "bjensen")
+	if page := parse(t, g.get(login+"?service=Secret&login_hint=ann", withSession(token)).Body.String()); strings.Contains(page.text, ">ann<") || !strings.Contains(page.text, "bjensen") {
+		t.Errorf("the password page must name the signed-in user, not the login_hint:\n%s", textContent(page.all("main")[0]))
 	}
 }
 
 // The forms that repeat an authorization request retain all of its resource parameters.
 func TestFormsRetainAllResources(t *testing.T) {
 	g := newGallery(t)
-	token, _ := g.rig.Login("/", "bjensen")
+	token, _ := g.fixture.Login("/", "bjensen")
 	for _, state := range []string{"consent", "busy"} {
-		body := g.get(asks(state)+"&resource=a&resource=b&resource=c", as(token)).Body.String()
+		body := g.get(authorizeURL(state)+"&resource=a&resource=b&resource=c", withSession(token)).Body.String()
 		for _, resource := range []string{"a", "b", "c"} {
 			if got, want := strings.Count(body, `name="resource" value="`+resource+`"`), strings.Count(body, "<form"); got != want || want == 0 {
 				t.Errorf("%s: %d of %d forms send the resource %s", state, got, want, resource)

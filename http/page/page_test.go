@@ -87,7 +87,7 @@ func TestCallbacks(t *testing.T) {
 				t.Fatalf("%d %s\n%s", answer.Code, at, answer.Body)
 			}
 			var got [][]any
-			for _, a := range g.given {
+			for _, a := range g.lastAnswers {
 				got = append(got, a.Values)
 			}
 			raw, err := json.Marshal(got)
@@ -96,7 +96,7 @@ func TestCallbacks(t *testing.T) {
 			}
 		})
 	}
-	for tree := range scenes() {
+	for tree := range gallerySteps() {
 		if !seen[tree] {
 			t.Errorf("no test case covers the scene %s", tree)
 		}
@@ -162,9 +162,9 @@ func TestFailures(t *testing.T) {
 		"other":   {"You are signed in as bjensen.Continue with this account, or sign out first.", ""},
 	} {
 		g := newGallery(t)
-		token, _ := g.rig.Login("/", "bjensen")
+		token, _ := g.fixture.Login("/", "bjensen")
 		page := parse(t, g.get(login).Body.String())
-		answer := g.do(http.MethodPost, login, page.submit(t, 0, "", url.Values{"IDToken1": {who}, "IDToken2": {"hunter2"}}).Encode(), as(token))
+		answer := g.do(http.MethodPost, login, page.submit(t, 0, "", url.Values{"IDToken1": {who}, "IDToken2": {"hunter2"}}).Encode(), withSession(token))
 		next := parse(t, answer.Body.String())
 		if answer.Code != http.StatusOK || next.alert() != want.text {
 			t.Errorf("%s: %d %q, want %q", who, answer.Code, next.alert(), want.text)
@@ -207,7 +207,7 @@ func TestRepeatedAndFollowingStepPages(t *testing.T) {
 	} {
 		g := newGallery(t)
 		first := parse(t, g.get(login+"?service=Name").Body.String())
-		if title := words(first.all("title")[0]); title != "Who is it?" {
+		if title := textContent(first.all("title")[0]); title != "Who is it?" {
 			t.Errorf("the page title is %q, want the step's header", title)
 		}
 		next := parse(t, g.do(http.MethodPost, login+"?service=Name", first.submit(t, 0, "", url.Values{"IDToken1": {who}}).Encode()).Body.String())
@@ -263,8 +263,8 @@ func TestOverloadPageResendsAnswers(t *testing.T) {
 		}
 		sent = parse(t, answer.Body.String()).submit(t, 0, "Try again", nil)
 	}
-	if answer := g.do(http.MethodPost, login, sent.Encode()); answer.Code != http.StatusSeeOther || first(g.given[1]) != "hunter2" {
-		t.Errorf("%d, given %v", answer.Code, g.given)
+	if answer := g.do(http.MethodPost, login, sent.Encode()); answer.Code != http.StatusSeeOther || firstValue(g.lastAnswers[1]) != "hunter2" {
+		t.Errorf("%d, given %v", answer.Code, g.lastAnswers)
 	}
 	sent.Set("again", sent.Get("again")[4:])
 	if answer := g.do(http.MethodPost, login, sent.Encode()); answer.Code != http.StatusBadRequest {
@@ -314,7 +314,7 @@ func TestPasswordConfirmationMismatch(t *testing.T) {
 	page := parse(t, g.get(login+"?service=Repeat").Body.String())
 	answer := g.do(http.MethodPost, login+"?service=Repeat", page.submit(t, 0, "", url.Values{"IDToken1": {"a"}, "IDToken1again": {"b"}}).Encode())
 	again := parse(t, answer.Body.String())
-	if !strings.Contains(again.text, "The passwords do not match.") || g.given != nil {
+	if !strings.Contains(again.text, "The passwords do not match.") || g.lastAnswers != nil {
 		t.Fatalf("%d %s", answer.Code, again.text)
 	}
 	if answer := g.do(http.MethodPost, login+"?service=Repeat", again.submit(t, 0, "", url.Values{"IDToken1": {"a"}, "IDToken1again": {"a"}}).Encode()); answer.Code != http.StatusSeeOther {
@@ -324,7 +324,7 @@ func TestPasswordConfirmationMismatch(t *testing.T) {
 
 func TestEntryURLRedirects(t *testing.T) {
 	g := newGallery(t)
-	token, _ := g.rig.Login("/", "bjensen")
+	token, _ := g.fixture.Login("/", "bjensen")
 	for path, want := range map[string]string{
 		"/am/":                                     "/am/XUI/",
 		"/am/?goto=%2Fa&realm=alpha":               "/am/XUI/?goto=%2Fa&realm=alpha",
@@ -347,10 +347,10 @@ func TestEntryURLRedirects(t *testing.T) {
 			t.Errorf("%s: %d", path, answer.Code)
 		}
 	}
-	if answer := g.get("/am/console", as(token)); !strings.Contains(answer.Body.String(), "bjensen") {
+	if answer := g.get("/am/console", withSession(token)); !strings.Contains(answer.Body.String(), "bjensen") {
 		t.Errorf("signed in: %s", answer.Body)
 	}
-	if answer := g.get("/am/nothing", with("Accept", "application/json")); answer.Code != http.StatusNotFound || answer.Body.String() != `{"code":404,"reason":"Not Found","message":"Resource '/am/nothing' not found"}` {
+	if answer := g.get("/am/nothing", withHeader("Accept", "application/json")); answer.Code != http.StatusNotFound || answer.Body.String() != `{"code":404,"reason":"Not Found","message":"Resource '/am/nothing' not found"}` {
 		t.Errorf("an API client got %d %s, want a 404 in JSON", answer.Code, answer.Body)
 	}
 }
@@ -359,15 +359,15 @@ func TestEntryURLRedirects(t *testing.T) {
 func TestCrossSiteAndMalformedPostsAreRejected(t *testing.T) {
 	g := newGallery(t)
 	sent := parse(t, g.get(login).Body.String()).submit(t, 0, "", url.Values{"IDToken1": {"eve"}, "IDToken2": {"x"}})
-	answer := g.do(http.MethodPost, login, sent.Encode(), with("Sec-Fetch-Site", "cross-site"), with("Origin", "https://evil.test"))
-	if answer.Code != http.StatusForbidden || g.given != nil || !strings.Contains(answer.Body.String(), "came from another site") {
+	answer := g.do(http.MethodPost, login, sent.Encode(), withHeader("Sec-Fetch-Site", "cross-site"), withHeader("Origin", "https://evil.test"))
+	if answer.Code != http.StatusForbidden || g.lastAnswers != nil || !strings.Contains(answer.Body.String(), "came from another site") {
 		t.Errorf("from another site: %d %s", answer.Code, answer.Body)
 	}
 	for _, body := range []string{
 		sent.Encode() + "&IDToken1=twice", "authId=x", "authId=x&t=", "authId=x&t=:", "authId=x&t=Name:q", "authId=x&t=Name&IDToken1=%ff", "%zz", "again=x",
 		"authId=x&t=Name&IDToken1=" + strings.Repeat("x", 300<<10),
 	} {
-		if answer := g.do(http.MethodPost, login, body); answer.Code != http.StatusBadRequest || g.given != nil {
+		if answer := g.do(http.MethodPost, login, body); answer.Code != http.StatusBadRequest || g.lastAnswers != nil {
 			t.Errorf("%.60s: %d", body, answer.Code)
 		}
 	}
@@ -377,7 +377,7 @@ func TestCrossSiteAndMalformedPostsAreRejected(t *testing.T) {
 func TestEmailedLinkRequiresButtonPress(t *testing.T) {
 	g := newGallery(t)
 	const link = login + "?suspendedId=mailed&realm=%2F"
-	if page := parse(t, g.get(link).Body.String()); !strings.Contains(page.text, "Continue signing in?") || strings.Contains(page.text, "data-press") || len(g.gone) != 0 {
+	if page := parse(t, g.get(link).Body.String()); !strings.Contains(page.text, "Continue signing in?") || strings.Contains(page.text, "data-press") || len(g.finished) != 0 {
 		t.Fatalf("opening the link uses it: %s", page.text)
 	}
 	pressed := g.do(http.MethodPost, link, "")
@@ -388,7 +388,7 @@ func TestEmailedLinkRequiresButtonPress(t *testing.T) {
 	for _, c := range pressed.Result().Cookies() {
 		cookies = append(cookies, c.Name+"="+c.Value)
 	}
-	if reloaded := g.get(link, with("Cookie", strings.Join(cookies, "; "))).Body.String(); !strings.Contains(reloaded, `name="IDToken2"`) {
+	if reloaded := g.get(link, withHeader("Cookie", strings.Join(cookies, "; "))).Body.String(); !strings.Contains(reloaded, `name="IDToken2"`) {
 		t.Errorf("a reload loses the step: %s", reloaded)
 	}
 	if again := parse(t, g.do(http.MethodPost, link, "").Body.String()); again.alert() != "This link has been used or has expired.Start again to get a new one." {
@@ -398,13 +398,13 @@ func TestEmailedLinkRequiresButtonPress(t *testing.T) {
 
 func TestLogout(t *testing.T) {
 	g := newGallery(t)
-	token, x := g.rig.Login("/", "bjensen")
-	asked := g.get("/am/XUI/logout", as(token))
-	if _, there := g.rig.Store.All[x.ID]; !there || !strings.Contains(asked.Body.String(), "Do you want to sign out?") {
+	token, x := g.fixture.Login("/", "bjensen")
+	asked := g.get("/am/XUI/logout", withSession(token))
+	if _, there := g.fixture.Store.All[x.ID]; !there || !strings.Contains(asked.Body.String(), "Do you want to sign out?") {
 		t.Fatalf("a GET of the logout page ended the session or did not ask for confirmation: %s", asked.Body)
 	}
-	answer := g.do(http.MethodPost, "/am/XUI/logout", "", as(token))
-	if _, there := g.rig.Store.All[x.ID]; there || parse(t, answer.Body.String()).alert() != "You are signed out.You can close this page." || !strings.Contains(strings.Join(answer.Header()["Set-Cookie"], ";"), "LOGOUT") {
+	answer := g.do(http.MethodPost, "/am/XUI/logout", "", withSession(token))
+	if _, there := g.fixture.Store.All[x.ID]; there || parse(t, answer.Body.String()).alert() != "You are signed out.You can close this page." || !strings.Contains(strings.Join(answer.Header()["Set-Cookie"], ";"), "LOGOUT") {
 		t.Errorf("%d %s %v", answer.Code, answer.Body, answer.Header())
 	}
 }
@@ -412,21 +412,21 @@ func TestLogout(t *testing.T) {
 // Users can list their sessions, and end one or all of the others.
 func TestSessions(t *testing.T) {
 	g := newGallery(t)
-	here, _ := g.rig.Login("/alpha", "bjensen")
-	g.rig.Login("/alpha", "bjensen")
-	g.rig.Login("/alpha", "bjensen")
-	g.rig.Login("/alpha", "scarter")
-	shown := parse(t, g.get("/am/XUI/sessions", as(here)).Body.String())
+	here, _ := g.fixture.Login("/alpha", "bjensen")
+	g.fixture.Login("/alpha", "bjensen")
+	g.fixture.Login("/alpha", "bjensen")
+	g.fixture.Login("/alpha", "scarter")
+	shown := parse(t, g.get("/am/XUI/sessions", withSession(here)).Body.String())
 	if n := len(shown.all("li")); n != 3 {
 		t.Fatalf("%d sessions are shown:\n%s", n, shown.text)
 	}
-	if answer := g.do(http.MethodPost, "/am/XUI/sessions", shown.submit(t, 0, "", nil).Encode(), as(here)); answer.Code != http.StatusSeeOther || len(g.rig.Store.All) != 3 {
-		t.Errorf("ending one session: got %d with %d sessions left, want 303 and 3", answer.Code, len(g.rig.Store.All))
+	if answer := g.do(http.MethodPost, "/am/XUI/sessions", shown.submit(t, 0, "", nil).Encode(), withSession(here)); answer.Code != http.StatusSeeOther || len(g.fixture.Store.All) != 3 {
+		t.Errorf("ending one session: got %d with %d sessions left, want 303 and 3", answer.Code, len(g.fixture.Store.All))
 	}
-	if answer := g.do(http.MethodPost, "/am/XUI/sessions", "others=1", as(here)); answer.Code != http.StatusSeeOther || len(g.rig.Store.All) != 2 {
-		t.Errorf("ending all other sessions: got %d with %d sessions left, want 303 and 2", answer.Code, len(g.rig.Store.All))
+	if answer := g.do(http.MethodPost, "/am/XUI/sessions", "others=1", withSession(here)); answer.Code != http.StatusSeeOther || len(g.fixture.Store.All) != 2 {
+		t.Errorf("ending all other sessions: got %d with %d sessions left, want 303 and 2", answer.Code, len(g.fixture.Store.All))
 	}
-	if answer := g.get("/am/XUI/sessions", as(here)); answer.Code != http.StatusOK {
+	if answer := g.get("/am/XUI/sessions", withSession(here)); answer.Code != http.StatusOK {
 		t.Errorf("the current session was ended too: got %d, want 200", answer.Code)
 	}
 }

@@ -16,7 +16,7 @@ import (
 func TestReturnFromIdentityProvider(t *testing.T) {
 	for _, post := range []bool{false, true} {
 		g := newGallery(t, func(c *apitest.Config) { c.API.ProcessSettings.Cookies.Secure = post })
-		for _, settings := range g.rig.Realms {
+		for _, settings := range g.fixture.Realms {
 			settings.Deployment.Cookies.Secure = post
 		}
 		shown := g.get(login + "?service=Away&realm=%2Falpha")
@@ -31,15 +31,15 @@ func TestReturnFromIdentityProvider(t *testing.T) {
 		}
 		back := func(state string) *httptest.ResponseRecorder {
 			if !post {
-				return g.get(login+"?code=7&state="+state, with("Cookie", cookie))
+				return g.get(login+"?code=7&state="+state, withHeader("Cookie", cookie))
 			}
-			return g.do(http.MethodPost, "/am/XUI/return", "code=7&state="+state, with("Cookie", cookie), with("Sec-Fetch-Site", "cross-site"), with("Origin", "https://idp.example.com"))
+			return g.do(http.MethodPost, "/am/XUI/return", "code=7&state="+state, withHeader("Cookie", cookie), withHeader("Sec-Fetch-Site", "cross-site"), withHeader("Origin", "https://idp.example.com"))
 		}
 		if answer := back("other"); answer.Code == http.StatusSeeOther {
 			t.Errorf("another journey's state: %d", answer.Code)
 		}
-		if answer := back("xyz"); answer.Header().Get("Location") != "/am/console?signed-in=1" || g.told["code"][0] != "7" {
-			t.Errorf("post %t: %d %v %s", post, answer.Code, g.told, answer.Body)
+		if answer := back("xyz"); answer.Header().Get("Location") != "/am/console?signed-in=1" || g.lastParams["code"][0] != "7" {
+			t.Errorf("post %t: %d %v %s", post, answer.Code, g.lastParams, answer.Body)
 		}
 	}
 }
@@ -50,13 +50,13 @@ func TestReturnFromIdentityProviderDuringOutage(t *testing.T) {
 	g := newGallery(t)
 	cookie := reentry(g.get(login + "?service=Away&realm=%2Falpha&locale=de"))
 	g.busy = 1
-	shown := g.get("/am/XUI/return?code=7&state=xyz&realm=%2F", with("Cookie", cookie))
+	shown := g.get("/am/XUI/return?code=7&state=xyz&realm=%2F", withHeader("Cookie", cookie))
 	if shown.Code != http.StatusServiceUnavailable || shown.Header().Get("Content-Language") != "de" || strings.Contains(strings.Join(shown.Header()["Set-Cookie"], ""), "reentry-") {
 		t.Fatalf("%d %v", shown.Code, shown.Header())
 	}
-	again := g.do(http.MethodPost, "/am/XUI/return", parse(t, shown.Body.String()).submit(t, 0, "", nil).Encode(), with("Cookie", cookie))
-	if again.Header().Get("Location") != "/am/console?signed-in=1" || g.told["code"][0] != "7" {
-		t.Errorf("%d %v %s", again.Code, g.told, again.Body)
+	again := g.do(http.MethodPost, "/am/XUI/return", parse(t, shown.Body.String()).submit(t, 0, "", nil).Encode(), withHeader("Cookie", cookie))
+	if again.Header().Get("Location") != "/am/console?signed-in=1" || g.lastParams["code"][0] != "7" {
+		t.Errorf("%d %v %s", again.Code, g.lastParams, again.Body)
 	}
 }
 
@@ -67,9 +67,9 @@ func TestLinksToProviders(t *testing.T) {
 	if shown := g.get(login).Body.String(); strings.Contains(shown, "service=Provider") {
 		t.Errorf("a provider link is shown although the realm has no identity providers: %s", shown)
 	}
-	changed := *g.rig.Realms["/"]
+	changed := *g.fixture.Realms["/"]
 	changed.IdentityProviders = realm.IdentityProviders{{Name: "a&b", UIConfig: map[string]string{"buttonDisplayName": "<A>"}}, {Name: "c"}, {Name: "off", Disabled: true}}
-	g.rig.Realms["/"] = &changed
+	g.fixture.Realms["/"] = &changed
 	shown := g.get(login).Body.String()
 	if !strings.Contains(shown, `provider=a%26b&amp;service=Provider">With &lt;A&gt;<`) || !strings.Contains(shown, "With c") || strings.Contains(shown, "With off") {
 		t.Errorf("%s", shown)
@@ -81,9 +81,9 @@ func TestLinksToProviders(t *testing.T) {
 func TestParameterPrecedenceOnProviderReturn(t *testing.T) {
 	g := newGallery(t)
 	cookie := reentry(g.get(login + "?service=Away&state=of-an-application"))
-	answer := g.get("/am/XUI/return?code=7&state=xyz&realm=%2Falpha&authIndexValue=Login", with("Cookie", cookie))
-	if answer.Code != http.StatusSeeOther || strings.Join(g.told["state"], ",") != "xyz" {
-		t.Errorf("%d %v", answer.Code, g.told)
+	answer := g.get("/am/XUI/return?code=7&state=xyz&realm=%2Falpha&authIndexValue=Login", withHeader("Cookie", cookie))
+	if answer.Code != http.StatusSeeOther || strings.Join(g.lastParams["state"], ",") != "xyz" {
+		t.Errorf("%d %v", answer.Code, g.lastParams)
 	}
 }
 

@@ -42,8 +42,8 @@ func TestNoAutomaticPostToThisServer(t *testing.T) {
 	} {
 		g := newGallery(t)
 		g.postTo = target
-		for source, path := range map[string]string{"journey": login + "?realm=/alpha", "OAuth client": asks("post", "redirect_uri", target)} {
-			shown := g.get(path, with("X-Forwarded-Host", "public.example.com"))
+		for source, path := range map[string]string{"journey": login + "?realm=/alpha", "OAuth client": authorizeURL("post", "redirect_uri", target)} {
+			shown := g.get(path, withHeader("X-Forwarded-Host", "public.example.com"))
 			posts := strings.Contains(shown.Body.String(), "data-press")
 			if posts != allowed || (shown.Code == http.StatusOK) != allowed {
 				t.Errorf("%s, %q: status %d, posts a form: %t", source, target, shown.Code, posts)
@@ -55,9 +55,9 @@ func TestNoAutomaticPostToThisServer(t *testing.T) {
 // A realm's login page, which its custom CSS can read, does not name the user of another realm.
 func TestLoginPageNamesOnlyUsersOfItsRealm(t *testing.T) {
 	g := newGallery(t)
-	token, _ := g.rig.Login("/", "bjensen")
+	token, _ := g.fixture.Login("/", "bjensen")
 	for in, want := range map[string]bool{"/": true, "/alpha": false} {
-		shown := g.get(login+"?service=Secret&realm="+in, as(token))
+		shown := g.get(login+"?service=Secret&realm="+in, withSession(token))
 		if named := strings.Contains(shown.Body.String(), "bjensen"); shown.Code != http.StatusOK || named != want {
 			t.Errorf("realm %s: status %d, names the user: %t", in, shown.Code, named)
 		}

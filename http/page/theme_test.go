@@ -26,7 +26,7 @@ func TestBrowser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	args := append([]string{filepath.Join(packages, "look.mjs"), "http://localhost:" + port + "/am", os.Getenv("PICTURES")}, slices.Sorted(maps.Keys(scenes()))...)
+	args := append([]string{filepath.Join(packages, "look.mjs"), "http://localhost:" + port + "/am", os.Getenv("PICTURES")}, slices.Sorted(maps.Keys(gallerySteps()))...)
 	out, err := exec.CommandContext(t.Context(), "node", args...).CombinedOutput()
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)

@@ -35,10 +35,10 @@ func TestReservedRequestSlots(t *testing.T) {
 		begun = append(begun, ask("/json/begin"))
 		<-entered
 	}
-	if resp, _ := answer(t, ask("/json/begin")); resp.StatusCode != 503 {
+	if resp, _ := readResponse(t, ask("/json/begin")); resp.StatusCode != 503 {
 		t.Errorf("new work beyond the limit: got %d, want 503", resp.StatusCode)
 	}
-	if resp, _ := answer(t, ask("/json/go-on")); resp.StatusCode != 200 {
+	if resp, _ := readResponse(t, ask("/json/go-on")); resp.StatusCode != 200 {
 		t.Errorf("a request that continues earlier work: got %d, want 200", resp.StatusCode)
 	}
 	if m := r.server.Metrics(); m.InFlight != 2 || m.RefusedNewWork != 1 || m.Refused != 0 {
@@ -46,7 +46,7 @@ func TestReservedRequestSlots(t *testing.T) {
 	}
 	close(release)
 	for _, waiting := range begun {
-		if resp, _ := answer(t, waiting); resp.StatusCode != 200 {
+		if resp, _ := readResponse(t, waiting); resp.StatusCode != 200 {
 			t.Errorf("admitted new work: got %d, want 200", resp.StatusCode)
 		}
 	}

@@ -22,10 +22,10 @@ import (
 func TestConnectionCapClosesTheIdlest(t *testing.T) {
 	r := start(t, func(c *server.Config) { c.Limits.Connections = 2 })
 	first, second, third := r.dial(), r.dial(), r.dial()
-	cut(t, first)
+	readUntilClosed(t, first)
 	for _, c := range []net.Conn{second, third} {
 		send(t, c, post("{}"))
-		if resp, _ := answer(t, bufio.NewReader(c)); resp.StatusCode != 200 {
+		if resp, _ := readResponse(t, bufio.NewReader(c)); resp.StatusCode != 200 {
 			t.Fatalf("got %d", resp.StatusCode)
 		}
 	}
@@ -40,13 +40,13 @@ func TestConnectionCapRefusesWhenAllAreBusy(t *testing.T) {
 		t.Fatalf("got %q, %v", line, err)
 	}
 	_, _ = br.ReadString('\n')
-	resp, body := answer(t, bufio.NewReader(r.dial()))
+	resp, body := readResponse(t, bufio.NewReader(r.dial()))
 	if resp.StatusCode != 503 || resp.Header.Get("Retry-After") != "1" ||
 		body != `{"code":503,"reason":"Service Unavailable","message":"Too many connections: try again later"}` {
 		t.Errorf("got %d %s", resp.StatusCode, body)
 	}
 	send(t, busy, "{}")
-	if resp, _ := answer(t, br); resp.StatusCode != 200 {
+	if resp, _ := readResponse(t, br); resp.StatusCode != 200 {
 		t.Errorf("the busy connection got %d, want 200", resp.StatusCode)
 	}
 }
@@ -119,7 +119,7 @@ func TestIdleConnections(t *testing.T) {
 	began := time.Now()
 	c := r.dial()
 	send(t, c, post("{}"))
-	answer(t, bufio.NewReader(c))
+	readResponse(t, bufio.NewReader(c))
 	if took := time.Since(began); took > 2*time.Second {
 		t.Errorf("another client waited %s", took)
 	}

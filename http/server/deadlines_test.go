@@ -17,29 +17,29 @@ import (
 	"sojourn/http/server"
 )
 
-// pipes is an in-memory listener whose connections work in virtual time. A write blocks until the other side
+// pipeListener is an in-memory listener whose connections work in virtual time. A write blocks until the other side
 // reads.
-type pipes struct {
-	conns chan net.Conn
-	once  sync.Once
-	over  chan struct{}
+type pipeListener struct {
+	conns  chan net.Conn
+	once   sync.Once
+	closed chan struct{}
 }
 
-func (p *pipes) Accept() (net.Conn, error) {
+func (p *pipeListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-p.conns:
 		return c, nil
-	case <-p.over:
+	case <-p.closed:
 		return nil, net.ErrClosed
 	}
 }
 
-func (p *pipes) Close() error {
-	p.once.Do(func() { close(p.over) })
+func (p *pipeListener) Close() error {
+	p.once.Do(func() { close(p.closed) })
 	return nil
 }
 
-func (*pipes) Addr() net.Addr { return &net.TCPAddr{} }
+func (*pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 
 // watched is a connection that signals when the server closes it.
 type watched struct {
@@ -55,7 +55,7 @@ func (w *watched) Close() error {
 
 // dial returns the client's side of a new connection, and a channel that is closed when the server closes its
 // side.
-func (p *pipes) dial() (net.Conn, <-chan struct{}) {
+func (p *pipeListener) dial() (net.Conn, <-chan struct{}) {
 	client, theirs := net.Pipe()
 	w := &watched{Conn: theirs, closed: make(chan struct{})}
 	p.conns <- w
@@ -108,7 +108,7 @@ func TestEveryStateHasADeadline(t *testing.T) {
 						_, _ = io.WriteString(w, "ok")
 					}
 				})
-				l := &pipes{conns: make(chan net.Conn), over: make(chan struct{})}
+				l := &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}
 				s, err := server.Listen(server.Config{
 					Listener: l, ContextPath: "/am", Log: slog.New(slog.DiscardHandler),
 					Mounts: []server.Mount{
@@ -149,7 +149,7 @@ func TestEveryStateHasADeadline(t *testing.T) {
 // A streaming request may take any total time, because each read and write has its own deadline.
 func TestStreamingRequestHasNoTotalDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &pipes{conns: make(chan net.Conn), over: make(chan struct{})}
+		l := &pipeListener{conns: make(chan net.Conn), closed: make(chan struct{})}
 		s, err := server.Listen(server.Config{
 			Listener: l, Log: slog.New(slog.DiscardHandler),
 			Mounts: []server.Mount{{Path: "/", Handler: http.HandlerFunc(echo), Streaming: true}},

@@ -15,7 +15,7 @@ import (
 )
 
 // secure starts a server with a self-signed certificate, and returns it with an HTTP/2 client.
-func secure(t *testing.T, edit func(*server.Config)) (*running, *http.Client) {
+func secure(t *testing.T, edit func(*server.Config)) (*testServer, *http.Client) {
 	t.Helper()
 	dir := t.TempDir()
 	files := server.TLS{CertFile: dir + "/cert.pem", KeyFile: dir + "/key.pem"}

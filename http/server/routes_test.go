@@ -32,10 +32,10 @@ func TestRouteNamesInMetrics(t *testing.T) {
 	in := bufio.NewReader(c)
 	for _, path := range []string{"x/sessions", "x/sessions", "x/users", "x/made-up", "x/stream", "x/panic", "login/x/users", "long"} {
 		send(t, c, "GET /am/"+path+" HTTP/1.1\r\nHost: a\r\n\r\n")
-		answer(t, in)
+		readResponse(t, in)
 	}
 	send(t, c, "GET /elsewhere HTTP/1.1\r\nHost: a\r\n\r\n")
-	answer(t, in)
+	readResponse(t, in)
 	got := map[string][4]uint64{}
 	for _, one := range r.server.RouteStats() {
 		var counts [4]uint64

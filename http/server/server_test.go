@@ -45,8 +45,8 @@ func echo(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// running is a server under test.
-type running struct {
+// testServer is a server under test.
+type testServer struct {
 	t      *testing.T
 	server *server.Server
 	addr   string
@@ -54,7 +54,7 @@ type running struct {
 	done   chan error
 }
 
-func start(t *testing.T, edit func(*server.Config)) *running {
+func start(t *testing.T, edit func(*server.Config)) *testServer {
 	t.Helper()
 	cfg := server.Config{
 		Address:     "127.0.0.1:0",
@@ -70,7 +70,7 @@ func start(t *testing.T, edit func(*server.Config)) *running {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background()) //nolint:usetesting // it must outlive the test's cleanup
-	r := &running{t: t, server: s, addr: s.Addr().String(), stop: cancel, done: make(chan error, 1)}
+	r := &testServer{t: t, server: s, addr: s.Addr().String(), stop: cancel, done: make(chan error, 1)}
 	go func() {
 		r.done <- s.Run(ctx)
 		close(r.done)
@@ -82,13 +82,13 @@ func start(t *testing.T, edit func(*server.Config)) *running {
 	return r
 }
 
-func (r *running) dial() net.Conn {
-	r.t.Helper()
-	c, err := net.Dial("tcp", r.addr) //nolint:noctx // loopback
+func (s *testServer) dial() net.Conn {
+	s.t.Helper()
+	c, err := net.Dial("tcp", s.addr) //nolint:noctx // loopback
 	if err != nil {
-		r.t.Fatal(err)
+		s.t.Fatal(err)
 	}
-	r.t.Cleanup(func() { _ = c.Close() })
+	s.t.Cleanup(func() { _ = c.Close() })
 	_ = c.SetDeadline(time.Now().Add(20 * time.Second))
 	return c
 }
@@ -100,8 +100,8 @@ func send(t *testing.T, c net.Conn, text string) {
 	}
 }
 
-// answer reads one response with its body.
-func answer(t *testing.T, r *bufio.Reader) (*http.Response, string) {
+// readResponse reads one response with its body.
+func readResponse(t *testing.T, r *bufio.Reader) (*http.Response, string) {
 	t.Helper()
 	resp, err := http.ReadResponse(r, nil)
 	if err != nil {
@@ -115,8 +115,8 @@ func answer(t *testing.T, r *bufio.Reader) (*http.Response, string) {
 	return resp, string(body)
 }
 
-// cut waits until the server closes the connection, and returns what the server sent.
-func cut(t *testing.T, c net.Conn) string {
+// readUntilClosed waits until the server closes the connection, and returns what the server sent.
+func readUntilClosed(t *testing.T, c net.Conn) string {
 	t.Helper()
 	raw, err := io.ReadAll(c)
 	var timeout net.Error
@@ -153,7 +153,7 @@ func TestUnmatchedPaths(t *testing.T) {
 		t.Run(tt.path, func(t *testing.T) {
 			c := r.dial()
 			send(t, c, "GET "+tt.path+" HTTP/1.1\r\nHost: a\r\n\r\n")
-			resp, body := answer(t, bufio.NewReader(c))
+			resp, body := readResponse(t, bufio.NewReader(c))
 			if resp.StatusCode != tt.status || body != tt.body {
 				t.Errorf("got %d %s, want %d %s", resp.StatusCode, body, tt.status, tt.body)
 			}
@@ -178,7 +178,7 @@ func TestKeepAliveAndPipelining(t *testing.T) {
 	send(t, c, all.String())
 	br := bufio.NewReader(c)
 	for i := range 50 {
-		resp, body := answer(t, br)
+		resp, body := readResponse(t, br)
 		if want := fmt.Sprintf(`{"n":%d}`, i); resp.StatusCode != 200 || body != want {
 			t.Fatalf("response %d: %d %s, want %s", i, resp.StatusCode, body, want)
 		}
@@ -190,7 +190,7 @@ func TestSlowHeaderTimesOut(t *testing.T) {
 	c := r.dial()
 	send(t, c, "GET /am/json/x HTTP/1.1\r\nHost: a\r\nX-Slow: ")
 	began := time.Now()
-	cut(t, c)
+	readUntilClosed(t, c)
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("the connection was closed only after %s", took)
 	}
@@ -200,11 +200,11 @@ func TestSlowBodyTimesOut(t *testing.T) {
 	r := start(t, func(c *server.Config) { c.Limits.BodyTime = 150 * time.Millisecond })
 	c := r.dial()
 	send(t, c, "POST /am/json/x HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{")
-	resp, body := answer(t, bufio.NewReader(c))
+	resp, body := readResponse(t, bufio.NewReader(c))
 	if resp.StatusCode != http.StatusRequestTimeout || !resp.Close {
 		t.Errorf("got %d %q, Close %t", resp.StatusCode, body, resp.Close)
 	}
-	cut(t, c)
+	readUntilClosed(t, c)
 }
 
 // The body deadline ends once the body has been read. It must not cancel a slow handler as if the client had
@@ -226,7 +226,7 @@ func TestBodyDeadlineDoesNotCancelHandler(t *testing.T) {
 	c := r.dial()
 	send(t, c, post("{}"))
 	time.AfterFunc(200*time.Millisecond, func() { close(released) })
-	if resp, _ := answer(t, bufio.NewReader(c)); resp.StatusCode != http.StatusNoContent {
+	if resp, _ := readResponse(t, bufio.NewReader(c)); resp.StatusCode != http.StatusNoContent {
 		t.Errorf("the body deadline canceled the handler's context: got %d", resp.StatusCode)
 	}
 }
@@ -275,13 +275,13 @@ func TestPanic(t *testing.T) {
 	})
 	c := r.dial()
 	send(t, c, "GET /am/json/x?secret=1 HTTP/1.1\r\nHost: a\r\n\r\n")
-	resp, body := answer(t, bufio.NewReader(c))
+	resp, body := readResponse(t, bufio.NewReader(c))
 	if want := `{"code":500,"reason":"Internal Server Error","message":"Internal Server Error"}`; resp.StatusCode != 500 || body != want {
 		t.Errorf("got %d %s", resp.StatusCode, body)
 	}
 	c = r.dial()
 	send(t, c, "GET /am/json/half HTTP/1.1\r\nHost: a\r\n\r\n")
-	if said := cut(t, c); strings.HasSuffix(said, "0\r\n\r\n") {
+	if said := readUntilClosed(t, c); strings.HasSuffix(said, "0\r\n\r\n") {
 		t.Errorf("a partial response was terminated as if it were complete: %q", said)
 	}
 	r.stop()
@@ -337,7 +337,7 @@ func TestInFlightCap(t *testing.T) {
 		}
 	}
 	quick, _ := get("/json/quick")
-	if resp, _ := answer(t, quick); resp.StatusCode != 200 {
+	if resp, _ := readResponse(t, quick); resp.StatusCode != 200 {
 		t.Fatalf("got %d while other requests wait for their bodies, want 200", resp.StatusCode)
 	}
 	one, _ := get("/json/x")
@@ -345,18 +345,18 @@ func TestInFlightCap(t *testing.T) {
 	two, _ := get("/json/x")
 	<-entered
 	three, _ := get("/json/x")
-	resp, body := answer(t, three)
+	resp, body := readResponse(t, three)
 	if resp.StatusCode != 503 || resp.Header.Get("Retry-After") != "1" ||
 		body != `{"code":503,"reason":"Service Unavailable","message":"Too many requests in flight: try again later"}` {
 		t.Errorf("got %d %s", resp.StatusCode, body)
 	}
 	health, _ := get("/json/health/live")
-	if resp, _ := answer(t, health); resp.StatusCode != 200 {
+	if resp, _ := readResponse(t, health); resp.StatusCode != 200 {
 		t.Errorf("health: %d", resp.StatusCode)
 	}
 	finish()
 	for _, waiting := range []*bufio.Reader{one, two} {
-		if resp, _ := answer(t, waiting); resp.StatusCode != 200 {
+		if resp, _ := readResponse(t, waiting); resp.StatusCode != 200 {
 			t.Errorf("got %d", resp.StatusCode)
 		}
 	}
@@ -376,7 +376,7 @@ func TestAccessLog(t *testing.T) {
 		c := r.dial()
 		send(t, c, "GET /am/json/sessions/"+token+"?_action=logout&tokenId="+token+" HTTP/1.1\r\nHost: a\r\n"+
 			"Cookie: iPlanetDirectoryPro="+token+"\r\n"+header+"\r\n")
-		_, body := answer(t, bufio.NewReader(c))
+		_, body := readResponse(t, bufio.NewReader(c))
 		return body
 	}
 	if got := ask("X-ForgeRock-TransactionId: frodo-1\r\n"); got != "frodo-1" {
@@ -409,7 +409,7 @@ func TestRequestTimeout(t *testing.T) {
 	})
 	c := r.dial()
 	send(t, c, "GET /am/json/x HTTP/1.1\r\nHost: a\r\n\r\n")
-	if _, body := answer(t, bufio.NewReader(c)); body != context.DeadlineExceeded.Error() {
+	if _, body := readResponse(t, bufio.NewReader(c)); body != context.DeadlineExceeded.Error() {
 		t.Errorf("got %q", body)
 	}
 }
@@ -459,7 +459,7 @@ func TestTLS(t *testing.T) {
 		}
 		if err == nil {
 			send(t, c, post("{}"))
-			if resp, body := answer(t, bufio.NewReader(c)); resp.StatusCode != 200 || body != "{}" {
+			if resp, body := readResponse(t, bufio.NewReader(c)); resp.StatusCode != 200 || body != "{}" {
 				t.Errorf("%s: %d %s", tls.VersionName(tt.version), resp.StatusCode, body)
 			}
 		}

@@ -25,14 +25,14 @@ func TestStopWaitsForRequests(t *testing.T) {
 	})
 	silent, idle := r.dial(), r.dial()
 	send(t, idle, "GET /am/x HTTP/1.1\r\nHost: a\r\n\r\n")
-	answer(t, bufio.NewReader(idle))
+	readResponse(t, bufio.NewReader(idle))
 	busy := r.dial()
 	send(t, busy, "GET /am/json/x HTTP/1.1\r\nHost: a\r\n\r\n")
 	<-entered
 	r.stop()
 	began := time.Now()
-	cut(t, silent)
-	cut(t, idle)
+	readUntilClosed(t, silent)
+	readUntilClosed(t, idle)
 	if took := time.Since(began); took > 3*time.Second {
 		t.Errorf("connections without a request were closed after %s", took)
 	}
@@ -41,7 +41,7 @@ func TestStopWaitsForRequests(t *testing.T) {
 		t.Error("a stopping server accepts connections")
 	}
 	close(release)
-	resp, body := answer(t, bufio.NewReader(busy))
+	resp, body := readResponse(t, bufio.NewReader(busy))
 	if resp.StatusCode != 200 || body != "done" || !resp.Close {
 		t.Errorf("got %d %q, Close %t", resp.StatusCode, body, resp.Close)
 	}

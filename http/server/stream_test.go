@@ -36,18 +36,18 @@ func lasting(ended chan<- error) http.Handler {
 const streamRequest = "GET /am/json/x HTTP/1.1\r\nHost: a\r\n\r\n"
 
 // stream opens a stream, and returns its connection and a reader positioned after the first line.
-func (r *running) stream() (io.Closer, *bufio.Reader) {
-	r.t.Helper()
-	c := r.dial()
-	send(r.t, c, streamRequest)
+func (s *testServer) stream() (io.Closer, *bufio.Reader) {
+	s.t.Helper()
+	c := s.dial()
+	send(s.t, c, streamRequest)
 	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
 	if err != nil {
-		r.t.Fatal(err)
+		s.t.Fatal(err)
 	}
-	r.t.Cleanup(func() { _ = resp.Body.Close() })
+	s.t.Cleanup(func() { _ = resp.Body.Close() })
 	lines := bufio.NewReader(resp.Body)
 	if line, err := lines.ReadString('\n'); resp.StatusCode != 200 || line != "on\n" || err != nil {
-		r.t.Fatalf("the stream began with %d %q, %v", resp.StatusCode, line, err)
+		s.t.Fatalf("the stream began with %d %q, %v", resp.StatusCode, line, err)
 	}
 	return c, lines
 }
@@ -98,7 +98,7 @@ func TestStreamsAreLimited(t *testing.T) {
 	first, _ := r.stream()
 	c := r.dial()
 	send(t, c, streamRequest)
-	if resp, _ := answer(t, bufio.NewReader(c)); resp.StatusCode != 503 {
+	if resp, _ := readResponse(t, bufio.NewReader(c)); resp.StatusCode != 503 {
 		t.Errorf("the second stream: %d", resp.StatusCode)
 	}
 	_ = first.Close()

@@ -62,7 +62,7 @@ func TestAuthIDEncodingPerStoreType(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := example()
+			a := sampleAuthID()
 			a.Trace = nil
 			c.change(&a)
 			signed, err := keys.Sign(a)
@@ -74,7 +74,7 @@ func TestAuthIDEncodingPerStoreType(t *testing.T) {
 			if err != nil || string(claims) != c.want {
 				t.Errorf("got  %s, %v\nwant %s", claims, err, c.want)
 			}
-			if got, err := keys.Verify(signed, at); err != nil || !reflect.DeepEqual(got, a) {
+			if got, err := keys.Verify(signed, testTime); err != nil || !reflect.DeepEqual(got, a) {
 				t.Errorf("read as %+v, %v", got, err)
 			}
 		})
@@ -109,7 +109,7 @@ func TestSessionIDClaims(t *testing.T) {
 		"an allowlist value of other use": {claims: claims(id+"**", `"whitelist-state":"0f1e2d3c4b5a69788796a5b4c3d2e1f0----",`), bad: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := keys.Verify(forge(active, good, c.claims), at)
+			got, err := keys.Verify(forge(activeKey, good, c.claims), testTime)
 			if c.bad {
 				if !errors.Is(err, wire.ErrNotJWT) {
 					t.Errorf("read as %+v, %v", got, err)
@@ -125,13 +125,13 @@ func TestSessionIDClaims(t *testing.T) {
 
 // Only an authId with client-side state may be longer than MaxAuthID.
 func TestClientSideAuthIDsMayBeLonger(t *testing.T) {
-	a := example()
+	a := sampleAuthID()
 	a.Trace, a.Store, a.Sealed = nil, realm.JWT, wire.Sealed(strings.Repeat("x", wire.MaxSealedAuthID/2))
 	signed, err := keys.Sign(a)
 	if err != nil || len(signed) < wire.MaxSealedAuthID/2 {
 		t.Fatalf("%d bytes, %v", len(signed), err)
 	}
-	if got, err := keys.Verify(signed, at); err != nil || got.Sealed != a.Sealed {
+	if got, err := keys.Verify(signed, testTime); err != nil || got.Sealed != a.Sealed {
 		t.Errorf("read as %d bytes, %v", len(got.Sealed), err)
 	}
 	if printed := fmt.Sprintf("%v %+v %#v", a.Sealed, a, a); strings.Contains(printed, "xxx") {
@@ -142,7 +142,7 @@ func TestClientSideAuthIDsMayBeLonger(t *testing.T) {
 		t.Errorf("too long: %v", err)
 	}
 	long := `{"realm":"` + strings.Repeat("x", wire.MaxAuthID) + `","sessionId":"ab0102030405060708090a0b0c0d0e0f**","exp":1772359500,"iat":0}`
-	if _, err := keys.Verify(forge(active, `{"typ":"JWT","alg":"HS256"}`, long), at); !errors.Is(err, wire.ErrNotJWT) {
+	if _, err := keys.Verify(forge(activeKey, `{"typ":"JWT","alg":"HS256"}`, long), testTime); !errors.Is(err, wire.ErrNotJWT) {
 		t.Errorf("a long authId without client-side state: got %v, want ErrNotJWT", err)
 	}
 }

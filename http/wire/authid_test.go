@@ -21,10 +21,10 @@ import (
 )
 
 var (
-	active = bytes.Repeat([]byte{1}, wire.MinKey)
-	older  = bytes.Repeat([]byte{2}, wire.MinKey)
-	keys   = ready(wire.AuthIDKeys{Active: active, Older: [][]byte{older}}) // shared, because these tests run sequentially
-	at     = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
+	activeKey = bytes.Repeat([]byte{1}, wire.MinKey)
+	older     = bytes.Repeat([]byte{2}, wire.MinKey)
+	keys      = ready(wire.AuthIDKeys{Active: activeKey, Older: [][]byte{older}}) // shared, because these tests run sequentially
+	testTime  = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 )
 
 func ready(k wire.AuthIDKeys) *wire.AuthIDs {
@@ -35,18 +35,18 @@ func ready(k wire.AuthIDKeys) *wire.AuthIDs {
 	return ids
 }
 
-func example() wire.AuthID {
+func sampleAuthID() wire.AuthID {
 	return wire.AuthID{
 		Journey: [16]byte{0xab, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15},
 		Step:    3, Realm: "/alpha", IndexType: "service", IndexValue: "Login",
-		Issued: at, Expires: at.Add(5 * time.Minute), Trace: []byte{0xff, 0, 1},
+		Issued: testTime, Expires: testTime.Add(5 * time.Minute), Trace: []byte{0xff, 0, 1},
 	}
 }
 
 // An authId has PingAM's format: the same header, the same order of claims, and a session ID that PingAM can
 // parse.
 func TestAuthIDHasPingAMFormat(t *testing.T) {
-	signed, err := keys.Sign(example())
+	signed, err := keys.Sign(sampleAuthID())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,14 +109,14 @@ func TestAuthIDRoundTrip(t *testing.T) {
 }
 
 func TestAuthIDTimesAreWholeSeconds(t *testing.T) {
-	a := example()
-	a.Issued, a.Expires = at.Add(999*time.Millisecond), at.Add(time.Millisecond)
+	a := sampleAuthID()
+	a.Issued, a.Expires = testTime.Add(999*time.Millisecond), testTime.Add(time.Millisecond)
 	signed, err := keys.Sign(a)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := keys.Verify(signed, at.Add(999*time.Millisecond))
-	if err != nil || !got.Issued.Equal(at) || !got.Expires.Equal(at.Add(time.Second)) {
+	got, err := keys.Verify(signed, testTime.Add(999*time.Millisecond))
+	if err != nil || !got.Issued.Equal(testTime) || !got.Expires.Equal(testTime.Add(time.Second)) {
 		t.Errorf("got %v to %v, %v", got.Issued, got.Expires, err)
 	}
 }
@@ -124,7 +124,7 @@ func TestAuthIDTimesAreWholeSeconds(t *testing.T) {
 // An independent implementation verifies the authIds that we sign. Both implementations accept a token that is
 // signed with the older key.
 func TestAuthIDAgreesWithGoJose(t *testing.T) {
-	signed, err := keys.Sign(example())
+	signed, err := keys.Sign(sampleAuthID())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +132,7 @@ func TestAuthIDAgreesWithGoJose(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	claims, err := parsed.Verify(active)
+	claims, err := parsed.Verify(activeKey)
 	if err != nil || !json.Valid(claims) {
 		t.Fatalf("%s, %v", claims, err)
 	}
@@ -140,8 +140,8 @@ func TestAuthIDAgreesWithGoJose(t *testing.T) {
 		t.Error("the other key verifies as well")
 	}
 	forged := forge(older, `{"typ":"JWT","alg":"HS256"}`, string(claims))
-	got, err := keys.Verify(forged, at)
-	if err != nil || !reflect.DeepEqual(got, example()) {
+	got, err := keys.Verify(forged, testTime)
+	if err != nil || !reflect.DeepEqual(got, sampleAuthID()) {
 		t.Errorf("under the older key: %+v, %v", got, err)
 	}
 	if parsed, err = jose.ParseSignedCompact(string(forged), []jose.SignatureAlgorithm{jose.HS256}); err != nil {
@@ -161,7 +161,7 @@ func forge(key []byte, header, claims string) wire.SignedAuthID {
 }
 
 func TestVerifyRefuses(t *testing.T) {
-	signed, err := keys.Sign(example())
+	signed, err := keys.Sign(sampleAuthID())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +169,7 @@ func TestVerifyRefuses(t *testing.T) {
 	raw, _ := base64.RawURLEncoding.DecodeString(parts[1])
 	claims := string(raw)
 	const good = `{"typ":"JWT","alg":"HS256"}`
-	if _, err := keys.Verify(forge(active, good, claims), at); err != nil {
+	if _, err := keys.Verify(forge(activeKey, good, claims), testTime); err != nil {
 		t.Fatalf("forge does not produce a valid authId: %v", err)
 	}
 	for _, c := range []struct {
@@ -185,18 +185,18 @@ func TestVerifyRefuses(t *testing.T) {
 		{"five parts, as a JWE", wire.SignedAuthID(parts[0] + ".a.b.c." + parts[2]), wire.ErrNotJWT},
 		{"oversized", signed + wire.SignedAuthID(strings.Repeat("A", wire.MaxSealedAuthID)), wire.ErrNotJWT},
 		{"header is no base64", wire.SignedAuthID("!." + parts[1] + "." + parts[2]), wire.ErrNotJWT},
-		{"header is no JSON", forge(active, `typ`, claims), wire.ErrNotJWT},
-		{"header with a key twice", forge(active, `{"typ":"JWT","alg":"none","alg":"HS256"}`, claims), wire.ErrNotJWT},
-		{"alg none", forge(active, `{"typ":"JWT","alg":"none"}`, claims), wire.ErrSignature},
-		{"alg none, no signature", unsigned(forge(active, `{"typ":"JWT","alg":"none"}`, claims)), wire.ErrSignature},
-		{"alg HS512", forge(active, `{"typ":"JWT","alg":"HS512"}`, claims), wire.ErrSignature},
-		{"alg RS256", forge(active, `{"typ":"JWT","alg":"RS256"}`, claims), wire.ErrSignature},
-		{"alg in lower case", forge(active, `{"typ":"JWT","alg":"hs256"}`, claims), wire.ErrSignature},
-		{"no alg", forge(active, `{"typ":"JWT"}`, claims), wire.ErrSignature},
-		{"crit", forge(active, `{"typ":"JWT","alg":"HS256","crit":["exp"]}`, claims), wire.ErrSignature},
-		{"b64 false", forge(active, `{"typ":"JWT","alg":"HS256","b64":false,"crit":["b64"]}`, claims), wire.ErrSignature},
-		{"a key of its own", forge(active, `{"typ":"JWT","alg":"HS256","jwk":{"kty":"oct","k":"AQ"}}`, claims), wire.ErrSignature},
-		{"keys the other way round", forge(active, `{"alg":"HS256","typ":"JWT"}`, claims), wire.ErrSignature},
+		{"header is no JSON", forge(activeKey, `typ`, claims), wire.ErrNotJWT},
+		{"header with a key twice", forge(activeKey, `{"typ":"JWT","alg":"none","alg":"HS256"}`, claims), wire.ErrNotJWT},
+		{"alg none", forge(activeKey, `{"typ":"JWT","alg":"none"}`, claims), wire.ErrSignature},
+		{"alg none, no signature", unsigned(forge(activeKey, `{"typ":"JWT","alg":"none"}`, claims)), wire.ErrSignature},
+		{"alg HS512", forge(activeKey, `{"typ":"JWT","alg":"HS512"}`, claims), wire.ErrSignature},
+		{"alg RS256", forge(activeKey, `{"typ":"JWT","alg":"RS256"}`, claims), wire.ErrSignature},
+		{"alg in lower case", forge(activeKey, `{"typ":"JWT","alg":"hs256"}`, claims), wire.ErrSignature},
+		{"no alg", forge(activeKey, `{"typ":"JWT"}`, claims), wire.ErrSignature},
+		{"crit", forge(activeKey, `{"typ":"JWT","alg":"HS256","crit":["exp"]}`, claims), wire.ErrSignature},
+		{"b64 false", forge(activeKey, `{"typ":"JWT","alg":"HS256","b64":false,"crit":["b64"]}`, claims), wire.ErrSignature},
+		{"a key of its own", forge(activeKey, `{"typ":"JWT","alg":"HS256","jwk":{"kty":"oct","k":"AQ"}}`, claims), wire.ErrSignature},
+		{"keys the other way round", forge(activeKey, `{"alg":"HS256","typ":"JWT"}`, claims), wire.ErrSignature},
 		{"another key", forge(bytes.Repeat([]byte{3}, 32), good, claims), wire.ErrSignature},
 		{"altered claims", wire.SignedAuthID(parts[0] + "." + base64.RawURLEncoding.EncodeToString([]byte(strings.Replace(claims, "alpha", "omega", 1))) + "." + parts[2]), wire.ErrSignature},
 		{"no signature", wire.SignedAuthID(parts[0] + "." + parts[1] + "."), wire.ErrSignature},
@@ -204,15 +204,15 @@ func TestVerifyRefuses(t *testing.T) {
 		{"padded signature", signed + "=", wire.ErrSignature},
 		{"other spelling of the signature", respell(signed), wire.ErrSignature},
 		{"white space", " " + signed, wire.ErrNotJWT},
-		{"signed, but no claims of ours", forge(active, good, `{}`), wire.ErrNotJWT},
-		{"signed, claims twice", forge(active, good, claims[:len(claims)-1]+`,"exp":1}`), wire.ErrNotJWT},
-		{"signed, step too large", forge(active, good, strings.Replace(claims, `"step":3`, `"step":4294967296`, 1)), wire.ErrNotJWT},
-		{"signed, step negative", forge(active, good, strings.Replace(claims, `"step":3`, `"step":-1`, 1)), wire.ErrNotJWT},
-		{"signed, another session id", forge(active, good, strings.Replace(claims, `"ab01`, `"zz01`, 1)), wire.ErrNotJWT},
-		{"signed, a fraction of a second", forge(active, good, strings.Replace(claims, `1772359500`, `1772359500.5`, 1)), wire.ErrNotJWT},
+		{"signed, but no claims of ours", forge(activeKey, good, `{}`), wire.ErrNotJWT},
+		{"signed, claims twice", forge(activeKey, good, claims[:len(claims)-1]+`,"exp":1}`), wire.ErrNotJWT},
+		{"signed, step too large", forge(activeKey, good, strings.Replace(claims, `"step":3`, `"step":4294967296`, 1)), wire.ErrNotJWT},
+		{"signed, step negative", forge(activeKey, good, strings.Replace(claims, `"step":3`, `"step":-1`, 1)), wire.ErrNotJWT},
+		{"signed, another session id", forge(activeKey, good, strings.Replace(claims, `"ab01`, `"zz01`, 1)), wire.ErrNotJWT},
+		{"signed, a fraction of a second", forge(activeKey, good, strings.Replace(claims, `1772359500`, `1772359500.5`, 1)), wire.ErrNotJWT},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if a, err := keys.Verify(c.text, at); !errors.Is(err, c.want) {
+			if a, err := keys.Verify(c.text, testTime); !errors.Is(err, c.want) {
 				t.Errorf("got %+v, %v; want %v", a, err, c.want)
 			}
 		})
@@ -227,7 +227,7 @@ func respell(signed wire.SignedAuthID) wire.SignedAuthID {
 }
 
 func TestSignRefusesWhatDoesNotFit(t *testing.T) {
-	a := example()
+	a := sampleAuthID()
 	a.Trace = make([]byte, wire.MaxTrace+1)
 	if _, err := keys.Sign(a); !errors.Is(err, wire.ErrAuthIDSize) {
 		t.Errorf("trace: %v", err)
@@ -246,8 +246,8 @@ func TestSignRefusesWhatDoesNotFit(t *testing.T) {
 func TestKeysMustBeLongEnough(t *testing.T) {
 	for name, k := range map[string]wire.AuthIDKeys{
 		"none":        {},
-		"short":       {Active: active[1:]},
-		"short older": {Active: active, Older: [][]byte{older, older[1:]}},
+		"short":       {Active: activeKey[1:]},
+		"short older": {Active: activeKey, Older: [][]byte{older, older[1:]}},
 	} {
 		if _, err := wire.NewAuthIDs(k); err == nil {
 			t.Errorf("%s: NewAuthIDs accepted the keys", name)
@@ -257,15 +257,15 @@ func TestKeysMustBeLongEnough(t *testing.T) {
 
 // Verify accepts only the exact text that was signed.
 func FuzzVerify(f *testing.F) {
-	signed, err := keys.Sign(example())
+	signed, err := keys.Sign(sampleAuthID())
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Add(string(signed))
-	f.Add(string(forge(active, `{"typ":"JWT","alg":"none"}`, `{}`)))
+	f.Add(string(forge(activeKey, `{"typ":"JWT","alg":"none"}`, `{}`)))
 	f.Add("a.b.c")
 	f.Fuzz(func(t *testing.T, text string) {
-		got, err := keys.Verify(wire.SignedAuthID(text), at)
+		got, err := keys.Verify(wire.SignedAuthID(text), testTime)
 		if err == nil && text != string(signed) {
 			t.Fatalf("accepted the unsigned text %q as %+v", text, got)
 		}
@@ -282,7 +282,7 @@ func FuzzClaims(f *testing.F) {
 	f.Add(`{"sessionId":"*AAJTSQACMDEABHR5cGUACEpXVF9BVVRIAAJTMQACMDE.*a.b.c","otk":"lc0g40o40k30e209185gu38e1s","exp":1772359500,"iat":0}`)
 	f.Add(`{"whitelist-state":"0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0","sessionId":"ab0102030405060708090a0b0c0d0e0f*AAJTSQACMDEAAlNLAAAABHR5cGUACENUU19BVVRIAAJTMQACMDE.*","index":7,"exp":1772359500,"iat":0}`)
 	f.Fuzz(func(t *testing.T, claims string) {
-		a, err := keys.Verify(forge(active, `{"typ":"JWT","alg":"HS256"}`, claims), at)
+		a, err := keys.Verify(forge(activeKey, `{"typ":"JWT","alg":"HS256"}`, claims), testTime)
 		if err != nil {
 			return
 		}
@@ -290,14 +290,14 @@ func FuzzClaims(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := keys.Verify(signed, at); err != nil || !reflect.DeepEqual(a, again) {
+		if again, err := keys.Verify(signed, testTime); err != nil || !reflect.DeepEqual(a, again) {
 			t.Fatalf("%+v became %+v, %v", a, again, err)
 		}
 	})
 }
 
 func BenchmarkSign(b *testing.B) {
-	a := example()
+	a := sampleAuthID()
 	a.Trace = nil
 	b.Run("ours", func(b *testing.B) {
 		b.ReportAllocs()
@@ -308,7 +308,7 @@ func BenchmarkSign(b *testing.B) {
 		}
 	})
 	b.Run("go-jose", func(b *testing.B) {
-		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: active}, (&jose.SignerOptions{}).WithType("JWT"))
+		signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.HS256, Key: activeKey}, (&jose.SignerOptions{}).WithType("JWT"))
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -327,7 +327,7 @@ func BenchmarkSign(b *testing.B) {
 }
 
 func BenchmarkVerify(b *testing.B) {
-	a := example()
+	a := sampleAuthID()
 	a.Trace = nil
 	signed, err := keys.Sign(a)
 	if err != nil {
@@ -336,7 +336,7 @@ func BenchmarkVerify(b *testing.B) {
 	b.Run("ours", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			if _, err := keys.Verify(signed, at); err != nil {
+			if _, err := keys.Verify(signed, testTime); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -348,7 +348,7 @@ func BenchmarkVerify(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			if _, err := parsed.Verify(active); err != nil {
+			if _, err := parsed.Verify(activeKey); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -369,7 +369,7 @@ func claimsOf(b *testing.B, a wire.AuthID) []byte {
 }
 
 func BenchmarkDecodeContinuation(b *testing.B) {
-	signed, err := keys.Sign(example())
+	signed, err := keys.Sign(sampleAuthID())
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -13,14 +13,14 @@ func TestLogOnce(t *testing.T) {
 		if !o.ShouldLog("a") || o.ShouldLog("a") {
 			t.Error("ShouldLog did not return true exactly once for the key a")
 		}
-		told := 1
+		logged := 1
 		for i := range 10 * maxKeysPerHour {
 			if o.ShouldLog(strconv.Itoa(i)) {
-				told++
+				logged++
 			}
 		}
-		if told != maxKeysPerHour {
-			t.Errorf("%d keys were logged in one hour, want maxKeysPerHour", told)
+		if logged != maxKeysPerHour {
+			t.Errorf("%d keys were logged in one hour, want maxKeysPerHour", logged)
 		}
 		if time.Sleep(time.Hour); o.ShouldLog("a") || !o.ShouldLog("b") || o.ShouldLog("b") {
 			t.Error("an hour later, want the new key b to be logged once, and the old key a not at all")

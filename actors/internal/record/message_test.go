@@ -24,8 +24,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// filled returns a T in which every field has a distinct value, and the paths of those fields.
-func filled[T any](t *testing.T) (v T, paths []string) {
+// withDistinctFields returns a T in which every field has a distinct value, and the paths of those fields.
+func withDistinctFields[T any](t *testing.T) (v T, paths []string) {
 	t.Helper()
 	n := 0
 	var fill func(v reflect.Value, path string)
@@ -93,17 +93,17 @@ func filled[T any](t *testing.T) (v T, paths []string) {
 // TestEveryMessageFieldRoundTrips: a message with every field set survives a round trip. If a new field of a request or
 // reply were not encoded, forwarded requests would behave differently from local ones.
 func TestEveryMessageFieldRoundTrips(t *testing.T) {
-	start, paths := filled[ForwardedStart](t)
+	start, paths := withDistinctFields[ForwardedStart](t)
 	start.Request.Username, start.Request.Password, start.Request.Answers = nil, nil, nil // never forwarded
 	start.Request.Goal = nil                                                              // resolved to a tree before forwarding
 	crosses(t, &start)
-	advance, more := filled[ForwardedStep](t)
+	advance, more := withDistinctFields[ForwardedStep](t)
 	advance.Request.RepeatPrompt = false // such a request is never forwarded
 	crosses(t, &advance)
 	if n := len(paths) + len(more); n < 80 {
 		t.Errorf("only %d fields were filled", n)
 	}
-	reply, _ := filled[journey.Reply](t)
+	reply, _ := withDistinctFields[journey.Reply](t)
 	reply.Done.Quota, reply.Done.FailureURL, reply.Done.Renamed = 0, "", false // used only where the session is created
 	got, err := DecodeResponse(Response{Reply: reply}.Encode())
 	if err != nil {
@@ -117,7 +117,7 @@ func TestEveryMessageFieldRoundTrips(t *testing.T) {
 // TestEveryStateFieldRoundTrips: every field of a login's state that is needed between requests survives a round trip, in
 // each format. The checksums must not change, because later releases read what this one writes.
 func TestEveryStateFieldRoundTrips(t *testing.T) {
-	want, _ := filled[journey.State](t)
+	want, _ := withDistinctFields[journey.State](t)
 	want.Values.Transient, want.Transaction.Data = nil, nil
 	want.HasStartNonce = false // used only before the first page is sent
 	want.Request = node.Request{Locales: want.Request.Locales, Parameters: want.Request.Parameters}

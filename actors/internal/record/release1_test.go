@@ -60,9 +60,9 @@ func said(t *testing.T) []byte {
 		}
 		fmt.Fprintf(&b, "%T: %x\n", m, raw)
 	}
-	start, _ := filled[ForwardedStart](t)
+	start, _ := withDistinctFields[ForwardedStart](t)
 	start.Request.Username, start.Request.Password, start.Request.Goal = nil, nil, nil
-	advance, _ := filled[ForwardedStep](t)
+	advance, _ := withDistinctFields[ForwardedStep](t)
 	plain := advance
 	plain.Request.Ref = journey.Ref{Journey: journey.ID{1}, Step: 2, Realm: "/"}
 	epoch := register.Epoch{Counter: 7, Member: "0123456789abcdef0123456789abcdef"}
@@ -74,7 +74,7 @@ func said(t *testing.T) []byte {
 	} {
 		message(m)
 	}
-	reply, _ := filled[journey.Reply](t)
+	reply, _ := withDistinctFields[journey.Reply](t)
 	for name, a := range map[string]Response{
 		"reply":    {Reply: reply},
 		"record":   {Reply: reply, DelegatedRecord: []byte("record")},

@@ -89,7 +89,7 @@ func TestMalformedEncodingsAreRejected(t *testing.T) {
 		"a member of no bytes":            epoch("\x01\x02"),
 		"a member twice":                  set("\x02\x03a\x03a"),
 		"an empty member in a set":        set("\x01\x00"),
-		"more members than there can be":  set(written(passed(&many))),
+		"more members than there can be":  set(encodeToString(passed(&many))),
 		"more members than bytes":         set("\x1f\x03a"),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -100,14 +100,14 @@ func TestMalformedEncodingsAreRejected(t *testing.T) {
 	}
 	var back ReplicaSet
 	many = many[:MaxSetSize]
-	if err := read(written(passed(&many)), passed(&back)); err != nil || len(back) != MaxSetSize {
+	if err := read(encodeToString(passed(&many)), passed(&back)); err != nil || len(back) != MaxSetSize {
 		t.Errorf("a set of the maximum size was decoded with %d members, %v", len(back), err)
 	}
 }
 
 func passed(s *ReplicaSet) func(*codec.Codec) { return func(f *codec.Codec) { s.Serialize(f, nil) } }
 
-func written(pass func(*codec.Codec)) string {
+func encodeToString(pass func(*codec.Codec)) string {
 	f := codec.NewEncoder(nil, ErrMalformed)
 	pass(&f)
 	raw := f.Bytes()

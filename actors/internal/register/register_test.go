@@ -12,13 +12,13 @@ import (
 
 // history runs one random simulation, then lets it settle without faults, and returns the first violation.
 func history(pick func(n int) int, r rules) error {
-	w := newWalk(pick, r)
+	w := newSimulation(pick, r)
 	for range 400 {
 		if w.step(); w.err != nil {
 			return w.err
 		}
 	}
-	w.calm()
+	w.finishWithoutFaults()
 	return w.err
 }
 
@@ -31,7 +31,7 @@ func seeded(seed uint64) func(n int) int {
 func TestCommittedRecordsFormOneHistory(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		pick := func(n int) int { return rapid.IntRange(0, n-1).Draw(rt, "pick") }
-		if err := history(pick, sound()); err != nil {
+		if err := history(pick, correctRules()); err != nil {
 			rt.Fatal(err)
 		}
 	})
@@ -46,7 +46,7 @@ const runs = 5_000
 func TestOneHistoryWithUniformRandomChoices(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "explores random faults")
 	for seed := range uint64(runs) {
-		if err := history(seeded(seed), sound()); err != nil {
+		if err := history(seeded(seed), correctRules()); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}
@@ -88,7 +88,7 @@ func TestMutants(t *testing.T) {
 		"forgotten without a stub": func(r *rules) {
 			r.leave = func(s Acceptor, _ *Record) Acceptor { return Acceptor{Promised: s.Promised} }
 		},
-		"stub before the settled record is committed": func(r *rules) { r.early = true },
+		"stub before the settled record is committed": func(r *rules) { r.earlyStubs = true },
 		"first record found adopted": func(r *rules) {
 			r.adopt = func(o Outcome, heard []*Record) *Record {
 				if len(heard) == 0 {
@@ -104,13 +104,13 @@ func TestMutants(t *testing.T) {
 			}
 		},
 		"unknown said though not all could be asked": func(r *rules) {
-			r.nothing = func(s TakeoverState) bool { return s != Fenced }
+			r.isNotFound = func(s TakeoverState) bool { return s != Fenced }
 		},
-		"suspicion for death":                    func(r *rules) { r.suspicion = true },
-		"death learnt while answers are awaited": func(r *rules) { r.late = true },
+		"suspicion for death":                    func(r *rules) { r.suspectedIsExited = true },
+		"death learnt while answers are awaited": func(r *rules) { r.lateExitsCount = true },
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := sound()
+			r := correctRules()
 			mutate(&r)
 			for seed := range uint64(runs) {
 				if err := history(seeded(seed), r); err != nil {

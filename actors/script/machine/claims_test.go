@@ -13,7 +13,7 @@ import (
 // claimsOf runs a claims script for a user with two groups, and returns the claims as JSON.
 func claimsOf(t *testing.T, next bool, text string) (string, error) {
 	t.Helper()
-	h := newHost()
+	h := newFakeHost()
 	h.users["ann"] = map[string][]string{"cn": {"Ann Lee"}, "mail": {"ann@example.com"}, "phone": {"1", "2"}, "memberOf": {`cn=staff\, all,ou=groups,dc=example`, "admins"}}
 	r, err := machine.DefaultLimits().Run(t.Context(), &script.Program{Name: "Claims", Text: text, Next: next, Context: script.ClaimsContext}, &script.Input{
 		Realm: "/alpha", Claims: &script.ClaimsInput{
@@ -104,7 +104,7 @@ func TestAccessTokenScript(t *testing.T) {
 	for _, next := range []bool{false, true} {
 		r, err := machine.DefaultLimits().Run(t.Context(), &script.Program{Name: "Token", Text: text, Next: next, Context: script.AccessTokenContext}, &script.Input{
 			Realm: "/alpha", Claims: &script.ClaimsInput{BaseClaims: map[string]any{}, Scopes: []string{"read"}, AccessToken: map[string]any{"client_id": "app"}},
-		}, newHost())
+		}, newFakeHost())
 		got, _ := json.Marshal(r.Claims)
 		if want := `{"again":"app","all":["read"],"groups":null,"who":"app"}`; err != nil || string(got) != want {
 			t.Errorf("next generation %t: got %s, %v, want %s", next, got, err, want)

@@ -66,7 +66,7 @@ func TestCorpus(t *testing.T) {
 
 // everybody is a host on which every user exists, with a value for each attribute that the script reads.
 type everybody struct {
-	*host
+	*fakeHost
 
 	attributes map[string][]string
 	status     int
@@ -88,7 +88,7 @@ func (e everybody) UpdateUser(name string, attributes map[string][]string) (*scr
 }
 
 func everybodyFor(p *script.Program, value string, status int) everybody {
-	e := everybody{newHost(), map[string][]string{}, status}
+	e := everybody{newFakeHost(), map[string][]string{}, status}
 	for _, found := range attributeNames.FindAllStringSubmatch(p.Text, -1) {
 		e.attributes[found[1]] = []string{value}
 	}
@@ -121,7 +121,7 @@ var stateKeys = regexp.MustCompile(`(?:get|getObject|isDefined)\(\s*["']([\w.-]+
 // walk runs a script with different state values until it reaches an outcome, and answers its callbacks.
 func walk(ctx context.Context, p *script.Program) (last string) {
 	for _, value := range []any{"1", "true", nil, 1.0, `{"authCode":"1","templates":{}}`, device} {
-		w := world()
+		w := sampleInput()
 		maps.Copy(w.Parameters, map[string][]string{"code": {"1"}, "consent_request": {"e30.eyJhIjoxfQ."}, "companyNumber": {"1"}, "userId": {"bjensen"}})
 		w.Session = map[string]string{"UserToken": "bjensen", "password": "p"}
 		for key, value := range earlier {

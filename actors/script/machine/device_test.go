@@ -34,13 +34,13 @@ func TestDeviceMatchScript(t *testing.T) {
 			outcome = String(all.length) + idRepository.getIdentity("bjensen").getAttributeValues("deviceProfiles").join()`, want: `2{"identifier":"b","alias":"Laptop"}`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			h := newHost()
+			h := newFakeHost()
 			h.users["bjensen"]["deviceProfiles"] = []string{known, other}
-			w := world()
+			w := sampleInput()
 			w.IsDeviceMatch = true
 			w.Shared = map[string]any{"realm": "/", "username": "bjensen", "forgeRock.device.profile": map[string]any{"identifier": "a", "metadata": map[string]any{"v": []any{2.0, "é"}}}}
-			r, err := patient().Run(t.Context(), &script.Program{Name: "S", Text: tc.text, Next: tc.next}, &w, h)
-			if got := said(r, err); got != tc.want {
+			r, err := generousLimits().Run(t.Context(), &script.Program{Name: "S", Text: tc.text, Next: tc.next}, &w, h)
+			if got := describeResult(r, err); got != tc.want {
 				t.Errorf("got %s, want %s", got, tc.want)
 			}
 		})

@@ -11,12 +11,12 @@ import (
 	"sojourn/actors/script"
 )
 
-// seen runs a script, and returns its variable r as JSON, or the text of its error.
-func seen(t *testing.T, text string, next bool) string {
+// runForJSON runs a script, and returns its variable r as JSON, or the text of its error.
+func runForJSON(t *testing.T, text string, next bool) string {
 	t.Helper()
-	w := world()
+	w := sampleInput()
 	w.Shared["text"], w.Shared["list"], w.Shared["map"] = "a.b|c.d,,", []any{"b", "a"}, map[string]any{"mail": "a@example.com", "n": 5.0}
-	r, err := patient().Run(t.Context(), &script.Program{Name: "S", Text: text + "\n;nodeState.putShared('r', JSON.stringify([r])); outcome = 'true'", Next: next}, &w, newHost())
+	r, err := generousLimits().Run(t.Context(), &script.Program{Name: "S", Text: text + "\n;nodeState.putShared('r', JSON.stringify([r])); outcome = 'true'", Next: next}, &w, newFakeHost())
 	if err != nil {
 		return err.Error()
 	}
@@ -63,7 +63,7 @@ func TestJava(t *testing.T) {
 		{"an exception that a script throws", `try { throw new java.lang.IllegalStateException("no") } catch (e) { var r = [String(e), e.getMessage(), e instanceof java.lang.RuntimeException] }`, `["java.lang.IllegalStateException: no","no",true]`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			if got := seen(t, tc.text, false); got != tc.want {
+			if got := runForJSON(t, tc.text, false); got != tc.want {
 				t.Errorf("got  %s\nwant %s", got, tc.want)
 			}
 		})
@@ -96,7 +96,7 @@ func TestClasses(t *testing.T) {
 		{"a class that is not there", `new java.util.concurrent.locks.ReentrantLock()`, `script "S", line 1: TypeError: [JavaPackage java.util.concurrent.locks.ReentrantLock] is not a function, it is object.`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			if got := seen(t, tc.text, false); got != tc.want {
+			if got := runForJSON(t, tc.text, false); got != tc.want {
 				t.Errorf("got  %s\nwant %s", got, tc.want)
 			}
 		})
@@ -120,7 +120,7 @@ func TestNextGenerationScriptsGetJavaScriptValues(t *testing.T) {
 		{"a type that is none", `systemEnv.getProperty("none", "x", "colour")`, `script "S", line 1: InternalError: Unsupported return type: colour`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			if got := seen(t, tc.text, true); got != tc.want {
+			if got := runForJSON(t, tc.text, true); got != tc.want {
 				t.Errorf("got  %s\nwant %s", got, tc.want)
 			}
 		})
@@ -129,7 +129,7 @@ func TestNextGenerationScriptsGetJavaScriptValues(t *testing.T) {
 
 // Placeholders in log messages are filled in as PingAM's loggers do.
 func TestLog(t *testing.T) {
-	h := newHost()
+	h := newFakeHost()
 	text := `logger.error("a {} {}", "x"); logger.error("b {}", ["y", 5]); logger.error("c \\{} {}", 1); logger.error("d \\\\{}", "z");
 		try { java.lang.Integer.parseInt("x") } catch (e) { logger.error("e {}", e) }`
 	if _, err := run(t, script.Program{Name: "S", Text: text + `outcome = "true"`}, h); err != nil {
@@ -162,7 +162,7 @@ func TestSyntax(t *testing.T) {
 		{"quotes within others", "var r = ['=== \"a\"', \"for each\", `const ${'`'} === 'a'`, /[/'\"]=== 'a'/.source] // for each (" + "\n", `["=== \"a\"","for each","const ` + "`" + ` === 'a'","[/'\"]=== 'a'"]`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			if got := seen(t, tc.text, false); got != tc.want {
+			if got := runForJSON(t, tc.text, false); got != tc.want {
 				t.Errorf("got  %s\nwant %s", got, tc.want)
 			}
 		})
@@ -175,7 +175,7 @@ func TestErrorColumnRefersToOriginalScript(t *testing.T) {
 		`if (sharedState.get("username") === "bjensen") here()`, "\u200b\u200bhere()", `switch (sharedState.get("username")) { case "bjensen": here() }`,
 		`try { null.x } catch (e) { here() }`, `const a = 1; a = 2; here()`, `here(sharedState.get("username") === "bjensen")`,
 	} {
-		_, err := run(t, script.Program{Name: "S", Text: text}, newHost())
+		_, err := run(t, script.Program{Name: "S", Text: text}, newFakeHost())
 		fault, _ := errors.AsType[*script.Error](err)
 		if want := utf8.RuneCountInString(text[:strings.Index(text, "here")]) + 1; fault == nil || fault.Column != want {
 			t.Errorf("%s: %+v, want column %d", text, fault, want)

@@ -15,11 +15,11 @@ func profileOf(t *testing.T, s script.Definition) string {
 	if err != nil {
 		return err.Error()
 	}
-	w := world()
+	w := sampleInput()
 	w.Profile = &script.Profile{
 		Provider: "office", Raw: map[string]any{"sub": "1", "name": map[string]any{"last": "Lee"}}, Normalized: map[string]any{"username": "ann", "email": "a@example.com"},
 	}
-	r, err := patient().Run(t.Context(), p, &w, newHost())
+	r, err := generousLimits().Run(t.Context(), p, &w, newFakeHost())
 	if err != nil {
 		return fmt.Sprint(err)
 	}

@@ -14,22 +14,22 @@ import (
 	"sojourn/actors/script/machine"
 )
 
-// host is an in-memory script.Host.
-type host struct {
+// fakeHost is an in-memory script.Host.
+type fakeHost struct {
 	users map[string]map[string][]string
 	sent  []script.Request
 	logs  []string
 	env   map[string]string
 }
 
-func newHost() *host {
-	return &host{
+func newFakeHost() *fakeHost {
+	return &fakeHost{
 		users: map[string]map[string][]string{"bjensen": {"mail": {"b@example.com"}, "givenName": {"Babs"}}},
 		env:   map[string]string{"esv.host": "mail.example.com", "esv.port": "25", "esv.list": `["a","b"]`},
 	}
 }
 
-func (h *host) SendRequest(r script.Request) (script.Response, error) {
+func (h *fakeHost) SendRequest(r script.Request) (script.Response, error) {
 	h.sent = append(h.sent, r)
 	answer := script.Response{Status: 200, Headers: map[string][]string{"X-Test": {"yes"}}, Body: `{"echo":` + quoted(r.Body) + `,"n":` + fmt.Sprint(len(h.sent)) + `}`}
 	switch {
@@ -46,7 +46,7 @@ func quoted(text string) string {
 	return string(raw)
 }
 
-func (h *host) LookupUser(name string) (*script.Identity, error) {
+func (h *fakeHost) LookupUser(name string) (*script.Identity, error) {
 	found, ok := h.users[name]
 	if !ok {
 		return nil, nil
@@ -54,7 +54,7 @@ func (h *host) LookupUser(name string) (*script.Identity, error) {
 	return &script.Identity{Name: name, UniversalID: "id=" + name, Attributes: found}, nil
 }
 
-func (h *host) SearchUser(attribute, value string) (*script.Identity, error) {
+func (h *fakeHost) SearchUser(attribute, value string) (*script.Identity, error) {
 	for name, user := range h.users {
 		if slices.Contains(user[attribute], value) {
 			return h.LookupUser(name)
@@ -63,12 +63,12 @@ func (h *host) SearchUser(attribute, value string) (*script.Identity, error) {
 	return nil, nil
 }
 
-func (h *host) SendEmail(m script.Mail) error {
+func (h *fakeHost) SendEmail(m script.Mail) error {
 	h.logs = append(h.logs, "mail "+m.Template+" to "+m.To)
 	return nil
 }
 
-func (h *host) UpdateUser(name string, attributes map[string][]string) (*script.Identity, error) {
+func (h *fakeHost) UpdateUser(name string, attributes map[string][]string) (*script.Identity, error) {
 	if h.users[name] == nil {
 		return nil, &script.Exception{Class: "com.sun.identity.idm.IdRepoException", Message: "no such user", Code: 404}
 	}
@@ -81,16 +81,16 @@ func (h *host) UpdateUser(name string, attributes map[string][]string) (*script.
 	return h.LookupUser(name)
 }
 
-func (h *host) Secret(label string) (string, error) {
+func (h *fakeHost) Secret(label string) (string, error) {
 	if label != "scripted.node.key" {
 		return "", &script.Exception{Class: "org.forgerock.secrets.NoSuchSecretException", Message: "No secret"}
 	}
 	return "s3cret", nil
 }
-func (h *host) Env(name string) (string, bool) { value, ok := h.env[name]; return value, ok }
-func (h *host) Log(level, text string)         { h.logs = append(h.logs, level+" "+text) }
+func (h *fakeHost) Env(name string) (string, bool) { value, ok := h.env[name]; return value, ok }
+func (h *fakeHost) Log(level, text string)         { h.logs = append(h.logs, level+" "+text) }
 
-func world() script.Input {
+func sampleInput() script.Input {
 	return script.Input{
 		Realm: "/alpha", CookieName: "iPlanetDirectoryPro",
 		Shared:     map[string]any{"username": "bjensen", "objectAttributes": map[string]any{"mail": "b@example.com"}, "n": 3.0},
@@ -221,7 +221,7 @@ func TestScripts(t *testing.T) {
 		{name: "a large list", text: `var l = []; for (;;) l.push("x".repeat(1000) + l.length)`, want: "error: out of memory"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := world()
+			w := sampleInput()
 			w.SentCallbacks, w.Answers, w.NodeSettings = tc.asked, tc.answers, map[string]any{"a": "1", "list": []any{1, 2}}
 			p := script.Program{Name: "S", Text: tc.text, Next: tc.next, Libraries: map[string]string{"lib": `exports.twice = function (x) { return x + x }; exports.sees = typeof nodeState`}}
 			limits := machine.DefaultLimits()
@@ -229,8 +229,8 @@ func TestScripts(t *testing.T) {
 			if limits.Time = 10 * time.Second; strings.Contains(tc.want, "stopped at the time limit") {
 				limits.Time = 200 * time.Millisecond
 			}
-			r, err := limits.Run(t.Context(), &p, &w, newHost())
-			if got := said(r, err); got != tc.want && (!strings.HasPrefix(tc.want, "error") || !strings.HasPrefix(got, "error") || !strings.Contains(got, strings.TrimPrefix(strings.TrimPrefix(tc.want, "error"), ": "))) {
+			r, err := limits.Run(t.Context(), &p, &w, newFakeHost())
+			if got := describeResult(r, err); got != tc.want && (!strings.HasPrefix(tc.want, "error") || !strings.HasPrefix(got, "error") || !strings.Contains(got, strings.TrimPrefix(strings.TrimPrefix(tc.want, "error"), ": "))) {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})
@@ -239,18 +239,18 @@ func TestScripts(t *testing.T) {
 
 func run(t testing.TB, p script.Program, h script.Host) (script.Result, error) {
 	t.Helper()
-	w := world()
-	return patient().Run(t.Context(), &p, &w, h)
+	w := sampleInput()
+	return generousLimits().Run(t.Context(), &p, &w, h)
 }
 
-// patient returns limits that are generous enough for a busy machine.
-func patient() machine.Limits {
+// generousLimits returns limits that are generous enough for a busy machine.
+func generousLimits() machine.Limits {
 	l := machine.DefaultLimits()
 	l.Time = time.Minute
 	return l
 }
 
-func said(r script.Result, err error) string {
+func describeResult(r script.Result, err error) string {
 	switch {
 	case err != nil:
 		if _, ok := errors.AsType[*script.Error](err); !ok {
@@ -274,7 +274,7 @@ func TestReplaySendsSameRequest(t *testing.T) {
 	p := script.Program{Name: "S", Next: true, Text: `httpClient.send("https://x/", {method: "POST", body: {id: utils.crypto.randomUUID(), at: Date.now(), r: Math.random()}}); action.goTo("a")`}
 	var bodies []string
 	for range 2 {
-		h := newHost()
+		h := newFakeHost()
 		if _, err := run(t, p, h); err != nil {
 			t.Fatal(err)
 		}
@@ -287,7 +287,7 @@ func TestReplaySendsSameRequest(t *testing.T) {
 
 // A script's changes to the state are returned in its result.
 func TestResultContainsStateChanges(t *testing.T) {
-	h := newHost()
+	h := newFakeHost()
 	p := script.Program{Name: "S", Text: `sharedState.put("a", {b: [1, "x"]}); sharedState.remove("n"); transientState.put("password", "p"); sharedState.get("objectAttributes").put("sn", "J"); logger.message("{}", "seen"); outcome = "true"`}
 	r, err := run(t, p, h)
 	if err != nil {
@@ -305,7 +305,7 @@ func TestResultContainsStateChanges(t *testing.T) {
 func BenchmarkRun(b *testing.B) {
 	p := script.Program{Name: "S", Text: `outcome = sharedState.get("username") ? "true" : "false"`}
 	for b.Loop() {
-		if _, err := run(b, p, newHost()); err != nil {
+		if _, err := run(b, p, newFakeHost()); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -326,9 +326,9 @@ func TestConfigProviderScriptReturnsConfig(t *testing.T) {
 		{name: "a circle", text: `config = {}; config.config = config`, want: "error: circular reference"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := world()
+			w := sampleInput()
 			w.IsConfigProvider = true
-			r, err := patient().Run(t.Context(), &script.Program{Name: "S", Text: tc.text, Next: tc.next}, &w, newHost())
+			r, err := generousLimits().Run(t.Context(), &script.Program{Name: "S", Text: tc.text, Next: tc.next}, &w, newFakeHost())
 			got := string(r.Config)
 			if err != nil {
 				got = "error: " + err.Error()
@@ -338,7 +338,7 @@ func TestConfigProviderScriptReturnsConfig(t *testing.T) {
 			}
 		})
 	}
-	r, err := run(t, script.Program{Name: "S", Text: `var config = {}; config.config = config; outcome = "true"`}, newHost())
+	r, err := run(t, script.Program{Name: "S", Text: `var config = {}; config.config = config; outcome = "true"`}, newFakeHost())
 	if err != nil || r.Outcome != "true" || r.Config != nil {
 		t.Errorf("a decision script with a variable named config: got %+v, %v; want an outcome and no configuration", r, err)
 	}

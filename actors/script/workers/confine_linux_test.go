@@ -62,7 +62,7 @@ func TestConfinedProcessCannotReachOut(t *testing.T) {
 func TestWorkersAreConfined(t *testing.T) {
 	s := open(t, 1)
 	const source = `outcome = String(java.time.Instant.ofEpochMilli(0).atZone(java.time.ZoneId.of("Asia/Tokyo")).getHour())`
-	if got, err := runs(t.Context(), s, source, &host{}); err != nil || got != "9" {
+	if got, err := runScript(t.Context(), s, source, &fakeHost{}); err != nil || got != "9" {
 		t.Fatalf("got %q, %v; want 9", got, err)
 	}
 	s.scheduler.mu.Lock()
@@ -100,7 +100,7 @@ func TestConfinedWorkerKnowsLocalTimeZone(t *testing.T) {
 	s := New(Config{CPUTimeLimit: limit, MaxWorkers: 1, MaxQueued: 1, Command: commandWith("TZ=" + file)})
 	t.Cleanup(s.Close)
 	const source = `outcome = new Date(0).getHours() + " " + java.time.Instant.ofEpochMilli(0).atZone(java.time.ZoneId.systemDefault()).getHour()`
-	if got, err := runs(t.Context(), s, source, &host{}); err != nil || got != "9 9" {
+	if got, err := runScript(t.Context(), s, source, &fakeHost{}); err != nil || got != "9 9" {
 		t.Errorf("got %q, %v; want the hour 9 twice", got, err)
 	}
 }

@@ -44,8 +44,8 @@ func openFor(t testing.TB, limit time.Duration, most int) *Pool {
 	return s
 }
 
-// host is a script.Host that provides variables and records log lines.
-type host struct {
+// fakeHost is a script.Host that provides variables and records log lines.
+type fakeHost struct {
 	script.Host
 
 	wait chan struct{} // if set, Env blocks on it
@@ -53,7 +53,7 @@ type host struct {
 	logs []string
 }
 
-func (h *host) Env(name string) (string, bool) {
+func (h *fakeHost) Env(name string) (string, bool) {
 	if h.wait != nil {
 		<-h.wait // the script has called Env
 		<-h.wait // Env may return
@@ -61,13 +61,13 @@ func (h *host) Env(name string) (string, bool) {
 	return "value of " + name, true
 }
 
-func (h *host) Log(_, text string) {
+func (h *fakeHost) Log(_, text string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.logs = append(h.logs, text)
 }
 
-func runs(ctx context.Context, s *Pool, text string, h script.Host) (string, error) {
+func runScript(ctx context.Context, s *Pool, text string, h script.Host) (string, error) {
 	r, err := s.Run(ctx, &script.Program{Name: "S", Text: text}, &script.Input{Realm: "/", Now: time.Unix(1, 0)}, h)
 	return r.Outcome, err
 }
@@ -88,14 +88,14 @@ func TestWorkerWithoutSandbox(t *testing.T) {
 	var log strings.Builder
 	s := New(Config{CPUTimeLimit: limit, MaxWorkers: 1, MaxQueued: 1, Log: slog.New(slog.NewTextHandler(&log, nil)), Command: commandWith(noSandboxVariable + "=no seccomp here")})
 	t.Cleanup(s.Close)
-	if got, err := runs(t.Context(), s, `outcome = "ran"`, &host{}); err != nil || got != "ran" || !strings.Contains(log.String(), "no seccomp here") {
+	if got, err := runScript(t.Context(), s, `outcome = "ran"`, &fakeHost{}); err != nil || got != "ran" || !strings.Contains(log.String(), "no seccomp here") {
 		t.Errorf("%q, %v; the log has %q", got, err, log.String())
 	}
 }
 
 func TestRun(t *testing.T) {
 	s := open(t, 1)
-	h := &host{}
+	h := &fakeHost{}
 	for _, tc := range []struct{ text, want string }{
 		{`outcome = "a"`, "a"},
 		{`logger.message("said"); outcome = String(systemEnv.getProperty("esv.x"))`, "value of esv.x"},
@@ -106,7 +106,7 @@ func TestRun(t *testing.T) {
 		{`new Array(4294967295).indexOf(1)`, "stopped at the time limit, after 300ms of computing"},
 		{`outcome = "c"`, "c"},
 	} {
-		got, err := runs(t.Context(), s, tc.text, h)
+		got, err := runScript(t.Context(), s, tc.text, h)
 		if fault, own := errors.AsType[*script.Error](err); own {
 			got = fault.Error()
 		} else if err != nil {
@@ -129,13 +129,13 @@ func TestEndlessScriptsDoNotBlockOthers(t *testing.T) {
 	var endless sync.WaitGroup
 	for range 10 {
 		endless.Go(func() {
-			if _, err := runs(ctx, s, `new Array(4294967295).indexOf(1)`, nil); err == nil || ctx.Err() == nil {
+			if _, err := runScript(ctx, s, `new Array(4294967295).indexOf(1)`, nil); err == nil || ctx.Err() == nil {
 				t.Errorf("an endless script returned before it was canceled: %v", err)
 			}
 		})
 	}
 	for range 20 {
-		if got, err := runs(t.Context(), s, `outcome = "a"`, nil); got != "a" {
+		if got, err := runScript(t.Context(), s, `outcome = "a"`, nil); got != "a" {
 			t.Fatal(got, err)
 		}
 	}
@@ -146,14 +146,14 @@ func TestEndlessScriptsDoNotBlockOthers(t *testing.T) {
 // A script that waits for a slow host call does not occupy a worker.
 func TestSlowHostCallDoesNotOccupyWorker(t *testing.T) {
 	s := open(t, 1)
-	h := &host{wait: make(chan struct{})}
+	h := &fakeHost{wait: make(chan struct{})}
 	done := make(chan error)
 	go func() {
-		_, err := runs(t.Context(), s, `outcome = systemEnv.getProperty("x")`, h)
+		_, err := runScript(t.Context(), s, `outcome = systemEnv.getProperty("x")`, h)
 		done <- err
 	}()
 	h.wait <- struct{}{} // wait until the script has called Env
-	if got, err := runs(t.Context(), s, `outcome = "a"`, nil); got != "a" {
+	if got, err := runScript(t.Context(), s, `outcome = "a"`, nil); got != "a" {
 		t.Error(got, err)
 	}
 	close(h.wait)
@@ -164,16 +164,16 @@ func TestSlowHostCallDoesNotOccupyWorker(t *testing.T) {
 
 func TestKilledWorkerIsReplaced(t *testing.T) {
 	s := open(t, 1)
-	if _, err := runs(t.Context(), s, `outcome = "a"`, nil); err != nil {
+	if _, err := runScript(t.Context(), s, `outcome = "a"`, nil); err != nil {
 		t.Fatal(err)
 	}
 	s.scheduler.idle[0].kill() // as the OOM killer would
-	if got, err := runs(t.Context(), s, `outcome = "a"`, nil); got != "a" {
+	if got, err := runScript(t.Context(), s, `outcome = "a"`, nil); got != "a" {
 		t.Errorf("after the worker was killed: got %q, %v", got, err)
 	}
 	s.scheduler.newCommand = func() (*exec.Cmd, error) { return exec.Command("/nothing/there"), nil }
 	s.scheduler.idle[0].kill()
-	_, err := runs(t.Context(), s, `outcome = "a"`, nil)
+	_, err := runScript(t.Context(), s, `outcome = "a"`, nil)
 	if fault, own := errors.AsType[*script.Error](err); !own || !strings.Contains(fault.Text, "cannot start a script worker") {
 		t.Errorf("missing worker binary: got %v, want a script error that reports it", err)
 	}
@@ -183,10 +183,10 @@ func TestClientGivesUp(t *testing.T) {
 	s := open(t, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if _, err := runs(ctx, s, `new Array(4294967295).indexOf(1)`, nil); err == nil || errors.As(err, new(*script.Error)) {
+	if _, err := runScript(ctx, s, `new Array(4294967295).indexOf(1)`, nil); err == nil || errors.As(err, new(*script.Error)) {
 		t.Errorf("got %v, want a cancellation error, not a script error", err)
 	}
-	if got, err := runs(t.Context(), s, `outcome = "a"`, nil); got != "a" {
+	if got, err := runScript(t.Context(), s, `outcome = "a"`, nil); got != "a" {
 		t.Errorf("the next script: got %q, %v", got, err)
 	}
 }
@@ -205,12 +205,12 @@ func BenchmarkRun(b *testing.B) {
 		"typical": typical,
 	} {
 		b.Run(name, func(b *testing.B) {
-			if _, err := runs(b.Context(), s, text, &host{}); err != nil {
+			if _, err := runScript(b.Context(), s, text, &fakeHost{}); err != nil {
 				b.Fatal(err)
 			}
 			before := used()
 			for b.Loop() {
-				if _, err := runs(b.Context(), s, text, &host{}); err != nil {
+				if _, err := runScript(b.Context(), s, text, &fakeHost{}); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -20,7 +20,7 @@ import (
 
 var errStop = errors.New("stop")
 
-func demo() User { return User{Name: "demo", Password: "pw"} }
+func demoUser() User { return User{Name: "demo", Password: "pw"} }
 
 func verify(t *testing.T, h identity.Hash, secret identity.Secret) Task {
 	t.Helper()
@@ -38,8 +38,8 @@ func TestSubjects(t *testing.T) {
 		t.Fatal(err)
 	}
 	hash := verify(t, cheap, secret)
-	member, echo := serve(t, am{}), serve(t, EchoHandler(hash, hash))
-	body, err := BaselineBody(ctx, member, demo())
+	member, echo := serve(t, fakeMember{}), serve(t, EchoHandler(hash, hash))
+	body, err := BaselineBody(ctx, member, demoUser())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,8 +49,8 @@ func TestSubjects(t *testing.T) {
 	}
 	plan := Plan{
 		Subjects: []Subject{
-			EchoSubject("echo", echo.Members, body), EchoHashSubject("echo-bcrypt", echo.Members[0], body), EchoLoginSubject("echo-login", echo.Members[0], body), StartLoginSubject(member), ValidateSubject("validate", member, demo(), 1), LoginSubject("login", member, demo()),
-			ZeroPageLoginSubject("login-zero", member, demo()), StepSubject("step", member), HashSubject("hash", os.Getpid(), 1, password.StandardArgon2{}, h, "pw"),
+			EchoSubject("echo", echo.Members, body), EchoHashSubject("echo-bcrypt", echo.Members[0], body), EchoLoginSubject("echo-login", echo.Members[0], body), StartLoginSubject(member), ValidateSubject("validate", member, demoUser(), 1), LoginSubject("login", member, demoUser()),
+			ZeroPageLoginSubject("login-zero", member, demoUser()), StepSubject("step", member), HashSubject("hash", os.Getpid(), 1, password.StandardArgon2{}, h, "pw"),
 		},
 		Concurrency: []int{1, 3}, Rounds: 2, RoundLimit: RoundLimit{Count: 20},
 	}
@@ -94,19 +94,19 @@ func TestWrongResponsesAreErrors(t *testing.T) {
 		subject func(Server) Subject
 		broken  func(*http.Request) string
 	}{
-		"invalid session":       {member(func(s Server) Subject { return ValidateSubject("validate", s, demo(), 1) }), onSession(`{"valid":false,"uid":"demo"}`)},
-		"another user":          {member(func(s Server) Subject { return ValidateSubject("validate", s, demo(), 1) }), onSession(`{"valid":true,"uid":"eve"}`)},
-		"validation not JSON":   {member(func(s Server) Subject { return ValidateSubject("validate", s, demo(), 1) }), onSession(`valid`)},
-		"login without token":   {member(func(s Server) Subject { return LoginSubject("login", s, demo()) }), onAnswer(`{"tokenId":"","successUrl":"/x","realm":"/"}`)},
-		"login without URL":     {member(func(s Server) Subject { return LoginSubject("login", s, demo()) }), onAnswer(`{"tokenId":"t","realm":"/"}`)},
-		"login asks again":      {member(func(s Server) Subject { return LoginSubject("login", s, demo()) }), onAnswer(`{"authId":"a.b.c","callbacks":[]}`)},
-		"zero page asks":        {member(func(s Server) Subject { return ZeroPageLoginSubject("login-zero", s, demo()) }), always(`{"authId":"a.b.c","callbacks":` + pageBody + `}`)},
+		"invalid session":       {member(func(s Server) Subject { return ValidateSubject("validate", s, demoUser(), 1) }), onSession(`{"valid":false,"uid":"demo"}`)},
+		"another user":          {member(func(s Server) Subject { return ValidateSubject("validate", s, demoUser(), 1) }), onSession(`{"valid":true,"uid":"eve"}`)},
+		"validation not JSON":   {member(func(s Server) Subject { return ValidateSubject("validate", s, demoUser(), 1) }), onSession(`valid`)},
+		"login without token":   {member(func(s Server) Subject { return LoginSubject("login", s, demoUser()) }), onAnswer(`{"tokenId":"","successUrl":"/x","realm":"/"}`)},
+		"login without URL":     {member(func(s Server) Subject { return LoginSubject("login", s, demoUser()) }), onAnswer(`{"tokenId":"t","realm":"/"}`)},
+		"login asks again":      {member(func(s Server) Subject { return LoginSubject("login", s, demoUser()) }), onAnswer(`{"authId":"a.b.c","callbacks":[]}`)},
+		"zero page asks":        {member(func(s Server) Subject { return ZeroPageLoginSubject("login-zero", s, demoUser()) }), always(`{"authId":"a.b.c","callbacks":` + pageBody + `}`)},
 		"echo says another":     {member(func(s Server) Subject { return EchoSubject("echo", s.Members, paddedEchoBody(99)) }), always(`{}`)},
 		"zero page, wrong word": {member(func(s Server) Subject { return ZeroPageLoginSubject("login-zero", s, User{"demo", "no"}) }), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			broken := false
-			s := serve(t, am{instead: func(r *http.Request) string {
+			s := serve(t, fakeMember{override: func(r *http.Request) string {
 				if broken && tc.broken != nil {
 					return tc.broken(r)
 				}
@@ -165,7 +165,7 @@ func TestEchoServerVerifiesPasswordHash(t *testing.T) {
 
 func TestStartComparesThePage(t *testing.T) {
 	other := false
-	s := serve(t, am{instead: func(*http.Request) string {
+	s := serve(t, fakeMember{override: func(*http.Request) string {
 		if other {
 			return `{"authId":"a.b.c","callbacks":[{"type":"ChoiceCallback"}]}`
 		}
@@ -186,7 +186,7 @@ func TestStartComparesThePage(t *testing.T) {
 }
 
 func TestRunCountsErrors(t *testing.T) {
-	s := serve(t, am{})
+	s := serve(t, fakeMember{})
 	records, err := Run(t.Context(), Plan{
 		Subjects:    []Subject{ZeroPageLoginSubject("login", s, User{"demo", "no"})},
 		Concurrency: []int{2}, Rounds: 1, RoundLimit: RoundLimit{Count: 10},
@@ -204,7 +204,7 @@ func TestRunCountsErrors(t *testing.T) {
 }
 
 func TestRunEndsWithItsContext(t *testing.T) {
-	s := serve(t, am{})
+	s := serve(t, fakeMember{})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	plan := Plan{
 		Subjects: []Subject{StartLoginSubject(s)}, Concurrency: []int{2}, Rounds: 2, RoundLimit: RoundLimit{Duration: time.Hour, Count: 8},
@@ -218,8 +218,8 @@ func TestRunEndsWithItsContext(t *testing.T) {
 // A subject that has its own concurrency levels is measured only at those levels, in the same rounds as the other
 // subjects that use them.
 func TestConcurrencyOfASubject(t *testing.T) {
-	s := serve(t, am{})
-	write, flush := ZeroPageLoginSubject("write", s, demo()), FsyncSubject("fsync", t.TempDir(), os.Getpid())
+	s := serve(t, fakeMember{})
+	write, flush := ZeroPageLoginSubject("write", s, demoUser()), FsyncSubject("fsync", t.TempDir(), os.Getpid())
 	write.Concurrency, flush.Concurrency = []int{1, 3}, []int{3}
 	var got []string
 	records, err := Run(t.Context(), Plan{

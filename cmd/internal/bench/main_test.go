@@ -17,9 +17,9 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// am is a fake member that has one user.
-type am struct {
-	instead func(r *http.Request) string // returns a body that overrides the correct response, unless it is empty
+// fakeMember is a fake member that has one user.
+type fakeMember struct {
+	override func(r *http.Request) string // returns a body that overrides the correct response, unless it is empty
 }
 
 const (
@@ -27,10 +27,10 @@ const (
 	loginBody = `{"tokenId":"tok","successUrl":"/am/console","realm":"/"}`
 )
 
-func (a am) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (m fakeMember) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	if a.instead != nil {
-		if body := a.instead(r); body != "" {
+	if m.override != nil {
+		if body := m.override(r); body != "" {
 			_, _ = io.WriteString(w, body)
 			return
 		}
@@ -49,7 +49,7 @@ func (a am) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	switch {
 	case r.URL.Query().Get("authIndexValue") == loopJourneyName:
-		a.loop(w, in.AuthID, body)
+		m.loop(w, in.AuthID, body)
 	case strings.Contains(r.URL.Path, "/sessions/"):
 		_, _ = fmt.Fprintf(w, `{"valid":%v,"sessionUid":"u","uid":"demo","realm":"/"}`, in.TokenID == "tok")
 	case r.Header.Get("X-OpenAM-Username") == "demo" && r.Header.Get("X-OpenAM-Password") == "pw":
@@ -74,7 +74,7 @@ func loopPages() [3]string {
 }
 
 // loop responds with the next page of an endless journey. The authId holds the number of pages answered so far.
-func (a am) loop(w io.Writer, authID string, body []byte) {
+func (m fakeMember) loop(w io.Writer, authID string, body []byte) {
 	pages, at := loopPages(), 0
 	if authID != "" {
 		if _, err := fmt.Sscanf(authID, "loop.%d.c", &at); err != nil || !strings.HasSuffix(string(body), `"callbacks":`+pages[at%len(pages)]+`}`) {
@@ -87,14 +87,14 @@ func (a am) loop(w io.Writer, authID string, body []byte) {
 	_, _ = fmt.Fprintf(w, `{"authId":"loop.%d.c","callbacks":%s}`, at, asked)
 }
 
-// cluster starts identical fake members. asked returns the index of the member that received each request, in
+// startFakeCluster starts identical fake members. asked returns the index of the member that received each request, in
 // order. It supports only one worker at a time.
-func cluster(t *testing.T, members int) (_ Server, asked func() []int) {
+func startFakeCluster(t *testing.T, members int) (_ Server, asked func() []int) {
 	t.Helper()
 	var met []int
 	all := Server{Path: "/am", Journey: "Login", LoopJourney: loopJourneyName}
 	for i := range members {
-		s := serve(t, am{instead: func(r *http.Request) string {
+		s := serve(t, fakeMember{override: func(r *http.Request) string {
 			met = append(met, i)
 			if r.URL.Path == "/" { // a request of the echo subject
 				return `{"a":1}`

@@ -23,16 +23,16 @@ func TestRequestsAreRoundRobin(t *testing.T) {
 		before  int   // number of requests that prepare sends
 		want    []int // for each request, the offset of its member from the first request's member
 	}{
-		"login": {func(s Server) Subject { return LoginSubject("login", s, demo()) }, 2, []int{0, 1, 2, 0, 1, 2}},
+		"login": {func(s Server) Subject { return LoginSubject("login", s, demoUser()) }, 2, []int{0, 1, 2, 0, 1, 2}},
 		"echo":  {func(s Server) Subject { return EchoSubject("echo", s.Members, []byte(`{"a":1}`)) }, 0, []int{0, 1, 2}},
 		// prepare walks through the three pages once, and the last page leads back to the first.
 		"step":  {func(s Server) Subject { return StepSubject("step", s) }, 4, []int{0, 1, 2, 0}},
-		"write": {func(s Server) Subject { return ZeroPageLoginSubject("write", s, demo()) }, 0, []int{0, 1, 2}},
+		"write": {func(s Server) Subject { return ZeroPageLoginSubject("write", s, demoUser()) }, 0, []int{0, 1, 2}},
 		// prepare creates the session with two requests, and each operation then validates it.
-		"validate": {func(s Server) Subject { return ValidateSubject("validate", s, demo(), 1) }, 2, []int{0, 1, 2}},
+		"validate": {func(s Server) Subject { return ValidateSubject("validate", s, demoUser(), 1) }, 2, []int{0, 1, 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			server, asked := cluster(t, 3)
+			server, asked := startFakeCluster(t, 3)
 			subject := tc.subject(server)
 			if len(subject.PIDs) != 3 {
 				t.Errorf("the subject measures the CPU time of %d processes, want 3", len(subject.PIDs))
@@ -69,15 +69,15 @@ func TestRequestsAreRoundRobin(t *testing.T) {
 
 // The response of every member of a cluster is checked. Here, one of three members does not know the session.
 func TestWrongResponseFromOneMemberIsAnError(t *testing.T) {
-	s := serve(t, am{})
-	ignorant := serve(t, am{instead: func(r *http.Request) string {
+	s := serve(t, fakeMember{})
+	ignorant := serve(t, fakeMember{override: func(r *http.Request) string {
 		if strings.Contains(r.URL.Path, "/sessions/") {
 			return `{"valid":false}`
 		}
 		return ""
 	}})
 	s.Members = append(s.Members, s.Members[0], ignorant.Members[0])
-	op, err := ValidateSubject("validate", s, demo(), 1).prepare(t.Context())
+	op, err := ValidateSubject("validate", s, demoUser(), 1).prepare(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ func TestStepSubjectRejectsInvalidResponses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			instead := ""
-			s := serve(t, am{instead: func(r *http.Request) string {
+			s := serve(t, fakeMember{override: func(r *http.Request) string {
 				if r.ContentLength > 0 {
 					return instead
 				}
@@ -55,13 +55,13 @@ func TestStepSubjectRejectsInvalidResponses(t *testing.T) {
 // The step subject rejects a journey that asks for a password, and a journey that does not return to its first
 // page.
 func TestStepSubjectRejectsUnsuitableJourneys(t *testing.T) {
-	s := serve(t, am{})
+	s := serve(t, fakeMember{})
 	s.LoopJourney = s.Journey
 	if _, err := StepSubject("step", s).prepare(t.Context()); err == nil {
 		t.Error("prepare accepted a journey that asks for a password")
 	}
 	pages := loopPages()
-	s = serve(t, am{instead: func(r *http.Request) string {
+	s = serve(t, fakeMember{override: func(r *http.Request) string {
 		if r.ContentLength > 0 {
 			return `{"authId":"a.b.c","callbacks":` + pages[1] + `}`
 		}
@@ -76,7 +76,7 @@ func TestStepSubjectRejectsUnsuitableJourneys(t *testing.T) {
 // request.
 func TestStepSubjectAbandonsLoginAfterMaxSteps(t *testing.T) {
 	starts, answers := 0, 0
-	s := serve(t, am{instead: func(r *http.Request) string {
+	s := serve(t, fakeMember{override: func(r *http.Request) string {
 		if r.ContentLength > 0 {
 			answers++
 		} else {

@@ -18,9 +18,9 @@ func TestControlCharactersInErrorsAreReplaced(t *testing.T) {
 		_, _ = io.WriteString(w, `{"code":403,"reason":"Forbidden","message":"No.\u001b]0;you\u0007\nAsk\u202e again."}`)
 	}))
 	defer s.Close()
-	var told bytes.Buffer
-	code := Main(t.Context(), Env{Stdin: strings.NewReader("x"), Stdout: t.Output(), Stderr: &told}, []string{"login", "--server", s.URL, "--password-stdin"})
-	if code != command.ExitFailed || !strings.HasSuffix(told.String(), ": No.\uFFFD]0;you\uFFFD\nAsk\uFFFD again.\n") {
-		t.Errorf("%d: %q", code, told.String())
+	var output bytes.Buffer
+	code := Main(t.Context(), Env{Stdin: strings.NewReader("x"), Stdout: t.Output(), Stderr: &output}, []string{"login", "--server", s.URL, "--password-stdin"})
+	if code != command.ExitFailed || !strings.HasSuffix(output.String(), ": No.\uFFFD]0;you\uFFFD\nAsk\uFFFD again.\n") {
+		t.Errorf("%d: %q", code, output.String())
 	}
 }

@@ -30,15 +30,15 @@ func TestConsoleCrawl(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "visits every page and sends every form")
 	testenv.Program(t, "sh")
 	// Identity providers are checked when they are saved. The proxy keeps those requests on this machine.
-	o := openOffice(t, "--set", "outboundProxy.url=http://127.0.0.1:1")
+	o := startTestServer(t, "--set", "outboundProxy.url=http://127.0.0.1:1")
 	const username, password = "o'neil & $HOME", "Correct-Horse-7" // a user name cannot contain markup
-	o.must("", password, "users", "add", "chief", "--admin", "--password-stdin")
+	o.mustRun("", password, "users", "add", "chief", "--admin", "--password-stdin")
 	for _, args := range [][]string{
 		{"groups", "add", markup},
 		{"users", "add", username, "--password-stdin", "--attribute", "cn=" + markup, "--attribute", "isMemberOf=" + markup},
 		{"clients", "add", "wiki", "--redirect", "https://wiki.example.com/back", "--name", markup, "--group", markup},
 	} {
-		o.must("", password, append(args, "--realm", "/alpha")...)
+		o.mustRun("", password, append(args, "--realm", "/alpha")...)
 	}
 	api, err := client.New(client.Config{Base: o.server, Agent: markup})
 	if err != nil {

@@ -29,11 +29,11 @@ func encodeJourneys(t *testing.T, export tree.Export) string {
 }
 
 // listStatuses runs "journeys update" and returns the statuses by realm and name.
-func (o *office) listStatuses(args ...string) map[string]builtin.Status {
-	o.t.Helper()
+func (s *testServer) listStatuses(args ...string) map[string]builtin.Status {
+	s.t.Helper()
 	var rows []updateRow
-	if err := json.Unmarshal([]byte(o.must("", "", append([]string{"journeys", "update", "--json"}, args...)...)), &rows); err != nil {
-		o.t.Fatal(err)
+	if err := json.Unmarshal([]byte(s.mustRun("", "", append([]string{"journeys", "update", "--json"}, args...)...)), &rows); err != nil {
+		s.t.Fatal(err)
 	}
 	statuses := map[string]builtin.Status{}
 	for _, row := range rows {
@@ -43,9 +43,9 @@ func (o *office) listStatuses(args ...string) map[string]builtin.Status {
 }
 
 // runDoctor returns the line that "doctor" prints about built-in journeys.
-func (o *office) runDoctor() string {
-	o.t.Helper()
-	_, stdout, _ := o.as("", "", "doctor", "--secret", o.secret, "--data", filepath.Join(o.dir, "data"), "--server", o.server, "--set", "limits.minFreeDisk=64MiB")
+func (s *testServer) runDoctor() string {
+	s.t.Helper()
+	_, stdout, _ := s.runAs("", "", "doctor", "--secret", s.secret, "--data", filepath.Join(s.dir, "data"), "--server", s.server, "--set", "limits.minFreeDisk=64MiB")
 	for line := range strings.Lines(stdout) {
 		if words := strings.Fields(line); words[1] == "journeys" {
 			return strings.Join(words, " ")
@@ -56,13 +56,13 @@ func (o *office) runDoctor() string {
 
 func TestJourneysUpdateRecognizesEarlierReleases(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "installs the journeys of each release")
-	o := openOffice(t)
+	o := startTestServer(t)
 	stored := map[string]tree.Export{
 		"/v2": builtintest.LoadJourneys(t, "0.2.0"), "/v3": builtintest.LoadJourneys(t, "0.3.0"), "/dev3": builtintest.LoadDevJourneys(t),
 	}
 	for realm, export := range stored {
-		o.must("", "", "realms", "create", realm)
-		o.must("", encodeJourneys(t, export), "journeys", "import", "-", "--realm", realm)
+		o.mustRun("", "", "realms", "create", realm)
+		o.mustRun("", encodeJourneys(t, export), "journeys", "import", "-", "--realm", realm)
 	}
 	before := o.listStatuses()
 	for name, status := range before {
@@ -76,11 +76,11 @@ func TestJourneysUpdateRecognizesEarlierReleases(t *testing.T) {
 	if line := o.runDoctor(); !strings.HasPrefix(line, "warning journeys outdated") {
 		t.Errorf("doctor before the update: %s", line)
 	}
-	o.must("", "", "journeys", "update", "--yes", "--realm", "/v3")
+	o.mustRun("", "", "journeys", "update", "--yes", "--realm", "/v3")
 	if got := o.listStatuses("--realm", "/v2"); got["/v2 Login"] != builtin.Outdated || got["/v3 Login"] != "" {
 		t.Errorf("/v2 after listing it and updating /v3: %v", got)
 	}
-	o.must("", "", "journeys", "update", "--yes")
+	o.mustRun("", "", "journeys", "update", "--yes")
 	for name, status := range o.listStatuses() {
 		if status != builtin.Current {
 			t.Errorf("%s is %s after the update", name, status)
@@ -92,14 +92,14 @@ func TestJourneysUpdateRecognizesEarlierReleases(t *testing.T) {
 }
 
 func TestJourneysUpdateKeepsEditedJourneys(t *testing.T) {
-	o := openOffice(t)
+	o := startTestServer(t)
 	edited := strings.Replace(encodeJourneys(t, builtintest.LoadJourneys(t, "0.2.0")), `"en":"Sign in"`, `"en":"Welcome"`, 1)
-	o.must("", edited, "journeys", "import", "-")
-	code, _, advice := o.as("", "", "journeys", "update", "--yes")
-	if code != 0 || !strings.Contains(advice, manualReplaceCommands) || !strings.Contains(o.must("", "", "journeys", "export", "Login"), "Welcome") {
+	o.mustRun("", edited, "journeys", "import", "-")
+	code, _, advice := o.runAs("", "", "journeys", "update", "--yes")
+	if code != 0 || !strings.Contains(advice, manualReplaceCommands) || !strings.Contains(o.mustRun("", "", "journeys", "export", "Login"), "Welcome") {
 		t.Errorf("exit code %d: %s", code, advice)
 	}
-	o.must("", o.must("", "", "journeys", "add", "login", "--show"), "journeys", "import", "-", "Login")
+	o.mustRun("", o.mustRun("", "", "journeys", "add", "login", "--show"), "journeys", "import", "-", "Login")
 	if status := o.listStatuses()["/ Login"]; status != builtin.Current {
 		t.Errorf("Login is %s after it was replaced by hand", status)
 	}
@@ -113,8 +113,8 @@ func TestJourneysUpdateExplainsReadOnlyRealms(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(realms, "root", "Login.journey.json"), []byte(encodeJourneys(t, builtintest.LoadJourneys(t, "0.2.0"))), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	o := openOffice(t, "--realms", realms)
-	code, stdout, stderr := o.as("", "", "journeys", "update", "--yes")
+	o := startTestServer(t, "--realms", realms)
+	code, stdout, stderr := o.runAs("", "", "journeys", "update", "--yes")
 	if code != 1 || !slices.Contains(strings.Fields(stdout), "outdated") || !strings.Contains(stderr, realms) || !strings.Contains(stderr, "journeys add FILE --show") {
 		t.Errorf("exit code %d: %s%s", code, stdout, stderr)
 	}

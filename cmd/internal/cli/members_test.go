@@ -22,19 +22,19 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// cluster is a fake member list with four entries: a leader, a dead voter, the same host with a new disk, and a
+// fakeCluster is a fake member list with four entries: a leader, a dead voter, the same host with a new disk, and a
 // member whose name is a terminal escape sequence.
-type cluster struct {
+type fakeCluster struct {
 	mu   sync.Mutex
 	all  []wire.ClusterMember
 	fail error
 }
 
-func newCluster() *cluster {
+func newFakeCluster() *fakeCluster {
 	lease, over, lag := 700*time.Millisecond, time.Duration(0), uint64(12)
 	waiting, outstanding := int64(70), int64(4)
 	seen := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	return &cluster{all: []wire.ClusterMember{
+	return &fakeCluster{all: []wire.ClusterMember{
 		{
 			ID: "aaaaaaaa00000001", Process: "11", Name: "one", Address: "10.0.0.1:7946", HTTP: "10.0.0.1:8080", Voter: true, Leader: true, Self: true,
 			State: wire.MemberAlive, Lease: wire.Seconds(lease), Lag: new(uint64), LastSeen: &seen, Sees: []string{"one", "two"}, Protocol: 1, Version: "v0.0.0-20260301120000-0123456789ab", Median: wire.Seconds(38 * time.Millisecond), Flush: wire.Seconds(2 * time.Millisecond),
@@ -48,29 +48,29 @@ func newCluster() *cluster {
 	}}
 }
 
-func (x *cluster) Members(context.Context) ([]wire.ClusterMember, error) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return slices.Clone(x.all), x.fail
+func (c *fakeCluster) Members(context.Context) ([]wire.ClusterMember, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.all), c.fail
 }
 
-func (x *cluster) Remove(_ context.Context, id string) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	i := slices.IndexFunc(x.all, func(m wire.ClusterMember) bool { return m.ID == id })
-	if x.all[i].Leader {
+func (c *fakeCluster) Remove(_ context.Context, id string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i := slices.IndexFunc(c.all, func(m wire.ClusterMember) bool { return m.ID == id })
+	if c.all[i].Leader {
 		return &api.ConflictError{Reason: "0 of 1 voters would be alive"}
 	}
-	x.all = slices.Delete(x.all, i, i+1)
-	return x.fail
+	c.all = slices.Delete(c.all, i, i+1)
+	return c.fail
 }
 
-func (x *cluster) Promote(_ context.Context, id string) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	i := slices.IndexFunc(x.all, func(m wire.ClusterMember) bool { return m.ID == id })
-	x.all[i].Voter = true
-	return x.fail
+func (c *fakeCluster) Promote(_ context.Context, id string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i := slices.IndexFunc(c.all, func(m wire.ClusterMember) bool { return m.ID == id })
+	c.all[i].Voter = true
+	return c.fail
 }
 
 // startCluster implements "cluster [no-leader]". It serves the API for four fake members until the script ends,
@@ -84,7 +84,7 @@ func startCluster(ts *testscript.TestScript, args []string) {
 	ts.Check(err)
 	master, err := secret.Parse(text)
 	ts.Check(err)
-	members := newCluster()
+	members := newFakeCluster()
 	if len(args) > 0 {
 		members.fail = &unavailable.Error{Reason: args[0]}
 	}

@@ -7,7 +7,7 @@ import (
 
 // The ZONE column comes last, so that scripts find the other columns where they are without zones.
 func TestMembersZoneColumn(t *testing.T) {
-	members := newCluster().all
+	members := newFakeCluster().all
 	members[0].Zone = "eu-west-1a"
 	var stdout, stderr strings.Builder
 	if err := printMembers(Env{Stdout: &stdout, Stderr: &stderr}, false, members); err != nil {

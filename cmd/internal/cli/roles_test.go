@@ -19,19 +19,19 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// office is a running member for tests of the command line. Each user has a separate configuration directory,
+// testServer is a running member for tests of the command line. Each user has a separate configuration directory,
 // which stores that user's login.
-type office struct {
+type testServer struct {
 	t      *testing.T
 	dir    string
 	server string
 	secret string
 }
 
-// openOffice runs a member until the test ends.
-func openOffice(t *testing.T, flags ...string) *office {
+// startTestServer runs a member until the test ends.
+func startTestServer(t *testing.T, flags ...string) *testServer {
 	t.Helper()
-	o := &office{t: t, dir: t.TempDir()}
+	o := &testServer{t: t, dir: t.TempDir()}
 	o.secret = filepath.Join(o.dir, "secret")
 	if err := command.CreateSecretFile(o.secret); err != nil {
 		t.Fatal(err)
@@ -53,43 +53,43 @@ func openOffice(t *testing.T, flags ...string) *office {
 	return o
 }
 
-func (o *office) file(name, text string) string {
-	o.t.Helper()
-	path := filepath.Join(o.dir, name)
+func (s *testServer) writeFile(name, text string) string {
+	s.t.Helper()
+	path := filepath.Join(s.dir, name)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		o.t.Fatal(err)
+		s.t.Fatal(err)
 	}
 	return path
 }
 
-// as runs a command line as the given user. An empty name means the operator, who has the cluster secret.
-func (o *office) as(who, stdin string, args ...string) (code int, stdout, stderr string) {
-	o.t.Helper()
-	return o.until(time.Minute, who, stdin, args...)
+// runAs runs a command line as the given user. An empty name means the operator, who has the cluster secret.
+func (s *testServer) runAs(who, stdin string, args ...string) (code int, stdout, stderr string) {
+	s.t.Helper()
+	return s.runAsFor(time.Minute, who, stdin, args...)
 }
 
-// until is like as, but interrupts the command after the given time.
-func (o *office) until(patience time.Duration, who, stdin string, args ...string) (code int, stdout, stderr string) {
-	o.t.Helper()
-	env := Env{Stdin: strings.NewReader(stdin), Environ: []string{"SOJOURN_SERVER=" + o.server}}
+// runAsFor is like runAs, but interrupts the command after the given time.
+func (s *testServer) runAsFor(patience time.Duration, who, stdin string, args ...string) (code int, stdout, stderr string) {
+	s.t.Helper()
+	env := Env{Stdin: strings.NewReader(stdin), Environ: []string{"SOJOURN_SERVER=" + s.server}}
 	if who == "" {
-		env.Environ = append(env.Environ, "SOJOURN_SECRET_FILE="+o.secret)
+		env.Environ = append(env.Environ, "SOJOURN_SECRET_FILE="+s.secret)
 	} else {
-		env.ConfigDir = filepath.Join(o.dir, who)
+		env.ConfigDir = filepath.Join(s.dir, who)
 	}
 	var out, errs bytes.Buffer
 	env.Stdout, env.Stderr = &out, &errs
-	ctx, cancel := context.WithTimeout(o.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
 	defer cancel()
 	code = Main(ctx, env, args)
 	return code, out.String(), errs.String()
 }
 
-func (o *office) must(who, stdin string, args ...string) string {
-	o.t.Helper()
-	code, stdout, stderr := o.as(who, stdin, args...)
+func (s *testServer) mustRun(who, stdin string, args ...string) string {
+	s.t.Helper()
+	code, stdout, stderr := s.runAs(who, stdin, args...)
 	if code != 0 {
-		o.t.Fatalf("%s: sojourn %q: %d %s%s", who, args, code, stdout, stderr)
+		s.t.Fatalf("%s: sojourn %q: %d %s%s", who, args, code, stdout, stderr)
 	}
 	return stdout
 }
@@ -109,7 +109,7 @@ func commands(of *cobra.Command) map[string]*cobra.Command {
 
 // tried returns the commands that send requests to a member, with arguments that have an effect on every run. The
 // test recreates the user anna in /alpha before each run.
-func tried(o *office) [][]string {
+func tried(o *testServer) [][]string {
 	const in = "--realm=/alpha"
 	return [][]string{
 		{"users list", in},
@@ -119,7 +119,7 @@ func tried(o *office) [][]string {
 		{"users rename", "eve", "Eve", in},
 		{"users duplicates", in},
 		{"users delete", "eve", in},
-		{"users import", o.file("users.jsonl", `{"username":"new"}`), in},
+		{"users import", o.writeFile("users.jsonl", `{"username":"new"}`), in},
 		{"users export", filepath.Join(o.dir, "exported.jsonl"), in},
 		{"users passwd", "anna", "--password-stdin", in},
 		{"users passwd --must-change", "anna", "--password-stdin", in},
@@ -158,7 +158,7 @@ func tried(o *office) [][]string {
 		{"journeys rollback", "Login", "1", "--dry-run", in},
 		{"journeys drafts list", in},
 		{"journeys drafts discard", "Login", in},
-		{"journeys stored-tests upload", "Login", o.file("tests.yaml", "{journey: Login, cases: [{name: starts}]}"), in},
+		{"journeys stored-tests upload", "Login", o.writeFile("tests.yaml", "{journey: Login, cases: [{name: starts}]}"), in},
 		{"journeys stored-tests download", "Login", in},
 		{"journeys stored-tests delete", "Login", in},
 		{"scripts list", in},
@@ -175,7 +175,7 @@ func tried(o *office) [][]string {
 		{"emails set", "invitation", "--subject=Welcome", in},
 		{"emails reset", "invitation", in},
 		{"emails test", "invitation", in},
-		{"realms set-logo", "/alpha", o.file("logo.svg", "<svg/>")},
+		{"realms set-logo", "/alpha", o.writeFile("logo.svg", "<svg/>")},
 		{"clients list", in},
 		{"clients show", "grafana", in},
 		{"clients status", in},
@@ -192,15 +192,15 @@ func tried(o *office) [][]string {
 		{"clients remove", "grafana", in},
 		{"realms settings", "/alpha"},
 		{"realms get", "/alpha", "session"},
-		{"realms set", "/alpha", "session", o.file("document.json", `{"dynamic":{"quotaLimit":5}}`)},
+		{"realms set", "/alpha", "session", o.writeFile("document.json", `{"dynamic":{"quotaLimit":5}}`)},
 		{"realms export", "/alpha"},
-		{"realms import", "/alpha", o.file("settings.json", o.must("", "", "realms", "export", "/alpha"))},
+		{"realms import", "/alpha", o.writeFile("settings.json", o.mustRun("", "", "realms", "export", "/alpha"))},
 		{"realms reset", "/alpha", "session"},
 		{"changes list", in},
 		{"changes show", "nothing", in},
 		{"realms list"},
 		{"realms create", "/alpha/new"},
-		{"realms import-keycloak", o.file("keycloak.json", `{"realm":"moved","enabled":true}`)},
+		{"realms import-keycloak", o.writeFile("keycloak.json", `{"realm":"moved","enabled":true}`)},
 		{"realms delete", "/alpha/new", "--yes"},
 		{"members"},
 		{"members list"},
@@ -260,22 +260,22 @@ func TestCommandsByRole(t *testing.T) {
 		{"chief", "/alpha", []string{none, reader, support, administrator}},
 		{"admin", "/", []string{none, reader, reader + top, support, administrator, administrator + top}},
 	}
-	o := openOffice(t)
+	o := startTestServer(t)
 	journeys := filepath.Join(o.dir, "journeys.json")
-	o.must("", "", "journeys", "export", "Login", "--file", journeys)
-	o.must("", "", "journeys", "import", journeys, "--realm=/alpha")
+	o.mustRun("", "", "journeys", "export", "Login", "--file", journeys)
+	o.mustRun("", "", "journeys", "import", journeys, "--realm=/alpha")
 	for _, who := range people {
-		o.must("", "a-password", "users", "add", who.name, "--password-stdin", "--realm", who.realm)
+		o.mustRun("", "a-password", "users", "add", who.name, "--password-stdin", "--realm", who.realm)
 		switch role := who.may[len(who.may)-1]; role {
 		case none:
 		case administrator, administrator + top:
-			o.must("", "", "users", "promote", who.name, "--realm", who.realm)
+			o.mustRun("", "", "users", "promote", who.name, "--realm", who.realm)
 		default:
-			o.must("", "", "users", "set", who.name, "sojournRole="+who.name)
+			o.mustRun("", "", "users", "set", who.name, "sojournRole="+who.name)
 		}
-		o.must(who.name, "a-password", "login", "--user", who.name, "--realm", who.realm, "--journey=Login", "--password-stdin")
+		o.mustRun(who.name, "a-password", "login", "--user", who.name, "--realm", who.realm, "--journey=Login", "--password-stdin")
 	}
-	o.must("", "", "backup", filepath.Join(o.dir, "backup"))
+	o.mustRun("", "", "backup", filepath.Join(o.dir, "backup"))
 
 	all, documented := commands(newRootCommand(Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard})), rights(t)
 	for name := range documented {
@@ -292,12 +292,12 @@ func TestCommandsByRole(t *testing.T) {
 			continue
 		}
 		for _, who := range people {
-			o.must("", `{"username":"anna","oathDeviceProfiles":["{\"uuid\":\"o1\"}"]}`, "users", "import", "-", "--overwrite", "--realm=/alpha")
+			o.mustRun("", `{"username":"anna","oathDeviceProfiles":["{\"uuid\":\"o1\"}"]}`, "users", "import", "-", "--overwrite", "--realm=/alpha")
 			may, patience := slices.Contains(who.may, takes), time.Minute
 			if may && name == "sessions watch" { // it does not end by itself
 				patience = 200 * time.Millisecond
 			}
-			code, _, said := o.until(patience, who.name, "another-password", append(strings.Fields(name), args[1:]...)...)
+			code, _, said := o.runAsFor(patience, who.name, "another-password", append(strings.Fields(name), args[1:]...)...)
 			refused := strings.Contains(said, "403 Forbidden")
 			done := code == 0 || slices.ContainsFunc([]string{"there is no", "has no session", "already", "no member", "no login has", "409 Conflict"}, func(text string) bool { return strings.Contains(said, text) })
 			if code == command.ExitUsage || !refused && !done {

@@ -63,7 +63,7 @@ func TestScripts(t *testing.T) {
 			"certificate": makeCertificate,
 			"member":      func(ts *testscript.TestScript, _ bool, args []string) { startMember(t, ts, args) },
 			"cluster":     func(ts *testscript.TestScript, _ bool, args []string) { startCluster(ts, args) },
-			"talk":        func(ts *testscript.TestScript, neg bool, args []string) { talk(ts, neg, args) },
+			"talk":        func(ts *testscript.TestScript, neg bool, args []string) { runInTerminal(ts, neg, args) },
 			"save":        save,
 			"saveas":      saveAs,
 		},

@@ -7,22 +7,22 @@ import (
 
 // Release 0.3.0 stored common names such as "email" as attributes of exactly that name.
 func TestUsersSetKeepsExistingAttributeName(t *testing.T) {
-	o := openOffice(t)
-	o.must("", `{"name":"ann","attributes":{"email":["old@example.net"],"mail":["ann@example.com"]}}`, "users", "import", "-")
+	o := startTestServer(t)
+	o.mustRun("", `{"name":"ann","attributes":{"email":["old@example.net"],"mail":["ann@example.com"]}}`, "users", "import", "-")
 	for _, step := range []struct{ assignment, want string }{
 		{"email=new@example.net", `(?sm)^email +new@example.net$.*^mail +ann@example.com$`},
 		{"email=", `(?m)^sessions +0\nmail +ann@example.com$`},
 		{"email=next@example.com", `(?m)^sessions +0\nmail +next@example.com$`},
 	} {
-		o.must("", "", "users", "set", "ann", step.assignment)
-		if shown := o.must("", "", "users", "show", "ann"); !regexp.MustCompile(step.want).MatchString(shown) {
+		o.mustRun("", "", "users", "set", "ann", step.assignment)
+		if shown := o.mustRun("", "", "users", "show", "ann"); !regexp.MustCompile(step.want).MatchString(shown) {
 			t.Errorf("after %s, want %q in:\n%s", step.assignment, step.want, shown)
 		}
 	}
 }
 
 func TestUsersEmailCommands(t *testing.T) {
-	o := openOffice(t)
+	o := startTestServer(t)
 	for _, step := range []struct {
 		args []string
 		code int
@@ -50,7 +50,7 @@ func TestUsersEmailCommands(t *testing.T) {
 		{[]string{"realms", "create", "/gamma"}, 0, "created"},
 		{[]string{"realms", "settings", "/gamma", "--changed"}, 0, `account.uniqueEmail +true +realm`},
 	} {
-		code, stdout, stderr := o.as("", "", step.args...)
+		code, stdout, stderr := o.runAs("", "", step.args...)
 		if code != step.code || !regexp.MustCompile(step.want).MatchString(stdout+stderr) {
 			t.Errorf("%v: exit code %d, want %d and %q in:\n%s%s", step.args, code, step.code, step.want, stdout, stderr)
 		}

@@ -11,9 +11,9 @@ import (
 func TestDryRunPredictsEmailConflicts(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the member is another process")
 	t.Parallel()
-	o := openOffice(t)
+	o := startTestServer(t)
 	importTable := func(rows string, flags ...string) (counts [4]int) {
-		_, stdout, stderr := o.as("", "login,email\n"+rows, append([]string{"users", "import", "-", "--json", "--realm", "/staff"}, flags...)...)
+		_, stdout, stderr := o.runAs("", "login,email\n"+rows, append([]string{"users", "import", "-", "--json", "--realm", "/staff"}, flags...)...)
 		var result userimport.Result
 		if err := json.Unmarshal([]byte(stdout), &result); err != nil {
 			t.Fatalf("%v: %s", err, stderr)
@@ -27,10 +27,10 @@ func TestDryRunPredictsEmailConflicts(t *testing.T) {
 			t.Errorf("%q: predicted %v, actual %v, want %v", rows, predicted, actual, want)
 		}
 	}
-	o.must("", "", "realms", "add", "/staff")
+	o.mustRun("", "", "realms", "add", "/staff")
 	check("ann,ann@example.com\nbob@example.com,robert@example.com\n", [4]int{2, 0, 0, 0})
 	check("c,ANN@example.com\nd,bob@example.com\nrobert@example.com,e@example.com\nf,f@example.com\ng,f@example.com\nann,robert@example.com\n", [4]int{1, 0, 1, 4})
 	check("ann,ann@example.com\nbob@example.com,ann@example.com\n", [4]int{0, 1, 0, 1}, "--overwrite")
-	o.must("", "", "realms", "set", "/staff", "sojourn", "account.uniqueEmail=false")
+	o.mustRun("", "", "realms", "set", "/staff", "sojourn", "account.uniqueEmail=false")
 	check("c,ann@example.com\n", [4]int{1, 0, 0, 0})
 }

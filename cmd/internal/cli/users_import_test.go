@@ -29,12 +29,12 @@ var errFurtherStep = errors.New("the journey asks for more")
 
 // signIn runs a journey and answers its steps in turn. It returns errFurtherStep if the journey has
 // more steps than there are answers.
-func (o *office) signIn(journey client.Journey, answers ...func(*wire.Step) error) error {
-	c, err := client.New(client.Config{Base: o.server})
+func (s *testServer) signIn(journey client.Journey, answers ...func(*wire.Step) error) error {
+	c, err := client.New(client.Config{Base: s.server})
 	if err != nil {
 		return err
 	}
-	_, err = c.Login(o.t.Context(), journey, func(step *wire.Step) error {
+	_, err = c.Login(s.t.Context(), journey, func(step *wire.Step) error {
 		if len(answers) == 0 {
 			return errFurtherStep
 		}
@@ -45,8 +45,8 @@ func (o *office) signIn(journey client.Journey, answers ...func(*wire.Step) erro
 	return err
 }
 
-func (o *office) signInWithPassword(name, password string, more ...func(*wire.Step) error) error {
-	return o.signIn(client.Journey{Tree: "Login"}, append([]func(*wire.Step) error{client.Credentials(name, wire.Password(password))}, more...)...)
+func (s *testServer) signInWithPassword(name, password string, more ...func(*wire.Step) error) error {
+	return s.signIn(client.Journey{Tree: "Login"}, append([]func(*wire.Step) error{client.Credentials(name, wire.Password(password))}, more...)...)
 }
 
 // answerWithPasskey answers a WebAuthn prompt with the passkey in the Keycloak sample.
@@ -72,7 +72,7 @@ func TestImportedUsersSignIn(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "verifies expensive password hashes")
 	testenv.SkipInRaceRun(t, "the member is another process")
 	t.Parallel()
-	o := openOffice(t, "--set", "http.publicURL=https://login.example") // the origin that passkeytest reports
+	o := startTestServer(t, "--set", "http.publicURL=https://login.example") // the origin that passkeytest reports
 	files, err := os.ReadDir(samplesDir)
 	if err != nil {
 		t.Fatal(err)
@@ -80,17 +80,17 @@ func TestImportedUsersSignIn(t *testing.T) {
 	for _, file := range files {
 		args := []string{"users", "import", filepath.Join(samplesDir, file.Name()), "--json"}
 		if file.Name() == "htpasswd" || file.Name() == "pingidm.json" { // one entry has an unusable password
-			if code, _, stderr := o.as("", "", args...); code != 1 || !strings.Contains(stderr, `pass --drop "password"`) {
+			if code, _, stderr := o.runAs("", "", args...); code != 1 || !strings.Contains(stderr, `pass --drop "password"`) {
 				t.Fatalf("%s: exit code %d: %s", file.Name(), code, stderr)
 			}
 			args = append(args, "--drop", "password")
 		}
 		var result userimport.Result
-		if err := json.Unmarshal([]byte(o.must("", "", args...)), &result); err != nil || result.Added == 0 {
+		if err := json.Unmarshal([]byte(o.mustRun("", "", args...)), &result); err != nil || result.Added == 0 {
 			t.Fatalf("%s: %+v, %v", file.Name(), result, err)
 		}
 	}
-	for line := range strings.Lines(o.must("", "", "users", "export")) {
+	for line := range strings.Lines(o.mustRun("", "", "users", "export")) {
 		var user struct {
 			Name, Hash string
 			Attributes map[string][]string
@@ -107,7 +107,7 @@ func TestImportedUsersSignIn(t *testing.T) {
 func TestImportWarnsOfInvalidAddresses(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the member is another process")
 	t.Parallel()
-	_, _, stderr := openOffice(t).as("", "login,email\na,a@example.com\nb,b.example.com\nc,C <c@example.com>\n", "users", "import", "-", "--dry-run")
+	_, _, stderr := startTestServer(t).runAs("", "login,email\na,a@example.com\nb,b.example.com\nc,C <c@example.com>\n", "users", "import", "-", "--dry-run")
 	if !strings.Contains(stderr, userimport.WarningInvalidEmail+" (2 users, such as b)") {
 		t.Errorf("no warning:\n%s", stderr)
 	}
@@ -116,23 +116,23 @@ func TestImportWarnsOfInvalidAddresses(t *testing.T) {
 func TestImportWarnsThatSkippedUsersGetNoFactor(t *testing.T) {
 	testenv.SkipInRaceRun(t, "the member is another process")
 	t.Parallel()
-	o := openOffice(t)
+	o := startTestServer(t)
 	for flag, want := range map[string]bool{"--overwrite=false": true, "--overwrite": false} {
-		_, _, stderr := o.as("", "login,mfaEnabled\ndemo,yes\n", "users", "import", "-", "--dry-run", flag)
+		_, _, stderr := o.runAs("", "login,mfaEnabled\ndemo,yes\n", "users", "import", "-", "--dry-run", flag)
 		if strings.Contains(stderr, "did not get second factors") != want {
 			t.Errorf("%s:\n%s", flag, stderr)
 		}
 	}
 }
 
-func (o *office) checkImportedLogin(name string, hasPassword, isTemporary bool) {
+func (s *testServer) checkImportedLogin(name string, hasPassword, isTemporary bool) {
 	password := samplePassword
 	if !hasPassword {
 		password = "Chosen-After-Import-7"
-		o.must("", password+"\n", "users", "passwd", name, "--password-stdin")
+		s.mustRun("", password+"\n", "users", "passwd", name, "--password-stdin")
 	}
 	_, kind, _ := strings.Cut(strings.TrimSuffix(name, "@example.com"), "-")
-	err := o.signInWithPassword(name, password)
+	err := s.signInWithPassword(name, password)
 	switch {
 	case kind == "plain", kind == "linked", kind == "temporary" && !hasPassword && isTemporary:
 	case err == nil:
@@ -140,18 +140,18 @@ func (o *office) checkImportedLogin(name string, hasPassword, isTemporary bool) 
 	case kind == "disabled" && client.IsStatus(err, http.StatusUnauthorized), kind == "temporary" && errors.Is(err, errFurtherStep):
 		err = nil
 	case kind == "mfa":
-		o.must("", "", "users", "remove-device", name, "oath")
-		err = o.signInWithPassword(name, password)
+		s.mustRun("", "", "users", "remove-device", name, "oath")
+		err = s.signInWithPassword(name, password)
 	case kind == "totp":
 		app := factor.Generator{Secret: factor.Secret(hex.EncodeToString([]byte("abcdefghij0123456789")))}
-		err = o.signInWithPassword(name, password, func(step *wire.Step) error {
+		err = s.signInWithPassword(name, password, func(step *wire.Step) error {
 			return client.Credentials(app.TOTPCode(time.Now(), time.Minute), "")(step)
 		})
 	case kind == "passkey":
-		o.must("", "", "journeys", "add", "passkey")
-		err = errors.Join(o.signInWithPassword(name, password, answerWithPasskey), o.signIn(client.Journey{Tree: "Passkey"}, answerWithPasskey))
+		s.mustRun("", "", "journeys", "add", "passkey")
+		err = errors.Join(s.signInWithPassword(name, password, answerWithPasskey), s.signIn(client.Journey{Tree: "Passkey"}, answerWithPasskey))
 	}
 	if err != nil {
-		o.t.Errorf("%s: %v", name, err)
+		s.t.Errorf("%s: %v", name, err)
 	}
 }

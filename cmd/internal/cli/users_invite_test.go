@@ -6,8 +6,8 @@ import (
 )
 
 func TestUsersInvite(t *testing.T) {
-	o := openOffice(t)
-	o.must("", "", "users", "add", "carol", "--no-password")
+	o := startTestServer(t)
+	o.mustRun("", "", "users", "add", "carol", "--no-password")
 	for _, step := range []struct {
 		args   string
 		code   int
@@ -30,7 +30,7 @@ func TestUsersInvite(t *testing.T) {
 		{"bob --status", 1, "no pending invitation"},
 		{"demo", 1, "already has a password"},
 	} {
-		code, stdout, stderr := o.as("", "", append([]string{"users", "invite"}, strings.Fields(step.args)...)...)
+		code, stdout, stderr := o.runAs("", "", append([]string{"users", "invite"}, strings.Fields(step.args)...)...)
 		if code != step.code || !strings.Contains(stdout+stderr, step.output) {
 			t.Errorf("users invite %s: exit code %d, want %d and %q:\n%s%s", step.args, code, step.code, step.output, stdout, stderr)
 		}

@@ -67,7 +67,7 @@ func TestValidateCluster(t *testing.T) {
 		"own PKI, alone":              {Cluster{TLSCert: "c", TLSKey: "k", TLSCA: "a"}, "cluster.tlsCert", "no effect on a single server"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := ready()
+			c := validConfig()
 			if c.Cluster = tc.cluster; c.Cluster.Expect == 0 {
 				c.Cluster.Expect = 1
 			}
@@ -94,7 +94,7 @@ func TestValidateDevCluster(t *testing.T) {
 		"own secret":    {"127.0.0.1:0", "", "secretFile"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := ready()
+			c := validConfig()
 			applyDevDefaults(&c)
 			c.SecretFile, c.Cluster.Addr = tc.secret, tc.addr
 			faults := c.findProblems()
@@ -126,7 +126,7 @@ func TestValidationPreventsSplitBrainBootstrap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members := hosts[:rapid.IntRange(2, len(hosts)).Draw(t, "members")]
 		self := rapid.IntRange(0, len(members)-1).Draw(t, "self")
-		c := ready()
+		c := validConfig()
 		c.Cluster.Addr, c.Cluster.Join = members[self], members
 		if rapid.Bool().Draw(t, "others only") {
 			c.Cluster.Join = append(append([]string{}, members[:self]...), members[self+1:]...)

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// ready returns a valid configuration.
-func ready() Config {
+// validConfig returns a valid configuration.
+func validConfig() Config {
 	c := Default()
 	c.Data, c.SecretFile = "/var/lib/sojourn", "/etc/sojourn/secret"
 	return c
@@ -269,7 +269,7 @@ func TestValidate(t *testing.T) {
 		"directory, filter":    {directory(func(d *LDAP) { d.Filter = "uid=x" }), "ldap[0].filter"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := ready()
+			c := validConfig()
 			tc.change(&c)
 			faults := c.findProblems()
 			if tc.key == "" {

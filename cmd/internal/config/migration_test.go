@@ -28,7 +28,7 @@ func TestMigration(t *testing.T) {
 		"a realm that is none":     {Migration{"2027-01-31", "HS256", "DIRECT", keys, keys, []string{"customers"}}, "migration.realms"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := ready()
+			c := validConfig()
 			c.Migration = tc.migration
 			faults := c.findProblems()
 			if tc.key == "" && len(faults) > 0 || tc.key != "" && (len(faults) != 1 || faults[0].Key != tc.key) {

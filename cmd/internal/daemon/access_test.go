@@ -18,7 +18,7 @@ func TestAccessLog(t *testing.T) {
 		c := testConfig(t, func(c *config.Config) { c.Log.Access = on })
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 		m := start(t, c, nil)
-		m.ask(t, http.MethodGet, "/json/serverinfo/*?secret=x", nil)
+		m.request(t, http.MethodGet, "/json/serverinfo/*?secret=x", nil)
 		if err := m.stop(); err != nil {
 			t.Fatal(err)
 		}

@@ -14,17 +14,17 @@ import (
 // The link of an account journey must not pass its user's second factor on to a weaker session.
 func TestAccountLinkInAnotherSessionAsksAgain(t *testing.T) {
 	t.Parallel()
-	s, emails := newPrintingSite(t, nil)
+	s, emails := newPrintingServer(t, nil)
 	s.addWithEmail("ann", "ann@example.com")
-	signIn := func() string { return "iPlanetDirectoryPro=" + s.enter("", "ann", firstPassword).member(t, "tokenId") }
+	signIn := func() string { return "iPlanetDirectoryPro=" + s.loginAs("", "ann", firstPassword).field(t, "tokenId") }
 	own, other := signIn(), signIn()
-	s.requireOK(s.put("ann", `{"oathDeviceProfiles":"{\"uuid\":\"o1\",\"sharedSecret\":\"3132333435\"}"}`))
+	s.requireOK(s.putUser("ann", `{"oathDeviceProfiles":"{\"uuid\":\"o1\",\"sharedSecret\":\"3132333435\"}"}`))
 	emails.expect(t, "ann@example.com", notificationSubject)
 
 	step, firstInput := s.begin("UpdateMail", "Cookie", own), regexp.MustCompile(`"IDToken1","value":"[^"]*"`)
 	for _, value := range []string{firstPassword, factor.Generator{Secret: "3132333435"}.TOTPCode(time.Now(), 30*time.Second), "lee@example.com"} {
 		body := firstInput.ReplaceAllLiteralString(step.text, `"IDToken1","value":"`+value+`"`)
-		step = s.requireOK(s.do(http.MethodPost, below+"/authenticate", body, "Cookie", own))
+		step = s.requireOK(s.do(http.MethodPost, alphaPath+"/authenticate", body, "Cookie", own))
 	}
 	link, err := url.Parse(regexp.MustCompile(`https://\S+`).FindString(emails.expect(t, "lee@example.com", "Confirm your new email address")))
 	if err != nil {

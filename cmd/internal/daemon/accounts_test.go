@@ -19,10 +19,10 @@ import (
 // sessions. A different password ends the sessions, and a different ID makes it a different account.
 func TestReimportExistingUser(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	account := func() string {
 		t.Helper()
-		who, err := s.store.Identity(t.Context(), where, s.demo.User)
+		who, err := s.store.Identity(t.Context(), alphaRealm, s.demo.User)
 		if err != nil || who.AccountID() == "" {
 			t.Fatalf("the account is %q, %v", who.AccountID(), err)
 		}
@@ -31,11 +31,11 @@ func TestReimportExistingUser(t *testing.T) {
 	imported := func(password string) {
 		t.Helper()
 		line := fmt.Sprintf(`{"username":%q,%s}`, s.demo.User, password)
-		if a := s.do(http.MethodPost, below+"/users?_action=import&overwrite=true", line, s.operator()...); a.member(t, "replaced") != "1" {
+		if a := s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true", line, s.operatorHeader()...); a.field(t, "replaced") != "1" {
 			t.Fatalf("import: %d %s", a.status, a.text)
 		}
 	}
-	who, err := s.store.Identity(t.Context(), where, s.demo.User)
+	who, err := s.store.Identity(t.Context(), alphaRealm, s.demo.User)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,14 +60,14 @@ func TestReimportExistingUser(t *testing.T) {
 // replaces it. Importing the user again neither ends sessions nor restores the old hash.
 func TestImportedHashes(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	sum := sha1.Sum([]byte(s.demo.Password + "saltsalt"))
 	line := fmt.Sprintf(`{"username":%q,"_hash":"{SSHA}%s"}`, s.demo.User, base64.StdEncoding.EncodeToString(append(sum[:], "saltsalt"...)))
 	stored := func() identity.Hash {
 		t.Helper()
-		a := s.do(http.MethodPost, below+"/users?_action=import&overwrite=true", line, s.operator()...)
-		who, err := s.store.Identity(t.Context(), where, s.demo.User)
-		if a.member(t, "replaced") != "1" || err != nil {
+		a := s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true", line, s.operatorHeader()...)
+		who, err := s.store.Identity(t.Context(), alphaRealm, s.demo.User)
+		if a.field(t, "replaced") != "1" || err != nil {
 			t.Fatalf("import: %d %s, %v", a.status, a.text, err)
 		}
 		return who.Hash
@@ -85,21 +85,21 @@ func TestImportedHashes(t *testing.T) {
 // ImportedHash. After a login has replaced such a hash, a repeated import of the same file still recognizes it.
 func TestHashesImportedByPreviousRelease(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	key, err := pbkdf2.Key(sha256.New, s.demo.Password, []byte("saltsalt"), 1000, 32)
 	if err != nil {
 		t.Fatal(err)
 	}
 	text := func(b []byte) string { return strings.ReplaceAll(base64.RawStdEncoding.EncodeToString(b), "+", ".") }
 	hash := "$pbkdf2-sha256$1000$" + text([]byte("saltsalt")) + "$" + text(key)
-	if _, err := s.store.UpdateIdentity(t.Context(), where, s.demo.User, identity.SetPassword{Hash: identity.Hash(hash)}); err != nil {
+	if _, err := s.store.UpdateIdentity(t.Context(), alphaRealm, s.demo.User, identity.SetPassword{Hash: identity.Hash(hash)}); err != nil {
 		t.Fatal(err)
 	}
 	token := s.token()
 	line := fmt.Sprintf(`{"username":%q,"_hash":%q}`, s.demo.User, hash)
-	a := s.do(http.MethodPost, below+"/users?_action=import&overwrite=true", line, s.operator()...)
-	who, err := s.store.Identity(t.Context(), where, s.demo.User)
-	if a.member(t, "replaced") != "1" || err != nil || password.NeedsRehash(who.Hash, s.hashing.Params()) || !s.valid(token) {
+	a := s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true", line, s.operatorHeader()...)
+	who, err := s.store.Identity(t.Context(), alphaRealm, s.demo.User)
+	if a.field(t, "replaced") != "1" || err != nil || password.NeedsRehash(who.Hash, s.hashing.Params()) || !s.valid(token) {
 		t.Errorf("import: %s, %v; the old hash is back or the session has ended (ended: %t)", a.text, err, !s.valid(token))
 	}
 }

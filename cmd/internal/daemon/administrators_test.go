@@ -12,28 +12,28 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// chief adds an administrator of the realm. It returns a function that logs the administrator in with a journey
+// addRealmAdmin adds an administrator of the realm. It returns a function that logs the administrator in with a journey
 // and returns the session token.
-func (s *site) chief(name string) func(tree string) string {
+func (s *testServer) addRealmAdmin(name string) func(tree string) string {
 	s.t.Helper()
-	if a := s.add(name, firstPassword); a.status != http.StatusCreated {
+	if a := s.addUser(name, firstPassword); a.status != http.StatusCreated {
 		s.t.Fatalf("%d %s", a.status, a.text)
 	}
-	if a := s.put(name, `{"_admin":true}`); a.status != http.StatusOK {
+	if a := s.putUser(name, `{"_admin":true}`); a.status != http.StatusOK {
 		s.t.Fatalf("%d %s", a.status, a.text)
 	}
-	s.t.Cleanup(func() { s.do(http.MethodDelete, below+"/users/"+name, "", s.operator()...) })
-	return func(tree string) string { return s.enter(tree, name, firstPassword).member(s.t, "tokenId") }
+	s.t.Cleanup(func() { s.do(http.MethodDelete, alphaPath+"/users/"+name, "", s.operatorHeader()...) })
+	return func(tree string) string { return s.loginAs(tree, name, firstPassword).field(s.t, "tokenId") }
 }
 
-// lists returns the status of a request to list a realm's users, which administrators may do.
-func (s *site) lists(realm, token string) int {
+// listUsersStatus returns the status of a request to list a realm's users, which administrators may do.
+func (s *testServer) listUsersStatus(realm, token string) int {
 	s.t.Helper()
 	return s.do(http.MethodGet, realm+"/users?_queryFilter=true", "", "iPlanetDirectoryPro", token).status
 }
 
 // role returns the highest role whose operations a session may perform in the realm. The user ann must exist.
-func (s *site) role(token string) realm.Role {
+func (s *testServer) role(token string) realm.Role {
 	s.t.Helper()
 	held := realm.User
 	for _, deed := range []struct {
@@ -44,7 +44,7 @@ func (s *site) role(token string) realm.Role {
 		{realm.Support, http.MethodPut, "/users/ann", `{"inetUserStatus":"Active"}`},
 		{realm.Administrator, http.MethodGet, "/realm-config/services/session", ""},
 	} {
-		switch a := s.do(deed.method, below+deed.path, deed.body, "iPlanetDirectoryPro", token); {
+		switch a := s.do(deed.method, alphaPath+deed.path, deed.body, "iPlanetDirectoryPro", token); {
 		case a.status == http.StatusOK && held == deed.role-1:
 			held = deed.role
 		case a.status != http.StatusForbidden:
@@ -56,28 +56,28 @@ func (s *site) role(token string) realm.Role {
 
 // administratorEffects returns the tests for the settings that control how administrators log in and who has a
 // role.
-func administratorEffects() map[string]func(*testing.T, *site) {
-	demands := func(setting string) func(*testing.T, *site) {
-		return func(t *testing.T, s *site) {
-			token := s.chief("strong")("")
-			if status := s.lists(below, token); status != http.StatusOK {
+func administratorEffects() map[string]func(*testing.T, *testServer) {
+	demands := func(setting string) func(*testing.T, *testServer) {
+		return func(t *testing.T, s *testServer) {
+			token := s.addRealmAdmin("strong")("")
+			if status := s.listUsersStatus(alphaPath, token); status != http.StatusOK {
 				t.Errorf("by default: %d", status)
 			}
 			s.set(realm.DocumentSojourn, setting)
-			if status := s.lists(below, token); status != http.StatusForbidden {
+			if status := s.listUsersStatus(alphaPath, token); status != http.StatusForbidden {
 				t.Errorf("with the setting: %d", status)
 			}
 		}
 	}
 	// gives checks that a setting grants a role to the members of a group, for as long as they are in the group.
-	gives := func(list string, want realm.Role) func(*testing.T, *site) {
-		return func(t *testing.T, s *site) {
+	gives := func(list string, want realm.Role) func(*testing.T, *testServer) {
+		return func(t *testing.T, s *testServer) {
 			for _, name := range []string{"grouped", "ann"} {
-				s.add(name, firstPassword)
-				t.Cleanup(func() { s.do(http.MethodDelete, below+"/users/"+name, "", s.operator()...) })
+				s.addUser(name, firstPassword)
+				t.Cleanup(func() { s.do(http.MethodDelete, alphaPath+"/users/"+name, "", s.operatorHeader()...) })
 			}
-			s.put("grouped", `{"isMemberOf":["staff","cn=desk,dc=example"]}`)
-			token := s.enter("", "grouped", firstPassword).member(t, "tokenId")
+			s.putUser("grouped", `{"isMemberOf":["staff","cn=desk,dc=example"]}`)
+			token := s.loginAs("", "grouped", firstPassword).field(t, "tokenId")
 			if got := s.role(token); got != realm.User {
 				t.Errorf("by default: %s", got)
 			}
@@ -85,13 +85,13 @@ func administratorEffects() map[string]func(*testing.T, *site) {
 			if got := s.role(token); got != want {
 				t.Errorf("with the setting: %s, want %s", got, want)
 			}
-			s.put("grouped", `{"isMemberOf":["staff"]}`)
+			s.putUser("grouped", `{"isMemberOf":["staff"]}`)
 			if got := s.role(token); got != realm.User || !s.valid(token) {
 				t.Errorf("outside the group: %s", got)
 			}
 		}
 	}
-	return map[string]func(*testing.T, *site){
+	return map[string]func(*testing.T, *testServer){
 		"sojourn administrators.journey": demands(`{"administrators":{"journey":"Strong"}}`),
 		"sojourn administrators.level":   demands(`{"administrators":{"level":2}}`),
 		"sojourn roles.administrators":   gives("administrators", realm.Administrator),
@@ -104,15 +104,15 @@ func administratorEffects() map[string]func(*testing.T, *site) {
 // in after the role is removed.
 func TestAdministratorOfARealm(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	token := s.chief("chief")("")
-	if here, top := s.lists(below, token), s.lists("", token); here != http.StatusOK || top != http.StatusForbidden {
+	s := newTestServer(t)
+	token := s.addRealmAdmin("chief")("")
+	if here, top := s.listUsersStatus(alphaPath, token), s.listUsersStatus("", token); here != http.StatusOK || top != http.StatusForbidden {
 		t.Errorf("in the realm: %d, at the top level: %d", here, top)
 	}
-	if a := s.put("chief", `{"_admin":false}`); a.status != http.StatusOK || s.valid(token) {
+	if a := s.putUser("chief", `{"_admin":false}`); a.status != http.StatusOK || s.valid(token) {
 		t.Errorf("%d %s, the session is valid: %t", a.status, a.text, s.valid(token))
 	}
-	if status := s.lists(below, s.enter("", "chief", firstPassword).member(t, "tokenId")); status != http.StatusForbidden {
+	if status := s.listUsersStatus(alphaPath, s.loginAs("", "chief", firstPassword).field(t, "tokenId")); status != http.StatusForbidden {
 		t.Errorf("after the role was removed: %d, want 403", status)
 	}
 }

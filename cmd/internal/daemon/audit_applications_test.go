@@ -15,14 +15,14 @@ import (
 func TestAuditOfApplications(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
-	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
+	s := newTestServer(t, func(c *config.Config) { c.Audit.Dir = folder })
 	secrets := []string{appSecret}
 	t.Run("logins", func(t *testing.T) { // a subtest, so that the settings are removed before the member stops
-		s := &site{s.member, t, s.mails}
-		s.provider(`{` + skipping + `}`)
+		s := &testServer{s.member, t, s.emails}
+		s.configureProvider(`{` + skipConsentSetting + `}`)
 		got := s.tokens()
-		secrets = append(secrets, got.member(t, "access_token"), got.member(t, "id_token"))
-		if a := s.outside(asksForCode("client_id", "nobody")); a.status != http.StatusBadRequest {
+		secrets = append(secrets, got.field(t, "access_token"), got.field(t, "id_token"))
+		if a := s.getPath(authorizeURL("client_id", "nobody")); a.status != http.StatusBadRequest {
 			t.Errorf("%d %s", a.status, a.text)
 		}
 	})
@@ -30,7 +30,7 @@ func TestAuditOfApplications(t *testing.T) {
 		t.Fatal(err)
 	}
 	var said []string
-	for _, e := range events(t, folder, "access") {
+	for _, e := range auditEvents(t, folder, "access") {
 		if e.Component != "OAuth" || e.Response == nil {
 			continue
 		}

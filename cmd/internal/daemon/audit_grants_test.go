@@ -29,7 +29,7 @@ func TestAuditOfGrants(t *testing.T) {
 		t.Fatal(err)
 	}
 	said := ""
-	for _, e := range events(t, folder, "activity") {
+	for _, e := range auditEvents(t, folder, "activity") {
 		if e.Component == "OAuth" {
 			said += fmt.Sprintln(e.Name, e.Operation, e.User != "", e.ObjectID == e.TrackingIDs[0], e.Before, e.After)
 		}

@@ -19,7 +19,7 @@ import (
 func TestAuditOfLoginStartAndResume(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
-	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
+	s := newTestServer(t, func(c *config.Config) { c.Audit.Dir = folder })
 	s.begin("")
 	link, _ := s.suspend()
 	if a := s.resume(link); a.status != http.StatusOK {
@@ -32,7 +32,7 @@ func TestAuditOfLoginStartAndResume(t *testing.T) {
 		t.Fatal(err)
 	}
 	said := ""
-	all := events(t, folder, "authentication")
+	all := auditEvents(t, folder, "authentication")
 	for _, e := range all {
 		said += strings.TrimPrefix(e.Name, "AM-") + " " + e.Entries[0].Info.Tree + " " + e.Result + "\n"
 	}
@@ -43,7 +43,7 @@ func TestAuditOfLoginStartAndResume(t *testing.T) {
 	}
 	first, journey := all[0], all[1:]
 	request := func(e audit.Event) bool { return e.TransactionID == first.TransactionID }
-	if info := first.Entries[0].Info; info.Address != "127.0.0.1" || first.Realm != "/alpha" || !slices.ContainsFunc(events(t, folder, "access"), request) {
+	if info := first.Entries[0].Info; info.Address != "127.0.0.1" || first.Realm != "/alpha" || !slices.ContainsFunc(auditEvents(t, folder, "access"), request) {
 		t.Errorf("wrong event for the login whose page was only opened: %+v", first)
 	}
 	for _, e := range journey {
@@ -61,16 +61,16 @@ func TestAuditOfLoginStartAndResume(t *testing.T) {
 func TestAuditOfChangedUsers(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
-	s := newSite(t, func(c *config.Config) { c.Audit.Dir = folder })
+	s := newTestServer(t, func(c *config.Config) { c.Audit.Dir = folder })
 	const (
 		name, password, create = "5e771265-0000-4000-8000-000000000041", "5e771265-0000-4000-8000-000000000042", "5e771265-0000-4000-8000-000000000043"
 		more, script           = "5e771265-0000-4000-8000-000000000044", "5e771265-0000-4000-8000-000000000045"
 	)
-	s.node(more, "AttributeCollectorNode", `{"attributesToCollect":["givenName","sn","mail"],"required":true}`)
-	s.node(name, "ValidatedUsernameNode", `{"validateInput":true}`)
-	s.node(password, "ValidatedPasswordNode", "{}")
-	s.node(create, "CreateObjectNode", "{}")
-	s.tree("Register", `{"entryNodeId":"`+name+`","nodes":{
+	s.putNode(more, "AttributeCollectorNode", `{"attributesToCollect":["givenName","sn","mail"],"required":true}`)
+	s.putNode(name, "ValidatedUsernameNode", `{"validateInput":true}`)
+	s.putNode(password, "ValidatedPasswordNode", "{}")
+	s.putNode(create, "CreateObjectNode", "{}")
+	s.putJourney("Register", `{"entryNodeId":"`+name+`","nodes":{
 		"`+name+`":{"nodeType":"ValidatedUsernameNode","displayName":"Name","connections":{"outcome":"`+more+`"}},
 		"`+more+`":{"nodeType":"AttributeCollectorNode","displayName":"More","connections":{"outcome":"`+password+`"}},
 		"`+password+`":{"nodeType":"ValidatedPasswordNode","displayName":"Password","connections":{"outcome":"`+create+`"}},
@@ -81,11 +81,11 @@ func TestAuditOfChangedUsers(t *testing.T) {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
 	text := base64.StdEncoding.EncodeToString([]byte(`idRepository.setAttribute("sam", "mail", ["sam@example.com"]); outcome = "true"`))
-	if a := s.do(http.MethodPut, below+"/scripts/"+script, `{"name":"Mail","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+text+`"}`,
-		append(s.operator(), "Accept-API-Version", "protocol=2.0,resource=1.1")...); a.status/100 != 2 {
+	if a := s.do(http.MethodPut, alphaPath+"/scripts/"+script, `{"name":"Mail","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+text+`"}`,
+		append(s.operatorHeader(), "Accept-API-Version", "protocol=2.0,resource=1.1")...); a.status/100 != 2 {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
-	s.namedThen("Scripted", "ScriptedDecisionNode", "Mail", `{"script":"`+script+`","outcomes":["true"],"inputs":["*"],"outputs":["*"]}`, `"true":"`+success+`"`)
+	s.addUsernameThenNode("Scripted", "ScriptedDecisionNode", "Mail", `{"script":"`+script+`","outcomes":["true"],"inputs":["*"],"outputs":["*"]}`, `"true":"`+success+`"`)
 	for range 2 {
 		if a := s.reply(s.begin("Scripted"), s.demo.User); a.status != http.StatusOK {
 			t.Fatalf("%d %s", a.status, a.text)
@@ -93,7 +93,7 @@ func TestAuditOfChangedUsers(t *testing.T) {
 	}
 	for _, minutes := range []string{"0", "5"} {
 		t.Run("locked for "+minutes, func(t *testing.T) { // a subtest, so that its cleanup restores the settings and the user
-			s := &site{s.member, t, s.mails}
+			s := &testServer{s.member, t, s.emails}
 			s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true,"loginFailureCount":1,"lockoutDuration":`+minutes+`}}`)
 			s.user(func(*identity.Identity) {})
 			for range 2 {
@@ -105,8 +105,8 @@ func TestAuditOfChangedUsers(t *testing.T) {
 		t.Fatal(err)
 	}
 	said := ""
-	logins := events(t, folder, "authentication")
-	for _, e := range events(t, folder, "activity") {
+	logins := auditEvents(t, folder, "authentication")
+	for _, e := range auditEvents(t, folder, "activity") {
 		if e.Name != "AM-IDENTITY-CHANGE" {
 			continue
 		}

@@ -15,20 +15,20 @@ func TestAuditOfRoles(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
-	s := &site{member: m, t: t}
+	s := &testServer{member: m, t: t}
 	for _, name := range []string{"sam", "ann"} {
-		s.add(name, firstPassword)
+		s.addUser(name, firstPassword)
 	}
-	s.put("sam", `{"sojournRole":"support"}`)
-	s.enter("", "ann", firstPassword) // before ann has a second factor
-	s.put("ann", `{"webauthnDeviceProfiles":["{\"uuid\":\"w1\"}"]}`)
-	sam := s.enter("", "sam", firstPassword).member(t, "tokenId")
-	const ann = below + "/users/ann"
+	s.putUser("sam", `{"sojournRole":"support"}`)
+	s.loginAs("", "ann", firstPassword) // before ann has a second factor
+	s.putUser("ann", `{"webauthnDeviceProfiles":["{\"uuid\":\"w1\"}"]}`)
+	sam := s.loginAs("", "sam", firstPassword).field(t, "tokenId")
+	const ann = alphaPath + "/users/ann"
 	for _, deed := range []struct {
 		method, path, body string
 		want               int
 	}{
-		{http.MethodPost, below + "/sessions?_action=logoutByUser", `{"username":"ann"}`, 200},
+		{http.MethodPost, alphaPath + "/sessions?_action=logoutByUser", `{"username":"ann"}`, 200},
 		{http.MethodPut, ann, `{"userpassword":"` + secondPassword + `","pwdReset":"TRUE"}`, 200},
 		{http.MethodPut, ann, `{"inetUserStatus":"Active"}`, 200},
 		{http.MethodDelete, ann + "/devices/2fa/webauthn/w1", "", 200},
@@ -38,23 +38,23 @@ func TestAuditOfRoles(t *testing.T) {
 			t.Fatalf("%s %s %s: %d %s", deed.method, deed.path, deed.body, a.status, a.text)
 		}
 	}
-	s.put("ann", `{"_admin":true}`)
+	s.putUser("ann", `{"_admin":true}`)
 	if err := m.stop(); err != nil {
 		t.Fatal(err)
 	}
-	var told []string
-	for _, e := range events(t, folder, "activity") {
+	var logged []string
+	for _, e := range auditEvents(t, folder, "activity") {
 		if by, _, _ := strings.Cut(e.RunAs, ","); strings.HasPrefix(e.User, "id=ann,") && e.Operation != "CREATE" {
-			told = append(told, by+" "+e.Name+" "+strings.Join(e.ChangedFields, ","))
+			logged = append(logged, by+" "+e.Name+" "+strings.Join(e.ChangedFields, ","))
 		}
 	}
 	const want = "operator AM-IDENTITY-CHANGE webauthnDeviceProfiles; id=sam AM-SESSION-DESTROYED ; id=sam AM-IDENTITY-CHANGE pwdReset; " +
 		"id=sam AM-IDENTITY-CHANGE userpassword; id=sam AM-IDENTITY-CHANGE ; id=sam AM-IDENTITY-CHANGE webauthnDeviceProfiles; operator AM-IDENTITY-CHANGE _admin"
-	if got := strings.Join(told, "; "); got != want {
+	if got := strings.Join(logged, "; "); got != want {
 		t.Errorf("changes of ann:\n got %s\nwant %s", got, want)
 	}
 	refused := 0
-	for _, e := range events(t, folder, "access") {
+	for _, e := range auditEvents(t, folder, "access") {
 		if e.Response != nil && e.Response.Code == "403" && strings.HasPrefix(e.User, "id=sam,") {
 			refused++
 		}

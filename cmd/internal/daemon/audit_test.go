@@ -31,7 +31,7 @@ func TestAuditFile(t *testing.T) {
 		t.Fatalf("login: %d %s", status, text)
 	}
 	for _, action := range []string{"validate", "logout", "logout"} {
-		if status, text := m.ask(t, "POST", "/json/sessions?_action="+action, strings.NewReader(`{"tokenId":"`+login.TokenID+`"}`)); status != 200 {
+		if status, text := m.request(t, "POST", "/json/sessions?_action="+action, strings.NewReader(`{"tokenId":"`+login.TokenID+`"}`)); status != 200 {
 			t.Fatalf("%s: %d %s", action, status, text)
 		}
 	}
@@ -117,21 +117,21 @@ func TestTimeoutIsAuditedOnce(t *testing.T) {
 // be ended by its handle.
 func TestDisablingAccountRevokesSessions(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	stored := s.token()
 	s.set("authentication", `{"general":{"statelessSessionsEnabled":true}}`)
 	first, second := s.token(), s.token()
-	if !s.stored(first).ClientSide || s.stored(stored).ClientSide || !s.valid(stored) {
+	if !s.storedSession(first).ClientSide || s.storedSession(stored).ClientSide || !s.valid(stored) {
 		t.Fatal("the test needs a client-side session and a valid server-side session")
 	}
-	handle := s.stored(first).Handle()
-	if a := s.do("POST", below+"/sessions?_action=logoutByHandle", `{"sessionHandles":["`+string(handle)+`"]}`, s.operator()...); a.status != 200 {
+	handle := s.storedSession(first).Handle()
+	if a := s.do("POST", alphaPath+"/sessions?_action=logoutByHandle", `{"sessionHandles":["`+string(handle)+`"]}`, s.operatorHeader()...); a.status != 200 {
 		t.Fatal(a.text)
 	}
 	if s.valid(first) || !s.valid(second) || !s.valid(stored) {
 		t.Error("logoutByHandle did not end exactly the session with that handle")
 	}
-	if a := s.do("PUT", below+"/users/"+s.demo.User, `{"inetUserStatus":"Inactive"}`, s.operator()...); a.status != 200 {
+	if a := s.do("PUT", alphaPath+"/users/"+s.demo.User, `{"inetUserStatus":"Inactive"}`, s.operatorHeader()...); a.status != 200 {
 		t.Fatal(a.text)
 	}
 	if s.valid(second) || s.valid(stored) {

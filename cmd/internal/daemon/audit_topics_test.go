@@ -16,8 +16,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// events returns the audit events of a topic.
-func events(t *testing.T, folder, topic string) []audit.Event {
+// auditEvents returns the audit events of a topic.
+func auditEvents(t *testing.T, folder, topic string) []audit.Event {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join(folder, topic+".audit.json"))
 	if err != nil {
@@ -40,28 +40,28 @@ func TestAuditTopics(t *testing.T) {
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
-	s := &site{member: m, t: t}
+	s := &testServer{member: m, t: t}
 	if a := s.login("X-OpenAM-Password", "wrong-secret"); a.status != http.StatusUnauthorized {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
 	token := s.token()
-	if a := s.sessions("logout", token); a.status != http.StatusOK {
+	if a := s.sessionAction("logout", token); a.status != http.StatusOK {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
 	for _, body := range []string{`{"username":"anna","userpassword":"Correct-Horse-8"}`, `{"username":"anna","inetUserStatus":"Inactive","mail":["a@example.com"]}`} {
-		if a := s.do(http.MethodPut, below+"/users/anna", body, s.operator()...); a.status/100 != 2 {
+		if a := s.do(http.MethodPut, alphaPath+"/users/anna", body, s.operatorHeader()...); a.status/100 != 2 {
 			t.Fatalf("%d %s", a.status, a.text)
 		}
 	}
-	if a := s.do(http.MethodDelete, below+"/users/anna", "", s.operator()...); a.status != http.StatusOK {
+	if a := s.do(http.MethodDelete, alphaPath+"/users/anna", "", s.operatorHeader()...); a.status != http.StatusOK {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
-	if a := s.do(http.MethodPost, below+"/users?_action=export&secrets=false", "", s.operator()...); a.status != http.StatusOK {
+	if a := s.do(http.MethodPost, alphaPath+"/users?_action=export&secrets=false", "", s.operatorHeader()...); a.status != http.StatusOK {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
 	for _, count := range []string{"4", "3"} {
 		body := `{"accountlockout":{"loginFailureCount":` + count + `}}`
-		if a := s.do(http.MethodPut, document(realm.DocumentAuthentication, false), body, s.operator()...); a.status != http.StatusOK {
+		if a := s.do(http.MethodPut, settingsPath(realm.DocumentAuthentication, false), body, s.operatorHeader()...); a.status != http.StatusOK {
 			t.Fatalf("%d %s", a.status, a.text)
 		}
 	}
@@ -69,7 +69,7 @@ func TestAuditTopics(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	logins := events(t, folder, "authentication")
+	logins := auditEvents(t, folder, "authentication")
 	var names []string
 	for _, e := range logins {
 		names = append(names, strings.TrimPrefix(e.Name, "AM-")+" "+e.Result)
@@ -89,7 +89,7 @@ func TestAuditTopics(t *testing.T) {
 		t.Errorf("the success: %+v, the logout %+v", right, logins[9])
 	}
 
-	all := events(t, folder, "activity")
+	all := auditEvents(t, folder, "activity")
 	people := slices.DeleteFunc(slices.Clone(all), func(e audit.Event) bool { return e.Name != "AM-IDENTITY-CHANGE" })
 	if at := slices.IndexFunc(all, func(e audit.Event) bool { return e.Name == "IDENTITY-EXPORT" }); at < 0 || all[at].RunAs != "operator" || all[at].Realm != "/alpha" || all[at].After["secrets"] != false {
 		t.Errorf("no export by the operator in %+v", all)
@@ -111,7 +111,7 @@ func TestAuditTopics(t *testing.T) {
 	}
 
 	asked := map[string][]string{}
-	for _, e := range events(t, folder, "access") {
+	for _, e := range auditEvents(t, folder, "access") {
 		code := "?"
 		if e.Response != nil {
 			code = e.Response.Code
@@ -122,7 +122,7 @@ func TestAuditTopics(t *testing.T) {
 		t.Errorf("the wrong password's request: %q", got)
 	}
 
-	changes := events(t, folder, "config")
+	changes := auditEvents(t, folder, "config")
 	if len(changes) != 2 {
 		t.Fatalf("changes: %+v", changes)
 	}

@@ -14,31 +14,31 @@ import (
 func TestBackchannel(t *testing.T) {
 	t.Parallel()
 	m := start(t, testConfig(t, nil), nil)
-	t.Run("access token", func(t *testing.T) { testBackchannelToken(t, &site{member: m, t: t}) })
-	t.Run("nodes", func(t *testing.T) { testBackchannelNodes(t, &site{member: m, t: t}) })
+	t.Run("access token", func(t *testing.T) { testBackchannelToken(t, &testServer{member: m, t: t}) })
+	t.Run("nodes", func(t *testing.T) { testBackchannelNodes(t, &testServer{member: m, t: t}) })
 }
 
-func testBackchannelToken(t *testing.T, s *site) {
+func testBackchannelToken(t *testing.T, s *testServer) {
 	const scope = "back_channel_authentication"
 	initialize := func(realmPath, token string) int {
 		return s.do(http.MethodPost, realmPath+"/authenticate/backchannel/initialize", `{"type":"service","value":"Login"}`, "Authorization", "Bearer "+token).status
 	}
 	s.set(realm.DocumentProvider, `{"consent":{"clientsCanSkipConsent":true}}`)
-	s.do(http.MethodPut, below+"/realm-config/agents/OAuth2Client/app",
-		`{"coreOAuth2ClientConfig":{"userpassword":"`+appSecret+`","redirectionUris":["`+appHome+`"],"scopes":["other","`+scope+`"]},`+
-			`"advancedOAuth2ClientConfig":{"isConsentImplied":true,"grantTypes":["authorization_code","client_credentials"]}}`, s.operator()...)
+	s.do(http.MethodPut, alphaPath+"/realm-config/agents/OAuth2Client/app",
+		`{"coreOAuth2ClientConfig":{"userpassword":"`+appSecret+`","redirectionUris":["`+appRedirectURI+`"],"scopes":["other","`+scope+`"]},`+
+			`"advancedOAuth2ClientConfig":{"isConsentImplied":true,"grantTypes":["authorization_code","client_credentials"]}}`, s.operatorHeader()...)
 	serviceToken := func(scope string) string {
-		return s.exchange(url.Values{"grant_type": {"client_credentials"}, "scope": {scope}}).member(t, "access_token")
+		return s.exchange(url.Values{"grant_type": {"client_credentials"}, "scope": {scope}}).field(t, "access_token")
 	}
 	for name, tc := range map[string]struct {
 		realmPath, token string
 		want             int
 	}{
-		"the client's own token": {below, serviceToken(scope), http.StatusOK},
-		"another scope":          {below, serviceToken("other"), http.StatusForbidden},
-		"a user's token":         {below, s.tokens("scope", scope).member(t, "access_token"), http.StatusForbidden},
+		"the client's own token": {alphaPath, serviceToken(scope), http.StatusOK},
+		"another scope":          {alphaPath, serviceToken("other"), http.StatusForbidden},
+		"a user's token":         {alphaPath, s.tokens("scope", scope).field(t, "access_token"), http.StatusForbidden},
 		"another realm":          {"/realms/root", serviceToken(scope), http.StatusUnauthorized},
-		"not a token":            {below, "text", http.StatusUnauthorized},
+		"not a token":            {alphaPath, "text", http.StatusUnauthorized},
 	} {
 		if got := initialize(tc.realmPath, tc.token); got != tc.want {
 			t.Errorf("%s: status %d, want %d", name, got, tc.want)
@@ -48,7 +48,7 @@ func testBackchannelToken(t *testing.T, s *site) {
 
 // defineGraph stores a journey. Each node is its type, its configuration, and its connections as
 // "outcome=target" words, where a target is a node's index, "success" or "failure".
-func (s *site) defineGraph(name string, idPrefix int, nodes ...[3]string) {
+func (s *testServer) defineGraph(name string, idPrefix int, nodes ...[3]string) {
 	s.t.Helper()
 	id := func(target string) string {
 		if terminal := map[string]string{"success": success, "failure": failure}[target]; terminal != "" {
@@ -63,19 +63,19 @@ func (s *site) defineGraph(name string, idPrefix int, nodes ...[3]string) {
 			outcome, target, _ := strings.Cut(connection, "=")
 			connections = append(connections, fmt.Sprintf("%q:%q", outcome, id(target)))
 		}
-		s.node(id(fmt.Sprint(i)), n[0], n[1])
+		s.putNode(id(fmt.Sprint(i)), n[0], n[1])
 		entries = append(entries, fmt.Sprintf(`%q:{"nodeType":%q,"connections":{%s}}`, id(fmt.Sprint(i)), n[0], strings.Join(connections, ",")))
 	}
-	s.tree(name, `{"entryNodeId":"`+id("0")+`","nodes":{`+strings.Join(entries, ",")+`}}`)
+	s.putJourney(name, `{"entryNodeId":"`+id("0")+`","nodes":{`+strings.Join(entries, ",")+`}}`)
 }
 
-func testBackchannelNodes(t *testing.T, s *site) {
-	s.add("ann", firstPassword)
-	s.add("bob", secondPassword)
+func testBackchannelNodes(t *testing.T, s *testServer) {
+	s.addUser("ann", firstPassword)
+	s.addUser("bob", secondPassword)
 	script := func(number int, source string) string {
 		id := fmt.Sprintf("00000003-0000-4000-8000-%012d", number)
 		encoded := base64.StdEncoding.EncodeToString([]byte(source))
-		s.do(http.MethodPut, below+"/scripts/"+id, `{"name":"`+id+`","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+encoded+`"}`, s.operator()...)
+		s.do(http.MethodPut, alphaPath+"/scripts/"+id, `{"name":"`+id+`","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+encoded+`"}`, s.operatorHeader()...)
 		return `{"script":"` + id + `","outcomes":["done"]}`
 	}
 	prepare := script(1, `nodeState.putShared("data", {progress: {step: "opened"}}); outcome = "done";`)
@@ -102,8 +102,8 @@ func testBackchannelNodes(t *testing.T, s *site) {
 		t.Fatalf("no transaction: %d %s", waiting.status, waiting.text)
 	}
 	id, _, _ := strings.Cut(rest, ":")
-	approve := func(name, password string) answered {
-		return s.reply(s.reply(s.do(http.MethodPost, below+"/authenticate?authIndexType=transaction&authIndexValue="+id, ""), name), password)
+	approve := func(name, password string) apiResponse {
+		return s.reply(s.reply(s.do(http.MethodPost, alphaPath+"/authenticate?authIndexType=transaction&authIndexValue="+id, ""), name), password)
 	}
 	if a := approve("bob", secondPassword); a.status != http.StatusUnauthorized {
 		t.Errorf("another user approved: %d %s", a.status, a.text)

@@ -32,14 +32,14 @@ func founded(t *testing.T, c Config, look func(*Daemon)) (said string) {
 		t.Fatal(errors.Join(err, d.Close()))
 	}
 	look(d)
-	if err := ended(t, d); err != nil {
+	if err := stopMember(t, d); err != nil {
 		t.Fatal(err)
 	}
 	return log.String()
 }
 
-// ended shuts a member down gracefully.
-func ended(t *testing.T, d *Daemon) error {
+// stopMember shuts a member down gracefully.
+func stopMember(t *testing.T, d *Daemon) error {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -111,7 +111,7 @@ func TestDefaultJourneyIsInstalledOnce(t *testing.T) {
 func TestNoDefaultJourneyWithRealmsDirectory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "Other.json"), []byte(folderJourney("Other", "UsernameCollectorNode")), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "Other.json"), []byte(journeyFile("Other", "UsernameCollectorNode")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	founded(t, testConfig(t, func(c *config.Config) { c.RealmsDir = dir }), func(d *Daemon) {
@@ -181,11 +181,11 @@ func TestClusterInstallsDefaultJourneyOnce(t *testing.T) {
 	if _, err := members[0].store.DeleteDocument(t.Context(), realm.KindTree, realm.Root, "Login", realm.Precondition{}); err != nil {
 		t.Error(err)
 	}
-	together(func(d *Daemon) error { return ended(t, d) })
+	together(func(d *Daemon) error { return stopMember(t, d) })
 	folders[2] = t.TempDir() // replaces the member with an empty one that has the same configuration
 	begin("")
-	together(func(d *Daemon) error { return ended(t, d) })
-	if told := strings.Count(log.String(), "new cluster: installed"); told != 1 {
-		t.Errorf("%d members logged the installation of the journey, want 1:\n%s", told, log.String())
+	together(func(d *Daemon) error { return stopMember(t, d) })
+	if count := strings.Count(log.String(), "new cluster: installed"); count != 1 {
+		t.Errorf("%d members logged the installation of the journey, want 1:\n%s", count, log.String())
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // newCaptchaSite starts a member whose journey "Human" has a CAPTCHA, and a provider that accepts
 // only the token "a&b" with the right secret, and fails while down is set.
-func newCaptchaSite(t *testing.T, down *atomic.Bool) *site {
+func newCaptchaSite(t *testing.T, down *atomic.Bool) *testServer {
 	t.Helper()
 	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if down.Load() {
@@ -29,15 +29,15 @@ func newCaptchaSite(t *testing.T, down *atomic.Bool) *site {
 		_, _ = w.Write([]byte(`{"success":false}`))
 	}))
 	t.Cleanup(provider.Close)
-	s, _ := newPrintingSite(t, func(c *config.Config) { c.Scripts.Hosts = []string{provider.Listener.Addr().String()} })
-	const trees, check, name = below + "/realm-config/authentication/authenticationtrees", "00000000-0000-4000-8000-0000000000c1", "00000000-0000-4000-8000-0000000000c2"
+	s, _ := newPrintingServer(t, func(c *config.Config) { c.Scripts.Hosts = []string{provider.Listener.Addr().String()} })
+	const trees, check, name = alphaPath + "/realm-config/authentication/authenticationtrees", "00000000-0000-4000-8000-0000000000c1", "00000000-0000-4000-8000-0000000000c2"
 	for _, document := range [][2]string{
 		{"/nodes/product-CaptchaNode/" + check, fmt.Sprintf(`{"siteKey":"site","secretKey":"s3cret","captchaUri":%q}`, provider.URL)},
 		{"/nodes/UsernameCollectorNode/" + name, `{}`},
 		{"/trees/Human", fmt.Sprintf(`{"entryNodeId":%[1]q,"nodes":{%[1]q:{"nodeType":"product-CaptchaNode","connections":{"true":%[2]q,"false":%[3]q}},`+
 			`%[2]q:{"nodeType":"UsernameCollectorNode","connections":{"outcome":%[3]q}}}}`, check, name, tree.Failure)},
 	} {
-		if stored := s.requireOK(s.do(http.MethodPut, trees+document[0], document[1], s.operator()...)); strings.Contains(stored.text, "s3cret") {
+		if stored := s.requireOK(s.do(http.MethodPut, trees+document[0], document[1], s.operatorHeader()...)); strings.Contains(stored.text, "s3cret") {
 			t.Errorf("the response has the secret: %s", stored.text)
 		}
 	}

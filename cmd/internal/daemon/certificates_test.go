@@ -44,22 +44,22 @@ func putCertificates(t *testing.T, file string, days ...int) {
 	}
 }
 
-// lines is a writer that sends each written line to the channel.
-type lines chan string
+// lineWriter is a writer that sends each written line to the channel.
+type lineWriter chan string
 
-func (l lines) Write(p []byte) (int, error) { l <- string(p); return len(p), nil }
+func (l lineWriter) Write(p []byte) (int, error) { l <- string(p); return len(p), nil }
 
 // A certificate that expires within 30 days is logged once a day, until its file contains a new certificate.
 func TestCertificateExpiryWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		log, folder := make(lines, 9), t.TempDir()
+		log, folder := make(lineWriter, 9), t.TempDir()
 		d := &Daemon{config: Config{Log: slog.New(slog.NewTextHandler(log, nil))}}
 		d.config.HTTP.TLSCert, d.config.Cluster.TLSCA = filepath.Join(folder, "cert.pem"), filepath.Join(folder, "ca.pem")
 		putCertificates(t, d.config.HTTP.TLSCert, 31, 90)
 		putCertificates(t, d.config.Cluster.TLSCA, 1, 90) // the old CA certificate together with the new one
 		ctx, stop := context.WithCancel(t.Context())
 		go d.watchCertificateExpiry(ctx)
-		told := func(after time.Duration) string {
+		loggedAfter := func(after time.Duration) string {
 			time.Sleep(after)
 			synctest.Wait()
 			all := ""
@@ -69,14 +69,14 @@ func TestCertificateExpiryWarning(t *testing.T) {
 			return all
 		}
 		const day = 24 * time.Hour
-		if got := told(day); got != "" {
+		if got := loggedAfter(day); got != "" {
 			t.Errorf("warned too early: %s", got)
 		}
-		if got := told(2 * day); strings.Count(got, "certificate=http.tlsCert") != 2 || strings.Count(got, "\n") != 2 || !strings.Contains(got, "days=29") {
+		if got := loggedAfter(2 * day); strings.Count(got, "certificate=http.tlsCert") != 2 || strings.Count(got, "\n") != 2 || !strings.Contains(got, "days=29") {
 			t.Errorf("want two warnings about http.tlsCert in two days, got:\n%s", got)
 		}
 		putCertificates(t, d.config.HTTP.TLSCert, 90)
-		if got := told(2 * day); got != "" {
+		if got := loggedAfter(2 * day); got != "" {
 			t.Errorf("warned about a renewed certificate: %s", got)
 		}
 		stop()

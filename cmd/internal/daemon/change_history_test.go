@@ -22,10 +22,10 @@ import (
 )
 
 // changeAs sends a request that must succeed, as the operator unless headers authenticate it.
-func (s *site) changeAs(method, path, body string, headers ...string) {
+func (s *testServer) changeAs(method, path, body string, headers ...string) {
 	s.t.Helper()
 	if !slices.Contains(headers, "iPlanetDirectoryPro") {
-		headers = append(s.operator(), headers...)
+		headers = append(s.operatorHeader(), headers...)
 	}
 	if a := s.do(method, path, body, headers...); a.status >= http.StatusBadRequest {
 		s.t.Fatalf("%s %s: %d %s", method, path, a.status, a.text)
@@ -33,9 +33,9 @@ func (s *site) changeAs(method, path, body string, headers ...string) {
 }
 
 // listChanges returns the history of the realm at realmPath as lines, newest first.
-func (s *site) listChanges(realmPath, query string) (lines []string) {
+func (s *testServer) listChanges(realmPath, query string) (lines []string) {
 	s.t.Helper()
-	a := s.do(http.MethodGet, realmPath+"/realm-config/sojourn/changes?"+query, "", s.operator()...)
+	a := s.do(http.MethodGet, realmPath+"/realm-config/sojourn/changes?"+query, "", s.operatorHeader()...)
 	var page changelog.Page
 	if err := json.Unmarshal([]byte(a.text), &page); err != nil || a.status != http.StatusOK {
 		s.t.Fatalf("%d %s: %v", a.status, a.text, err)
@@ -51,7 +51,7 @@ func (s *site) listChanges(realmPath, query string) (lines []string) {
 	return lines
 }
 
-func (s *site) wantChanges(realmPath, query string, want ...string) {
+func (s *testServer) wantChanges(realmPath, query string, want ...string) {
 	s.t.Helper()
 	if got := s.listChanges(realmPath, query); !slices.Equal(got, want) {
 		s.t.Errorf("%s:\ngot  %q\nwant %q", query, got, want)
@@ -60,10 +60,10 @@ func (s *site) wantChanges(realmPath, query string, want ...string) {
 
 func TestChangeHistory(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	const session, group = below + "/realm-config/services/session", below + "/groups/helpers"
-	asChief := []string{"iPlanetDirectoryPro", s.chief("chief")("Login")}
-	run := func(name string, test func(*testing.T, *site)) {
+	s := newTestServer(t)
+	const session, group = alphaPath + "/realm-config/services/session", alphaPath + "/groups/helpers"
+	asChief := []string{"iPlanetDirectoryPro", s.addRealmAdmin("chief")("Login")}
+	run := func(name string, test func(*testing.T, *testServer)) {
 		t.Run(name, func(t *testing.T) {
 			inSubtest := *s
 			inSubtest.t = t
@@ -71,41 +71,41 @@ func TestChangeHistory(t *testing.T) {
 		})
 	}
 
-	run("settings", func(t *testing.T, s *site) {
+	run("settings", func(t *testing.T, s *testServer) {
 		s.changeAs(http.MethodPatch, session, `{"dynamic":{"maxIdleTime":15}}`, asChief...)
 		s.changeAs(http.MethodPatch, session, `{"dynamic":{"maxIdleTime":15}}`)
-		s.do(http.MethodPatch, session, `{"dynamic":{"maxIdleTime":16}}`, append(s.operator(), "If-Match", "1")...)
+		s.do(http.MethodPatch, session, `{"dynamic":{"maxIdleTime":16}}`, append(s.operatorHeader(), "If-Match", "1")...)
 		s.changeAs(http.MethodDelete, session, "", "User-Agent", "sojourn/commands (Linux)")
-		s.wantChanges(below, "object=session",
+		s.wantChanges(alphaPath, "object=session",
 			"operator cli deleted settings session dynamic.maxIdleTime:15>",
 			"chief/alpha rest created settings session dynamic.maxIdleTime:>15")
 	})
 
-	run("groups and roles", func(t *testing.T, s *site) {
-		s.changeAs(http.MethodPatch, below+"/realm-config/services/sojourn", `{"roles":{"support":["helpers"]}}`)
+	run("groups and roles", func(t *testing.T, s *testServer) {
+		s.changeAs(http.MethodPatch, alphaPath+"/realm-config/services/sojourn", `{"roles":{"support":["helpers"]}}`)
 		s.changeAs(http.MethodPut, group, `{}`)
-		s.add("ben", firstPassword)
-		s.changeAs(http.MethodPut, below+"/users/ben", `{"isMemberOf":["helpers"]}`)
+		s.addUser("ben", firstPassword)
+		s.changeAs(http.MethodPut, alphaPath+"/users/ben", `{"isMemberOf":["helpers"]}`)
 		s.changeAs(http.MethodDelete, group, "")
-		s.changeAs(http.MethodDelete, below+"/users/chief", "")
-		s.wantChanges(below, "kind=role",
+		s.changeAs(http.MethodDelete, alphaPath+"/users/chief", "")
+		s.wantChanges(alphaPath, "kind=role",
 			`operator rest modified role chief role:"administrator">"user"`,
 			`operator rest modified role ben role:"support">"user"`,
 			`operator rest modified role ben role:"user">"support"`,
 			`operator rest modified role chief role:"user">"administrator"`)
-		s.wantChanges(below, "kind=group",
+		s.wantChanges(alphaPath, "kind=group",
 			"operator rest deleted group helpers", `operator rest modified role ben role:"user">"support"`, "operator rest created group helpers")
 	})
 
-	run("secrets", func(t *testing.T, s *site) {
-		const config = below + "/realm-config"
+	run("secrets", func(t *testing.T, s *testServer) {
+		const config = alphaPath + "/realm-config"
 		s.changeAs(http.MethodPut, config+"/agents/OAuth2Client/wiki", `{"coreOAuth2ClientConfig":{"userpassword":"s3cret-s3cret-s3cret"},"advancedOAuth2ClientConfig":{"customProperties":["a=s3cret"]}}`)
 		s.changeAs(http.MethodPut, config+"/webhooks/chat", `{"url":"https://chat.example.com/s3cret","body":"s3cret","headers":{"X-Custom":"s3cret"}}`)
 		s.changeAs(http.MethodPut, config+"/services/SocialIdentityProviders/googleConfig/google", `{"clientId":"a","clientSecret":"s3cret"}`)
-		s.changeAs(http.MethodPut, config+"/authentication/authenticationtrees/nodes/OneTimePasswordSmtpSenderNode/"+anyone, `{"hostName":"a.example","password":"s3cret"}`)
-		s.changeAs(http.MethodPut, below+"/scripts/"+anyone, `{"name":"Risk","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+
+		s.changeAs(http.MethodPut, config+"/authentication/authenticationtrees/nodes/OneTimePasswordSmtpSenderNode/"+usernameNodeID, `{"hostName":"a.example","password":"s3cret"}`)
+		s.changeAs(http.MethodPut, alphaPath+"/scripts/"+usernameNodeID, `{"name":"Risk","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+
 			base64.StdEncoding.EncodeToString([]byte("var visible"))+`"}`)
-		all := strings.Join(s.listChanges(below, ""), "\n")
+		all := strings.Join(s.listChanges(alphaPath, ""), "\n")
 		for _, want := range []string{"userpassword:> ", "headers.X-Custom:> ", `host:>"chat.example.com"`, "clientSecret:>", "password:>", `script:>"var visible"`} {
 			if !strings.Contains(strings.ReplaceAll(all, "\n", " "), want) {
 				t.Errorf("the history lacks %q:\n%s", want, all)
@@ -117,16 +117,16 @@ func TestChangeHistory(t *testing.T) {
 		}
 	})
 
-	run("concurrent writes", func(t *testing.T, s *site) {
+	run("concurrent writes", func(t *testing.T, s *testServer) {
 		var writers sync.WaitGroup
 		for i := range 8 {
 			writers.Go(func() {
-				s.do(http.MethodPut, below+"/realm-config/services/validation", fmt.Sprintf(`{"writer":%d}`, i), s.operator()...)
+				s.do(http.MethodPut, alphaPath+"/realm-config/services/validation", fmt.Sprintf(`{"writer":%d}`, i), s.operatorHeader()...)
 			})
 		}
 		writers.Wait()
 		replaced := map[string]bool{}
-		for _, line := range s.listChanges(below, "object=validation") {
+		for _, line := range s.listChanges(alphaPath, "object=validation") {
 			_, values, _ := strings.Cut(line, "writer:")
 			before, _, _ := strings.Cut(values, ">")
 			replaced[before] = true
@@ -136,7 +136,7 @@ func TestChangeHistory(t *testing.T) {
 		}
 	})
 
-	run("realm of a deleted one's name", func(t *testing.T, s *site) {
+	run("realm of a deleted one's name", func(t *testing.T, s *testServer) {
 		const beta = "/realms/root/realms/beta"
 		s.changeAs(http.MethodPost, "/global-config/realms?_action=create", `{"name":"beta"}`)
 		s.changeAs(http.MethodPut, beta+"/realm-config/services/validation", `{}`)
@@ -146,15 +146,15 @@ func TestChangeHistory(t *testing.T) {
 		s.wantChanges("", "object=validation&_pageSize=2", "operator rest deleted settings validation", "operator rest created settings validation")
 	})
 
-	run("restore", func(t *testing.T, s *site) {
-		backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operator()...).text
+	run("restore", func(t *testing.T, s *testServer) {
+		backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operatorHeader()...).text
 		s.changeAs(http.MethodPut, session, `{"dynamic":{"maxIdleTime":44}}`)
 		before := s.listChanges("", "_pageSize=500")
 		s.changeAs(http.MethodPost, "/global-config/sojourn/backup", backup, "Content-Type", "application/octet-stream")
 		s.wantChanges("", "_pageSize=500", append([]string{"operator rest restored backup all realms"}, before...)...)
 	})
 
-	run("files", func(t *testing.T, s *site) {
+	run("files", func(t *testing.T, s *testServer) {
 		dir := t.TempDir()
 		if err := os.Mkdir(filepath.Join(dir, "alpha"), 0o700); err != nil {
 			t.Fatal(err)
@@ -167,7 +167,7 @@ func TestChangeHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 		syncer.InitialSync(t.Context())
-		s.wantChanges(below, "via=files&kind=settings&object=session", " files created settings session dynamic.maxIdleTime:>9")
+		s.wantChanges(alphaPath, "via=files&kind=settings&object=session", " files created settings session dynamic.maxIdleTime:>9")
 	})
 }
 
@@ -192,8 +192,8 @@ func fillHistory(t testing.TB, d *Daemon, n int) {
 func TestChangeHistoryIsTrimmed(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "fills the change history")
 	t.Parallel()
-	s := newSite(t)
-	s.changeAs(http.MethodPut, below+"/realm-config/services/session", `{"dynamic":{"maxIdleTime":15}}`)
+	s := newTestServer(t)
+	s.changeAs(http.MethodPut, alphaPath+"/realm-config/services/session", `{"dynamic":{"maxIdleTime":15}}`)
 	fillHistory(t, s.Daemon, changelog.MaxChanges)
 	if err := s.changes.Trim(t.Context()); err != nil {
 		t.Fatal(err)
@@ -201,8 +201,8 @@ func TestChangeHistoryIsTrimmed(t *testing.T) {
 	if stored, err := s.store.Documents(t.Context(), realm.KindChange, realm.Root); err != nil || len(stored) > 200 {
 		t.Errorf("%d entries remain: %v", len(stored), err)
 	}
-	s.wantChanges(below, "object=session", "operator rest created settings session dynamic.maxIdleTime:>15")
-	if found := s.listChanges(below, "object=client-4321"); len(found) != 1 {
+	s.wantChanges(alphaPath, "object=session", "operator rest created settings session dynamic.maxIdleTime:>15")
+	if found := s.listChanges(alphaPath, "object=client-4321"); len(found) != 1 {
 		t.Errorf("an imported client is in %d entries", len(found))
 	}
 }

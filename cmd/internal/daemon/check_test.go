@@ -135,9 +135,9 @@ func TestEmailLinksUseReachableURL(t *testing.T) {
 			t.Errorf("%+v: got a warning although no emails are sent", tt.http)
 		}
 		c.Mail.Host = "smtp.example.com"
-		told := Warnings(c)
-		if got := serverBaseURL(tt.http, port, hostname()); got != tt.site || (len(told) == 1 && told[0].Key == "http.publicURL") != tt.warn {
-			t.Errorf("%+v: %s, warned: %v", tt.http, got, told)
+		warnings := Warnings(c)
+		if got := serverBaseURL(tt.http, port, hostname()); got != tt.site || (len(warnings) == 1 && warnings[0].Key == "http.publicURL") != tt.warn {
+			t.Errorf("%+v: %s, warned: %v", tt.http, got, warnings)
 		}
 	}
 }

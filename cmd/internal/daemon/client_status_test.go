@@ -26,13 +26,13 @@ func (m *member) operatorClient(t testing.TB) *client.Client {
 func TestClientActivityIsMergedOverMembers(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
 	t.Parallel()
-	sites := threeSites(t, func(c *config.Config) { c.HTTP.PublicURL = "https://login.example.com" })
+	sites := startThreeServers(t, func(c *config.Config) { c.HTTP.PublicURL = "https://login.example.com" })
 	c := sites[0].operatorClient(t)
 	if _, _, err := manage.Add(t.Context(), c, "/", manage.Registration{ID: "reports", Service: true}); err != nil {
 		t.Fatal(err)
 	}
 	for _, s := range sites {
-		s.ask(t, http.MethodGet, "/oauth2/authorize?client_id=reports&redirect_uri=https://reports.example.com/", nil)
+		s.request(t, http.MethodGet, "/oauth2/authorize?client_id=reports&redirect_uri=https://reports.example.com/", nil)
 	}
 	reports := func(refusals int, missing ...string) func() bool {
 		return func() bool {

@@ -15,7 +15,7 @@ import (
 )
 
 // lockAuthenticator enters one wrong code under a policy that allows no more.
-func (s *site) lockAuthenticator(name string, a identity.Authenticator) {
+func (s *testServer) lockAuthenticator(name string, a identity.Authenticator) {
 	s.t.Helper()
 	guess := identity.Guess{
 		Journey: identity.Digest{1}, Until: time.Now().Add(time.Minute), Authenticator: a,
@@ -23,10 +23,10 @@ func (s *site) lockAuthenticator(name string, a identity.Authenticator) {
 	}
 	copy(guess.Key[:], a)
 	prove := s.passwords.AuthenticateFactor
-	if d, ok := s.directories[where.Key()]; ok {
+	if d, ok := s.directories[alphaRealm.Key()]; ok {
 		prove = userstore.Directory{LDAP: d.Repository, Local: s.passwords}.AuthenticateFactor
 	}
-	if _, _, err := prove(s.context(), where, name, guess, func(context.Context, identity.Identity) (bool, error) { return false, nil }); err != nil {
+	if _, _, err := prove(s.context(), alphaRealm, name, guess, func(context.Context, identity.Identity) (bool, error) { return false, nil }); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -37,17 +37,17 @@ func TestSupportUnlocksCodes(t *testing.T) {
 	t.Parallel()
 	for _, store := range []string{"embedded", "read-only LDAP"} {
 		t.Run(store, func(t *testing.T) {
-			s := newSite(t, func(c *config.Config) {
+			s := newTestServer(t, func(c *config.Config) {
 				if store != "embedded" {
 					c.LDAP = []config.LDAP{directoryServer(t, 0)}
-					c.LDAP[0].Realm = string(where)
+					c.LDAP[0].Realm = string(alphaRealm)
 				}
 			})
 			if store == "embedded" {
-				s.requireOK(s.add("ann", firstPassword))
+				s.requireOK(s.addUser("ann", firstPassword))
 			}
-			s.requireOK(s.do(http.MethodPut, "/users/desk", `{"userpassword":"`+firstPassword+`","sojournRole":"support"}`, s.operator()...))
-			desk := s.named("desk", firstPassword).member(t, "tokenId")
+			s.requireOK(s.do(http.MethodPut, "/users/desk", `{"userpassword":"`+firstPassword+`","sojournRole":"support"}`, s.operatorHeader()...))
+			desk := s.loginToRoot("desk", firstPassword).field(t, "tokenId")
 			s.lockAuthenticator("ann", identity.TOTPAuthenticator)
 			s.lockAuthenticator("ann", identity.RecoveryAuthenticator)
 
@@ -55,7 +55,7 @@ func TestSupportUnlocksCodes(t *testing.T) {
 			signs := []string{"an authenticator is locked", "Too many wrong authenticator app codes: locked until", "Too many wrong recovery codes", `value="unlock"`}
 			checkPage := func(locked bool) {
 				t.Helper()
-				page := s.requireOK(s.page(ann, desk)).text
+				page := s.requireOK(s.consolePage(ann, desk)).text
 				for _, sign := range signs {
 					if strings.Contains(page, sign) != locked {
 						t.Errorf("the page shows %q: %t, want %t", sign, !locked, locked)
@@ -63,8 +63,8 @@ func TestSupportUnlocksCodes(t *testing.T) {
 				}
 			}
 			checkPage(true)
-			read := s.requireOK(s.do(http.MethodGet, below+"/users/ann", "", s.operator()...))
-			if until, err := time.Parse(time.RFC3339, read.member(t, "_codeLocks", "totp")); err != nil || !until.After(time.Now()) {
+			read := s.requireOK(s.do(http.MethodGet, alphaPath+"/users/ann", "", s.operatorHeader()...))
+			if until, err := time.Parse(time.RFC3339, read.field(t, "_codeLocks", "totp")); err != nil || !until.After(time.Now()) {
 				t.Errorf("%s: %v", read.text, err)
 			}
 
@@ -80,7 +80,7 @@ func TestSupportUnlocksCodes(t *testing.T) {
 			checkPage(false)
 
 			// A client can send back what it has read: the locks are not part of the revision.
-			s.requireOK(s.do(http.MethodPut, below+"/users/ann", read.text, append(s.operator(), "If-Match", read.member(t, "_rev"))...))
+			s.requireOK(s.do(http.MethodPut, alphaPath+"/users/ann", read.text, append(s.operatorHeader(), "If-Match", read.field(t, "_rev"))...))
 		})
 	}
 }

@@ -52,7 +52,7 @@ func BenchmarkManyClients(b *testing.B) {
 		}
 	}
 	var login struct{ TokenID string }
-	_, body := m.ask(b, http.MethodPost, "/json/authenticate", nil, "X-OpenAM-Username", "chief", "X-OpenAM-Password", adminPassword)
+	_, body := m.request(b, http.MethodPost, "/json/authenticate", nil, "X-OpenAM-Username", "chief", "X-OpenAM-Password", adminPassword)
 	if err := json.Unmarshal([]byte(body), &login); err != nil {
 		b.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func BenchmarkManyClients(b *testing.B) {
 		b.Run(page[0], func(b *testing.B) {
 			began := usedCPU(b)
 			for b.Loop() {
-				if status, text := m.ask(b, http.MethodGet, page[1], nil, "Cookie", "iPlanetDirectoryPro="+login.TokenID); status != http.StatusOK || !strings.Contains(text, "Application ") {
+				if status, text := m.request(b, http.MethodGet, page[1], nil, "Cookie", "iPlanetDirectoryPro="+login.TokenID); status != http.StatusOK || !strings.Contains(text, "Application ") {
 					b.Fatalf("%d %.300s", status, text)
 				}
 			}

@@ -62,7 +62,7 @@ func BenchmarkConsoleUsers(b *testing.B) {
 			cfg.Log = slog.New(slog.DiscardHandler)
 			m := start(b, cfg, nil)
 			storeManyUsers(b, m, total, 5000)
-			m.ask(b, http.MethodPut, "/json/users/"+m.demo.User, strings.NewReader(`{"_admin":true}`), m.operator()...)
+			m.request(b, http.MethodPut, "/json/users/"+m.demo.User, strings.NewReader(`{"_admin":true}`), m.operatorHeader()...)
 			var login struct{ TokenID string }
 			if _, body := m.login(b, m.demo.Password); json.Unmarshal([]byte(body), &login) != nil {
 				b.Fatal(body)
@@ -85,7 +85,7 @@ func BenchmarkConsoleUsers(b *testing.B) {
 				b.Run(page.name, func(b *testing.B) {
 					before := usedCPU(b)
 					for b.Loop() {
-						if status, text := m.ask(b, http.MethodGet, "/operate"+page.path, nil, "Cookie", "iPlanetDirectoryPro="+login.TokenID); status != http.StatusOK || !strings.Contains(text, page.want) {
+						if status, text := m.request(b, http.MethodGet, "/operate"+page.path, nil, "Cookie", "iPlanetDirectoryPro="+login.TokenID); status != http.StatusOK || !strings.Contains(text, page.want) {
 							b.Fatalf("status %d without %q", status, page.want)
 						}
 					}

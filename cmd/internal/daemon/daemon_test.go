@@ -110,8 +110,8 @@ func start(t testing.TB, c Config, run func(*Daemon, context.Context) error) *me
 	return m
 }
 
-// ask sends one request on a new connection, and returns the status and the body.
-func (m *member) ask(t testing.TB, method, path string, body io.Reader, headers ...string) (int, string) {
+// request sends one request on a new connection, and returns the status and the body.
+func (m *member) request(t testing.TB, method, path string, body io.Reader, headers ...string) (int, string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -139,11 +139,11 @@ func (m *member) ask(t testing.TB, method, path string, body io.Reader, headers 
 
 func (m *member) login(t testing.TB, password string) (int, string) {
 	t.Helper()
-	return m.ask(t, http.MethodPost, "/json/authenticate", nil, "X-OpenAM-Username", m.demo.User, "X-OpenAM-Password", password)
+	return m.request(t, http.MethodPost, "/json/authenticate", nil, "X-OpenAM-Username", m.demo.User, "X-OpenAM-Password", password)
 }
 
-// operator returns the name and value of the header that carries the operator token.
-func (m *member) operator() []string {
+// operatorHeader returns the name and value of the header that carries the operator token.
+func (m *member) operatorHeader() []string {
 	return []string{"Authorization", "Bearer " + m.config.Secret.OperatorToken().Reveal()}
 }
 
@@ -195,7 +195,7 @@ func TestStoreFailureShutsDownMember(t *testing.T) {
 		ended <- err
 		return err
 	})
-	if status, _ := m.ask(t, http.MethodGet, "/json/health/live", nil); status != http.StatusOK {
+	if status, _ := m.request(t, http.MethodGet, "/json/health/live", nil); status != http.StatusOK {
 		t.Fatalf("before: %d", status)
 	}
 	close(store.failed)

@@ -16,12 +16,12 @@ import (
 
 const allowSharedEmail = `{"account":{"uniqueEmail":false}}`
 
-// newUpgradedSite starts a member whose realm has the built-in journeys of release 0.3.0.
-func newUpgradedSite(t *testing.T) (*site, printedEmails) {
+// newUpgradedServer starts a member whose realm has the built-in journeys of release 0.3.0.
+func newUpgradedServer(t *testing.T) (*testServer, printedEmails) {
 	t.Helper()
-	s, emails := newPrintingSite(t, nil)
+	s, emails := newPrintingServer(t, nil)
 	for _, j := range builtintest.LoadJourneys(t, "0.3.0").Journeys {
-		documents, err := j.Documents(where, nodes.Builtin())
+		documents, err := j.Documents(alphaRealm, nodes.Builtin())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func newUpgradedSite(t *testing.T) (*site, printedEmails) {
 }
 
 // fill enters the values into the first callbacks that have an input, and sends the step with the headers.
-func (s *site) fill(a answered, values []string, headers ...string) answered {
+func (s *testServer) fill(a apiResponse, values []string, headers ...string) apiResponse {
 	s.t.Helper()
 	step := regexp.MustCompile(`("IDToken\d+","value":)("[^"]*"|\d+)`).ReplaceAllStringFunc(s.requireOK(a).text, func(input string) string {
 		if len(values) == 0 {
@@ -48,14 +48,14 @@ func (s *site) fill(a answered, values []string, headers ...string) answered {
 		values = values[1:]
 		return fmt.Sprintf("%s:%q", name, value)
 	})
-	return s.do(http.MethodPost, below+"/authenticate", step, headers...)
+	return s.do(http.MethodPost, alphaPath+"/authenticate", step, headers...)
 }
 
 // signIn returns the name in the session that a journey of one page creates, or "" if it creates none.
-func (s *site) signIn(journey, name, password string) string {
+func (s *testServer) signIn(journey, name, password string) string {
 	s.t.Helper()
-	if token := s.fill(s.begin(journey), []string{name, password}).member(s.t, "tokenId"); token != "" {
-		return s.stored(token).Principal.Username
+	if token := s.fill(s.begin(journey), []string{name, password}).field(s.t, "tokenId"); token != "" {
+		return s.storedSession(token).Principal.Username
 	}
 	return ""
 }
@@ -71,13 +71,13 @@ func findLink(t *testing.T, email string) *url.URL {
 
 func TestLoginByEmail(t *testing.T) {
 	t.Parallel()
-	s, _ := newUpgradedSite(t)
+	s, _ := newUpgradedServer(t)
 	s.set(realm.DocumentSojourn, allowSharedEmail)
 	s.addWithEmail("ann", "ann@example.com")
 	s.addWithEmail("bob@example.com", "robert@example.com")
 	s.addWithEmail("cy", "office@example.com")
 	s.addWithEmail("di", "office@example.com")
-	s.requireOK(s.put("aaa", `{"userpassword":"`+firstPassword+`","mail":["ann@example.com","bob@example.com","own@example.com"],"sojournUnverifiedMail":["ann@example.com","own@example.com"]}`))
+	s.requireOK(s.putUser("aaa", `{"userpassword":"`+firstPassword+`","mail":["ann@example.com","bob@example.com","own@example.com"],"sojournUnverifiedMail":["ann@example.com","own@example.com"]}`))
 	for entered, want := range map[string]string{
 		" ANN@example.com\u200b": "ann", // not the account with the unverified address
 		"bob@example.com":        "bob@example.com",
@@ -90,11 +90,11 @@ func TestLoginByEmail(t *testing.T) {
 		for _, journey := range []string{"Login", "RememberMe"} {
 			a := s.fill(s.begin(journey), []string{entered, firstPassword})
 			if strings.Contains(a.text, "Stay signed in") {
-				a = s.do(http.MethodPost, below+"/authenticate", a.text)
+				a = s.do(http.MethodPost, alphaPath+"/authenticate", a.text)
 			}
 			got := ""
-			if token := a.member(t, "tokenId"); token != "" {
-				got = s.stored(token).Principal.Username
+			if token := a.field(t, "tokenId"); token != "" {
+				got = s.storedSession(token).Principal.Username
 			}
 			if got != want {
 				t.Errorf("%s with %q: logged in as %q, want %q", journey, entered, got, want)
@@ -102,7 +102,7 @@ func TestLoginByEmail(t *testing.T) {
 		}
 	}
 	a := s.requireOK(s.begin("Login", "X-OpenAM-Username", "ann@example.com", "X-OpenAM-Password", firstPassword))
-	if got := s.stored(a.member(t, "tokenId")).Principal; got.Username != "ann" || !strings.HasPrefix(got.UniversalID, "id=ann,") {
+	if got := s.storedSession(a.field(t, "tokenId")).Principal; got.Username != "ann" || !strings.HasPrefix(got.UniversalID, "id=ann,") {
 		t.Errorf("zero-page login: %+v", got)
 	}
 }
@@ -111,7 +111,7 @@ func TestLoginByEmail(t *testing.T) {
 // fail.
 func TestEmailDoesNotSkipEarlierChecks(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	s.addWithEmail("ann", "ann@example.com")
 	name, password := [3]string{"UsernameCollectorNode", `{}`, "outcome"}, [3]string{"PasswordCollectorNode", `{}`, "outcome"}
 	check := [3]string{"DataStoreDecisionNode", `{}`, "true"}
@@ -130,12 +130,12 @@ func TestEmailDoesNotSkipEarlierChecks(t *testing.T) {
 // Names, known addresses and unknown addresses get the same responses, up to and including the lock.
 func TestLockoutByEmail(t *testing.T) {
 	t.Parallel()
-	s, _ := newUpgradedSite(t)
+	s, _ := newUpgradedServer(t)
 	s.addWithEmail("ann", "ann@example.com")
 	s.addWithEmail("bob", "bob@example.com")
 	guess := func(names ...string) (messages []string) {
 		for i, password := range []string{"wrong-1", " ", "wrong-2", "wrong-3", " ", "wrong-4"} { // the Failure node counts a blank one
-			messages = append(messages, s.fill(s.begin("Login"), []string{names[i%len(names)], password}).member(t, "message"))
+			messages = append(messages, s.fill(s.begin("Login"), []string{names[i%len(names)], password}).field(t, "message"))
 		}
 		return messages
 	}
@@ -153,20 +153,20 @@ func TestLockoutByEmail(t *testing.T) {
 func TestResetWithSharedEmail(t *testing.T) {
 	t.Parallel()
 	const office = "office@example.com"
-	s, emails := newUpgradedSite(t)
+	s, emails := newUpgradedServer(t)
 	s.set(realm.DocumentSojourn, `{"account":{"uniqueEmail":false,"notifications":false}}`)
 	for _, name := range []string{"ann", "bob", "cy"} {
 		s.addWithEmail(name, office)
 	}
-	s.requireOK(s.put("ann", `{"inetUserStatus":"Inactive"}`))
-	s.requireOK(s.put("di", `{"mail":["di@example.com","`+office+`"]}`))
+	s.requireOK(s.putUser("ann", `{"inetUserStatus":"Inactive"}`))
+	s.requireOK(s.putUser("di", `{"mail":["di@example.com","`+office+`"]}`))
 	requestLink := func() *url.URL {
 		s.requireOK(s.reply(s.begin("ResetPassword"), office))
 		emails.expect(t, office, "account bob ")
 		return findLink(t, emails.expect(t, office, "account cy "))
 	}
-	open := func(link *url.URL, account string) answered {
-		return s.do(http.MethodPost, below+"/authenticate?account="+account+"&suspendedId="+link.Query().Get("suspendedId"), "")
+	open := func(link *url.URL, account string) apiResponse {
+		return s.do(http.MethodPost, alphaPath+"/authenticate?account="+account+"&suspendedId="+link.Query().Get("suspendedId"), "")
 	}
 
 	link := requestLink()
@@ -179,8 +179,8 @@ func TestResetWithSharedEmail(t *testing.T) {
 	if !strings.Contains(choice.text, `["bob","cy"]`) {
 		t.Fatalf("a link for an account that got no email: %s", choice.text)
 	}
-	s.requireOK(s.put("bob", `{"userpassword":"`+secondPassword+`"}`))
-	if a := s.do(http.MethodPost, below+"/authenticate", choice.text); a.status != http.StatusUnauthorized {
+	s.requireOK(s.putUser("bob", `{"userpassword":"`+secondPassword+`"}`))
+	if a := s.do(http.MethodPost, alphaPath+"/authenticate", choice.text); a.status != http.StatusUnauthorized {
 		t.Errorf("a link survived a password change: %d %s", a.status, a.text)
 	}
 }
@@ -188,8 +188,8 @@ func TestResetWithSharedEmail(t *testing.T) {
 func TestUnverifiedEmailDoesNotBlockRegistration(t *testing.T) {
 	t.Parallel()
 	const address = "ann@example.com"
-	s, emails := newUpgradedSite(t)
-	s.requireOK(s.put("eve", `{"mail":"`+address+`","sojournUnverifiedMail":"`+address+`"}`))
+	s, emails := newUpgradedServer(t)
+	s.requireOK(s.putUser("eve", `{"mail":"`+address+`","sojournUnverifiedMail":"`+address+`"}`))
 	s.requireOK(s.fill(s.begin("Registration"), []string{"Ann", "Lee", address}))
 	s.requireOK(s.fill(s.resume(findLink(t, emails.expect(t, address, "Confirm"))), []string{firstPassword}))
 	if got := s.signIn("Login", address, firstPassword); got != address {
@@ -199,7 +199,7 @@ func TestUnverifiedEmailDoesNotBlockRegistration(t *testing.T) {
 
 func TestRegisteredNameCannotBlockAnAddress(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	s.set(realm.DocumentSojourn, allowSharedEmail)
 	s.addWithEmail("ann", "ann@example.com")
 	s.defineSequence("Register", [3]string{"ValidatedUsernameNode", `{}`, "outcome"},
@@ -214,13 +214,13 @@ func TestRegisteredNameCannotBlockAnAddress(t *testing.T) {
 func TestNameFollowsEmail(t *testing.T) {
 	t.Parallel()
 	const old, current = "old@example.com", "new@example.com"
-	s, emails := newUpgradedSite(t)
+	s, emails := newUpgradedServer(t)
 	s.set(realm.DocumentSojourn, `{"account":{"notifications":false}}`)
 	s.addWithEmail(old, old)
 	s.addWithEmail("bob", "bob@example.com")
-	before, _ := s.store.Identity(t.Context(), where, old)
-	other, own := s.enter("Login", old, firstPassword).member(t, "tokenId"), s.enter("Login", old, firstPassword).member(t, "tokenId")
-	change := func(address string) answered {
+	before, _ := s.store.Identity(t.Context(), alphaRealm, old)
+	other, own := s.loginAs("Login", old, firstPassword).field(t, "tokenId"), s.loginAs("Login", old, firstPassword).field(t, "tokenId")
+	change := func(address string) apiResponse {
 		session := []string{"iPlanetDirectoryPro", own}
 		s.fill(s.fill(s.begin("UpdateMail", session...), []string{firstPassword}, session...), []string{address}, session...)
 		email := receiveEmail(t, emails)
@@ -232,44 +232,44 @@ func TestNameFollowsEmail(t *testing.T) {
 	if a := change("bob@example.com"); a.status != http.StatusUnauthorized || a.header.Get("Sojourn-Reason") != "email" || !s.valid(other) {
 		t.Errorf("another user's address: %d %v %s", a.status, a.header, a.text)
 	}
-	renewed := s.requireOK(change(current)).member(t, "tokenId")
-	after, err := s.store.Identity(t.Context(), where, current)
-	if err != nil || after.StableID() != before.StableID() || s.stored(renewed).Principal.Username != current {
+	renewed := s.requireOK(change(current)).field(t, "tokenId")
+	after, err := s.store.Identity(t.Context(), alphaRealm, current)
+	if err != nil || after.StableID() != before.StableID() || s.storedSession(renewed).Principal.Username != current {
 		t.Errorf("after the change: %+v, %v", after, err)
 	}
 	if s.valid(other) || s.valid(own) || s.signIn("Login", old, firstPassword) != "" {
 		t.Error("the old name is still in use")
 	}
 
-	s.provider(`{"sojournConfig":{"subject":"username"}}`)
-	if a := s.requireOK(s.put(current, `{"mail":"third@example.com"}`)); a.member(t, "username") != current {
+	s.configureProvider(`{"sojournConfig":{"subject":"username"}}`)
+	if a := s.requireOK(s.putUser(current, `{"mail":"third@example.com"}`)); a.field(t, "username") != current {
 		t.Errorf("the name followed although it is the subject of tokens: %s", a.text)
 	}
 }
 
 func TestRenameKeepsLocks(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	s.addWithEmail("ann", "ann@example.com")
-	s.requireOK(s.put("ann", `{"oathDeviceProfiles":"{\"uuid\":\"o1\",\"sharedSecret\":\"3132333435363738393031323334353637383930\"}"}`))
+	s.requireOK(s.putUser("ann", `{"oathDeviceProfiles":"{\"uuid\":\"o1\",\"sharedSecret\":\"3132333435363738393031323334353637383930\"}"}`))
 	s.defineSequence("Code", [3]string{"UsernameCollectorNode", `{}`, "outcome"}, [3]string{"OathTokenVerifierNode", `{}`, "successOutcome"})
 	for range 5 {
 		s.fill(s.reply(s.begin("Code"), "ann"), []string{"wrong"})
 	}
-	s.enter("", "ann", "wrong")
-	rename := func(body string, headers ...string) answered {
-		return s.do(http.MethodPost, below+"/users/ann?_action=rename", body, headers...)
+	s.loginAs("", "ann", "wrong")
+	rename := func(body string, headers ...string) apiResponse {
+		return s.do(http.MethodPost, alphaPath+"/users/ann?_action=rename", body, headers...)
 	}
 	for _, step := range []struct {
-		got  answered
+		got  apiResponse
 		want int
 	}{
 		{rename(`{"username":"zoe"}`, "iPlanetDirectoryPro", s.token()), http.StatusForbidden},
-		{rename(`{"username":"a,b"}`, s.operator()...), http.StatusBadRequest},
-		{rename(`{"username":"`+s.demo.User+`"}`, s.operator()...), http.StatusConflict},
-		{rename(`{"username":"zoe"}`, append(s.operator(), "If-Match", "1")...), http.StatusPreconditionFailed},
-		{rename(`{"username":"zoe"}`, s.operator()...), http.StatusOK},
-		{rename(`{"username":"zoe"}`, s.operator()...), http.StatusNotFound},
+		{rename(`{"username":"a,b"}`, s.operatorHeader()...), http.StatusBadRequest},
+		{rename(`{"username":"`+s.demo.User+`"}`, s.operatorHeader()...), http.StatusConflict},
+		{rename(`{"username":"zoe"}`, append(s.operatorHeader(), "If-Match", "1")...), http.StatusPreconditionFailed},
+		{rename(`{"username":"zoe"}`, s.operatorHeader()...), http.StatusOK},
+		{rename(`{"username":"zoe"}`, s.operatorHeader()...), http.StatusNotFound},
 	} {
 		if step.got.status != step.want {
 			t.Errorf("got %d %s, want %d", step.got.status, step.got.text, step.want)
@@ -277,30 +277,30 @@ func TestRenameKeepsLocks(t *testing.T) {
 	}
 	s.addWithEmail("ann", "other@example.com")
 	for name, locked := range map[string]bool{"zoe": true, "ann": false} {
-		shown := s.do(http.MethodGet, below+"/users/"+name, "", s.operator()...)
-		stored, err := s.store.Identity(t.Context(), where, name)
+		shown := s.do(http.MethodGet, alphaPath+"/users/"+name, "", s.operatorHeader()...)
+		stored, err := s.store.Identity(t.Context(), alphaRealm, name)
 		if err != nil || strings.Contains(shown.text, `"totp"`) != locked || (stored.Failures != identity.Failures{}) != locked {
 			t.Errorf("%s: %s, %+v, %v", name, shown.text, stored.Failures, err)
 		}
 	}
 }
 
-func showUniqueEmailSetting(t *testing.T, s *site) {
+func showUniqueEmailSetting(t *testing.T, s *testServer) {
 	const taken = `{"mail":"unique@example.com"}`
-	s.requireOK(s.put("holder", taken))
-	if a := s.put("second", taken); a.status != http.StatusConflict || !strings.Contains(a.text, "belongs to user holder") {
+	s.requireOK(s.putUser("holder", taken))
+	if a := s.putUser("second", taken); a.status != http.StatusConflict || !strings.Contains(a.text, "belongs to user holder") {
 		t.Errorf("in a new installation: %d %s", a.status, a.text)
 	}
 	s.set(realm.DocumentSojourn, `{"account":{"attributes":["mail"]}}`)
-	if a := s.do(http.MethodPut, below+"/users/"+s.demo.User, taken, "iPlanetDirectoryPro", s.token()); a.status != http.StatusConflict || strings.Contains(a.text, "holder") {
+	if a := s.do(http.MethodPut, alphaPath+"/users/"+s.demo.User, taken, "iPlanetDirectoryPro", s.token()); a.status != http.StatusConflict || strings.Contains(a.text, "holder") {
 		t.Errorf("in self-service: %d %s", a.status, a.text)
 	}
-	s.requireOK(s.put("third", `{"sn":"Lee"}`))
-	report := s.do(http.MethodPost, below+"/users?_action=import&overwrite=true", `{"username":"third","entryUUID":"other","mail":"unique@example.com"}`,
-		append(s.operator(), "Content-Type", "application/x-ndjson")...)
-	if _, err := s.store.Identity(t.Context(), where, "third"); err != nil || !strings.Contains(report.text, "belongs to user holder") {
+	s.requireOK(s.putUser("third", `{"sn":"Lee"}`))
+	report := s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true", `{"username":"third","entryUUID":"other","mail":"unique@example.com"}`,
+		append(s.operatorHeader(), "Content-Type", "application/x-ndjson")...)
+	if _, err := s.store.Identity(t.Context(), alphaRealm, "third"); err != nil || !strings.Contains(report.text, "belongs to user holder") {
 		t.Errorf("an import that replaces an account: %s, %v", report.text, err)
 	}
 	s.set(realm.DocumentSojourn, allowSharedEmail)
-	s.requireOK(s.put("second", taken))
+	s.requireOK(s.putUser("second", taken))
 }

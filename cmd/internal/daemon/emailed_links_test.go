@@ -14,45 +14,45 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// linkVisitor is a browser without JavaScript.
-type linkVisitor struct {
-	s       *site
+// formBrowser is a browser without JavaScript.
+type formBrowser struct {
+	s       *testServer
 	cookies map[string]string
 	at      *url.URL
 	page    string
 }
 
-func (s *site) visit(target string) *linkVisitor {
+func (s *testServer) visit(target string) *formBrowser {
 	s.t.Helper()
-	return (&linkVisitor{s: s, cookies: map[string]string{}}).open(target)
+	return (&formBrowser{s: s, cookies: map[string]string{}}).open(target)
 }
 
 // open loads the login page with the query of target.
-func (v *linkVisitor) open(target string) *linkVisitor { return v.request(http.MethodGet, target, nil) }
+func (b *formBrowser) open(target string) *formBrowser { return b.request(http.MethodGet, target, nil) }
 
-func (v *linkVisitor) request(method, target string, form url.Values) *linkVisitor {
-	t := v.s.t
+func (b *formBrowser) request(method, target string, form url.Values) *formBrowser {
+	t := b.s.t
 	t.Helper()
 	_, query, _ := strings.Cut(target, "?")
-	r, err := http.NewRequestWithContext(t.Context(), method, v.s.base+"/XUI/?"+query, strings.NewReader(form.Encode()))
+	r, err := http.NewRequestWithContext(t.Context(), method, b.s.base+"/XUI/?"+query, strings.NewReader(form.Encode()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.Close = true
 	r.Header.Set("Sec-Fetch-Dest", "document")
-	for name, value := range v.cookies {
+	for name, value := range b.cookies {
 		r.Header.Add("Cookie", name+"="+value)
 	}
-	a := v.s.send(r)
+	a := b.s.send(r)
 	for _, c := range (&http.Response{Header: a.header}).Cookies() {
-		v.cookies[c.Name] = c.Value
+		b.cookies[c.Name] = c.Value
 	}
-	_, v.page, _ = strings.Cut(a.text, "</style>")
-	v.at, v.page = r.URL, v.page+a.header.Get("Location")
+	_, b.page, _ = strings.Cut(a.text, "</style>")
+	b.at, b.page = r.URL, b.page+a.header.Get("Location")
 	if _, refresh, ok := strings.Cut(a.text, `content="0;url=`); ok {
-		v.page += html.UnescapeString(refresh[:strings.Index(refresh, `"`)])
+		b.page += html.UnescapeString(refresh[:strings.Index(refresh, `"`)])
 	}
-	return v
+	return b
 }
 
 var (
@@ -62,9 +62,9 @@ var (
 
 // submit posts the first form that contains the given text, with its hidden fields and the given names
 // and values.
-func (v *linkVisitor) submit(containing string, fields ...string) *linkVisitor {
-	v.s.t.Helper()
-	for _, form := range formPattern.FindAllStringSubmatch(v.page, -1) {
+func (b *formBrowser) submit(containing string, fields ...string) *formBrowser {
+	b.s.t.Helper()
+	for _, form := range formPattern.FindAllStringSubmatch(b.page, -1) {
 		if !strings.Contains(form[0], containing) {
 			continue
 		}
@@ -76,27 +76,27 @@ func (v *linkVisitor) submit(containing string, fields ...string) *linkVisitor {
 			values.Set(fields[i], fields[i+1])
 		}
 		if form[1] == "" {
-			return v.request(http.MethodPost, v.at.String(), values)
+			return b.request(http.MethodPost, b.at.String(), values)
 		}
-		return v.request(http.MethodPost, html.UnescapeString(form[1]), values)
+		return b.request(http.MethodPost, html.UnescapeString(form[1]), values)
 	}
-	v.s.t.Fatalf("no form contains %q:\n%s", containing, v.page)
-	return v
+	b.s.t.Fatalf("no form contains %q:\n%s", containing, b.page)
+	return b
 }
 
-func (v *linkVisitor) want(texts ...string) *linkVisitor {
-	v.s.t.Helper()
+func (b *formBrowser) want(texts ...string) *formBrowser {
+	b.s.t.Helper()
 	for _, text := range texts {
-		if !strings.Contains(v.page, text) {
-			v.s.t.Fatalf("the page lacks %q:\n%s", text, v.page)
+		if !strings.Contains(b.page, text) {
+			b.s.t.Fatalf("the page lacks %q:\n%s", text, b.page)
 		}
 	}
-	return v
+	return b
 }
 
-func (v *linkVisitor) choosePassword() *linkVisitor {
-	v.s.t.Helper()
-	return v.submit("new-password", "IDToken1", "Spring-Horse-81", "IDToken1again", "Spring-Horse-81")
+func (b *formBrowser) choosePassword() *formBrowser {
+	b.s.t.Helper()
+	return b.submit("new-password", "IDToken1", "Spring-Horse-81", "IDToken1again", "Spring-Horse-81")
 }
 
 const (
@@ -106,29 +106,29 @@ const (
 
 func TestEmailedLinks(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	for name, test := range map[string]func(*testing.T, *site){
+	s := newTestServer(t)
+	for name, test := range map[string]func(*testing.T, *testServer){
 		"scanner and reload": testLinkSurvivesScannerAndReload, "check your email": testCheckYourEmail,
 		"template of 0.3.0": testOldTemplateIsBranded, "invitation": testInvitationPages, "invitation requests": testInvitationRequests,
 	} {
-		t.Run(name, func(t *testing.T) { test(t, &site{s.member, t, s.mails}) })
+		t.Run(name, func(t *testing.T) { test(t, &testServer{s.member, t, s.emails}) })
 	}
 }
 
 // addInvitee creates a user without a password, whose address is NAME@example.com and not verified.
-func (s *site) addInvitee(name string) {
+func (s *testServer) addInvitee(name string) {
 	s.t.Helper()
 	address := []string{name + "@example.com"}
-	user := identity.Identity{Realm: where, Name: name, Status: identity.Active, Attributes: map[string][]string{"mail": address, identity.AttributeUnverifiedEmail: address}}
+	user := identity.Identity{Realm: alphaRealm, Name: name, Status: identity.Active, Attributes: map[string][]string{"mail": address, identity.AttributeUnverifiedEmail: address}}
 	if err := s.store.PutIdentity(s.context(), user, true); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func testLinkSurvivesScannerAndReload(t *testing.T, s *site) {
+func testLinkSurvivesScannerAndReload(t *testing.T, s *testServer) {
 	s.addInvitee("rita")
 	s.visit(resetPage+"&goto="+url.QueryEscape(applicationAt)).submit("IDToken1", "IDToken1", "rita")
-	link := s.mails.link(t).String()
+	link := s.emails.nextLink(t).String()
 	if scanner := s.visit(link).want("Continue"); strings.Contains(scanner.page, "data-press") {
 		t.Errorf("the page submits itself:\n%s", scanner.page)
 	}
@@ -139,17 +139,17 @@ func testLinkSurvivesScannerAndReload(t *testing.T, s *site) {
 	owner.open(link).submit("Continue").want("has been used")
 }
 
-func testCheckYourEmail(t *testing.T, s *site) {
+func testCheckYourEmail(t *testing.T, s *testServer) {
 	s.addInvitee("cleo")
 	known, unknown := s.visit(resetPage).submit("IDToken1", "IDToken1", "cleo"), s.visit(resetPage).submit("IDToken1", "IDToken1", "nemo")
 	authIDs := regexp.MustCompile(`authId=[^&"]*`)
 	if a, b := authIDs.ReplaceAllString(known.page, ""), authIDs.ReplaceAllString(unknown.page, ""); strings.ReplaceAll(a, "cleo", "nemo") != b {
 		t.Errorf("the page reveals the account or its address:\n%s\n%s", a, b)
 	}
-	links := map[string]bool{s.mails.link(t).String(): true}
+	links := map[string]bool{s.emails.nextLink(t).String(): true}
 	for range 3 {
 		known.submit("Resend email").want("<bdi>cleo</bdi>", "requested the email again")
-		links[s.mails.link(t).String()] = true
+		links[s.emails.nextLink(t).String()] = true
 	}
 	if len(links) != 4 || strings.Contains(known.page, "Resend email") {
 		t.Errorf("got %d links, and the page is:\n%s", len(links), known.page)
@@ -157,7 +157,7 @@ func testCheckYourEmail(t *testing.T, s *site) {
 	known.submit("Use another address").want(`value="cleo"`)
 }
 
-func testOldTemplateIsBranded(t *testing.T, s *site) {
+func testOldTemplateIsBranded(t *testing.T, s *testServer) {
 	s.addInvitee("otto")
 	s.set("sojourn", `{"pages":{"name":"Example Shop","logo":"data:image/png;base64,AAAA"}}`)
 	var old json.RawMessage
@@ -170,11 +170,11 @@ func testOldTemplateIsBranded(t *testing.T, s *site) {
 		template string
 		branded  bool
 	}{{strings.Replace(string(old), "Choose a new password", "Our own", 1), false}, {string(old), true}} {
-		if a := s.do(http.MethodPut, below+"/realm-config/emailTemplates/resetPassword", tc.template, s.operator()...); a.status != http.StatusOK {
+		if a := s.do(http.MethodPut, alphaPath+"/realm-config/emailTemplates/resetPassword", tc.template, s.operatorHeader()...); a.status != http.StatusOK {
 			t.Fatalf("%d %s", a.status, a.text)
 		}
 		s.visit(resetPage).submit("IDToken1", "IDToken1", "otto")
-		email := <-s.mails.mails
+		email := <-s.emails.emails
 		for _, part := range []string{"multipart/alternative", "text/html", "<logo.png>", `From: "Example Shop"`, "valid for 1 hour"} {
 			if strings.Contains(email, part) != tc.branded {
 				t.Errorf("branded is %v, but the presence of %q does not match that:\n%s", tc.branded, part, email)
@@ -183,37 +183,37 @@ func testOldTemplateIsBranded(t *testing.T, s *site) {
 	}
 }
 
-func (s *site) invite(name, body string) answered {
+func (s *testServer) invite(name, body string) apiResponse {
 	s.t.Helper()
-	return s.do(http.MethodPost, below+"/users/"+name+"?_action=invite", body, s.operator()...)
+	return s.do(http.MethodPost, alphaPath+"/users/"+name+"?_action=invite", body, s.operatorHeader()...)
 }
 
-func testInvitationPages(t *testing.T, s *site) {
+func testInvitationPages(t *testing.T, s *testServer) {
 	for name, returnLink := range map[string]string{"ivy": "false", "ian": "true"} {
 		s.addInvitee(name)
 		a := s.invite(name, `{"goto":"`+applicationAt+`","returnLink":`+returnLink+`}`)
-		link, emailed := a.member(t, "link"), returnLink == "false"
+		link, emailed := a.field(t, "link"), returnLink == "false"
 		if a.status != http.StatusOK || (link == "") != emailed {
 			t.Fatalf("%d %s", a.status, a.text)
 		}
 		if emailed {
-			link = s.mails.link(t).String()
+			link = s.emails.nextLink(t).String()
 		}
-		if profile := s.do(http.MethodGet, below+"/users/"+name, "", s.operator()...); strings.Contains(profile.text, identity.AttributeInvitation) {
+		if profile := s.do(http.MethodGet, alphaPath+"/users/"+name, "", s.operatorHeader()...); strings.Contains(profile.text, identity.AttributeInvitation) {
 			t.Errorf("the profile shows the invitation: %s", profile.text)
 		}
 		s.visit(link).want("Create a passkey") // a scanner
 		s.visit(strings.Replace(link, "%2Falpha", "%2F", 1)).want("invitation has been used")
 		s.visit(link).submit("Choose a password", "IDToken2", "0").choosePassword().want(applicationAt)
 		s.visit(link).want("invitation has been used")
-		user, err := s.store.Identity(s.context(), where, name)
+		user, err := s.store.Identity(s.context(), alphaRealm, name)
 		if err != nil || !user.HasPassword() || user.EmailVerified(name+"@example.com") != emailed {
 			t.Errorf("%s: password %v, attributes %v: %v", name, user.HasPassword(), user.Attributes, err)
 		}
 	}
 }
 
-func testInvitationRequests(t *testing.T, s *site) {
+func testInvitationRequests(t *testing.T, s *testServer) {
 	s.addInvitee("iris")
 	for _, body := range []string{`{"validForSeconds":59}`, `{"validForSeconds":7776001}`, `{"validForSeconds":-1}`, `{"goto":"https://elsewhere.example/"}`, `{"sendEmail":false}`, `[`} {
 		if a := s.invite("iris", body); a.status != http.StatusBadRequest {
@@ -230,12 +230,12 @@ func testInvitationRequests(t *testing.T, s *site) {
 // A realm without a passkey login offers no passkey, with which the user could never sign in again.
 func TestInvitationInEmptyRealmWithoutSMTP(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, func(c *config.Config) { c.Mail = config.Default().Mail })
-	if a := s.do(http.MethodPost, "/global-config/realms?_action=create", `{"name":"empty","parentPath":"/","active":true}`, s.operator()...); a.status != http.StatusCreated {
+	s := newTestServer(t, func(c *config.Config) { c.Mail = config.Default().Mail })
+	if a := s.do(http.MethodPost, "/global-config/realms?_action=create", `{"name":"empty","parentPath":"/","active":true}`, s.operatorHeader()...); a.status != http.StatusCreated {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
 	const users = "/realms/root/realms/empty/users"
-	s.do(http.MethodPost, users+"?_action=create", `{"username":"eve","mail":"eve@example.com"}`, s.operator()...)
-	link := s.do(http.MethodPost, users+"/eve?_action=invite", "", s.operator()...).member(t, "link")
+	s.do(http.MethodPost, users+"?_action=create", `{"username":"eve","mail":"eve@example.com"}`, s.operatorHeader()...)
+	link := s.do(http.MethodPost, users+"/eve?_action=invite", "", s.operatorHeader()...).field(t, "link")
 	s.visit(link).want("Choose a password").choosePassword().want("/am/console")
 }

@@ -15,14 +15,14 @@ func TestGroupsAPI(t *testing.T) {
 	t.Parallel()
 	auditDir := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = auditDir }), nil)
-	s := &site{member: m, t: t}
-	s.add("sam", firstPassword)
-	s.add("ann", firstPassword)
-	s.put("sam", `{"sojournRole":"support"}`)
-	s.put("ann", `{"memberOf":["/it/ops"]}`)
-	operator := m.operator()
-	sam := []string{"iPlanetDirectoryPro", s.enter("", "sam", firstPassword).member(t, "tokenId")}
-	ann := []string{"iPlanetDirectoryPro", s.enter("", "ann", firstPassword).member(t, "tokenId")}
+	s := &testServer{member: m, t: t}
+	s.addUser("sam", firstPassword)
+	s.addUser("ann", firstPassword)
+	s.putUser("sam", `{"sojournRole":"support"}`)
+	s.putUser("ann", `{"memberOf":["/it/ops"]}`)
+	operator := m.operatorHeader()
+	sam := []string{"iPlanetDirectoryPro", s.loginAs("", "sam", firstPassword).field(t, "tokenId")}
+	ann := []string{"iPlanetDirectoryPro", s.loginAs("", "ann", firstPassword).field(t, "tokenId")}
 	for _, step := range []struct {
 		caller        []string
 		request, body string
@@ -57,24 +57,24 @@ func TestGroupsAPI(t *testing.T) {
 		{operator, "POST /users/ann/groups?_action=updateMemberships", `{"groups":["missing"]}`, 404, "missing"},
 		{operator, "POST /users/ann/groups?_action=updateMemberships", `{}`, 400, "missing"},
 		{operator, "DELETE /groups/staff/members/ann", "", 200, ""},
-		{append(m.operator(), "If-Match", "1"), "DELETE /groups/staff", "", 412, ""},
+		{append(m.operatorHeader(), "If-Match", "1"), "DELETE /groups/staff", "", 412, ""},
 		{operator, "POST /groups/staff?_action=rename", `{"name":"/IT/ops"}`, 409, "already exists"},
 		{operator, "POST /groups/staff?_action=rename", `{"name":"team"}`, 200, `["sam"]`},
 		{operator, "DELETE /groups/team", "", 200, ""},
 	} {
 		method, path, _ := strings.Cut(step.request, " ")
-		if a := s.do(method, below+path, step.body, step.caller...); a.status != step.status || !strings.Contains(a.text, step.want) {
+		if a := s.do(method, alphaPath+path, step.body, step.caller...); a.status != step.status || !strings.Contains(a.text, step.want) {
 			t.Errorf("%s %s: %d %s, want %d with %s", step.request, step.body, a.status, a.text, step.status, step.want)
 		}
 	}
-	if _, page := m.ask(t, http.MethodGet, "/operate?user=ann&realm=/alpha", nil, "Cookie", sam[0]+"="+sam[1]); !strings.Contains(page, "<bdi>/it/ops</bdi></a>") {
+	if _, page := m.request(t, http.MethodGet, "/operate?user=ann&realm=/alpha", nil, "Cookie", sam[0]+"="+sam[1]); !strings.Contains(page, "<bdi>/it/ops</bdi></a>") {
 		t.Errorf("the operator page lacks ann's group: %s", page)
 	}
 	if err := m.stop(); err != nil {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, e := range events(t, auditDir, "activity") {
+	for _, e := range auditEvents(t, auditDir, "activity") {
 		if e.Name == "AM-GROUP-CHANGE" {
 			got = append(got, fmt.Sprintln(e.RunAs, e.Operation, e.ObjectID, e.Before, e.After))
 		}
@@ -93,9 +93,9 @@ func TestGroupsAPI(t *testing.T) {
 
 func TestGroupsOfAnLDAPRealmAreRefused(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, func(c *config.Config) {
+	s := newTestServer(t, func(c *config.Config) {
 		c.LDAP = []config.LDAP{directoryServer(t, 0)}
-		c.LDAP[0].Realm = string(where)
+		c.LDAP[0].Realm = string(alphaRealm)
 	})
 	for _, request := range []string{"GET /groups?_queryFilter=true", "PUT /groups/staff", "PUT /groups/staff/members/ann", "POST /users/ann/groups?_action=updateMemberships"} {
 		method, path, _ := strings.Cut(request, " ")
@@ -103,13 +103,13 @@ func TestGroupsOfAnLDAPRealmAreRefused(t *testing.T) {
 		if method == http.MethodPost {
 			body = `{"groups":[]}`
 		}
-		if a := s.do(method, below+path, body, s.operator()...); a.status != http.StatusConflict || !strings.Contains(a.text, "change groups in the LDAP directory") {
+		if a := s.do(method, alphaPath+path, body, s.operatorHeader()...); a.status != http.StatusConflict || !strings.Contains(a.text, "change groups in the LDAP directory") {
 			t.Errorf("%s: %d %s", request, a.status, a.text)
 		}
 	}
-	s.requireOK(s.do(http.MethodGet, below+"/users/ann/groups?_queryFilter=true", "", s.operator()...))
-	s.requireOK(s.do(http.MethodGet, below+"/users/ann/groups/usage", "", s.operator()...))
-	if found := s.do(http.MethodGet, below+"/users?search=an&_fields=_account", "", s.operator()...); !strings.Contains(found.text, `"ldap":true`) {
+	s.requireOK(s.do(http.MethodGet, alphaPath+"/users/ann/groups?_queryFilter=true", "", s.operatorHeader()...))
+	s.requireOK(s.do(http.MethodGet, alphaPath+"/users/ann/groups/usage", "", s.operatorHeader()...))
+	if found := s.do(http.MethodGet, alphaPath+"/users?search=an&_fields=_account", "", s.operatorHeader()...); !strings.Contains(found.text, `"ldap":true`) {
 		t.Errorf("a search of the LDAP directory: %d %s", found.status, found.text)
 	}
 }

@@ -11,10 +11,10 @@ import (
 	"sojourn/cmd/internal/config"
 )
 
-func (s *site) wantAttachments(when string, draftStatus, testsStatus int) {
+func (s *testServer) wantAttachments(when string, draftStatus, testsStatus int) {
 	s.t.Helper()
 	for path, want := range map[string]int{"Verdict/draft": draftStatus, "Verdict/tests": testsStatus} {
-		if a := s.do(http.MethodGet, wholeJourneys+path, "", s.operator()...); a.status != want {
+		if a := s.do(http.MethodGet, journeysPath+path, "", s.operatorHeader()...); a.status != want {
 			s.t.Errorf("%s: %s: %d %s, want %d", when, path, a.status, a.text, want)
 		}
 	}
@@ -22,10 +22,10 @@ func (s *site) wantAttachments(when string, draftStatus, testsStatus int) {
 
 func TestJourneyAttachmentsFollowTheirRealm(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	s.changeAs(http.MethodPut, wholeJourneys+"Verdict/draft", `{"content":{}}`)
-	s.changeAs(http.MethodPut, wholeJourneys+"Verdict/tests", `{"content":"old"}`)
-	backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operator()...).text
+	s := newTestServer(t)
+	s.changeAs(http.MethodPut, journeysPath+"Verdict/draft", `{"content":{}}`)
+	s.changeAs(http.MethodPut, journeysPath+"Verdict/tests", `{"content":"old"}`)
+	backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operatorHeader()...).text
 	restore := func(query string) {
 		s.changeAs(http.MethodPost, "/global-config/sojourn/"+query, backup, "Content-Type", "application/octet-stream")
 	}
@@ -39,9 +39,9 @@ func TestJourneyAttachmentsFollowTheirRealm(t *testing.T) {
 	restore("backup?_action=restoreRealm&realm=/alpha&yes=true")
 	s.wantAttachments("after the restore of the realm", http.StatusNotFound, http.StatusOK)
 
-	s.changeAs(http.MethodPut, wholeJourneys+"Verdict/tests", `{"content":"new"}`)
+	s.changeAs(http.MethodPut, journeysPath+"Verdict/tests", `{"content":"new"}`)
 	restore("backup?_action=restoreRealm&realm=/alpha&yes=true")
-	if a := s.do(http.MethodGet, wholeJourneys+"Verdict/tests", "", s.operator()...); a.member(t, "content") != "new" {
+	if a := s.do(http.MethodGet, journeysPath+"Verdict/tests", "", s.operatorHeader()...); a.field(t, "content") != "new" {
 		t.Errorf("the restore replaced stored tests: %s", a.text)
 	}
 
@@ -52,12 +52,12 @@ func TestJourneyAttachmentsFollowTheirRealm(t *testing.T) {
 func TestJourneyDraftIsOnlyAudited(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	s := newSite(t, func(c *config.Config) { c.Audit.Dir = dir })
-	history := s.listChanges(below, "")
-	s.changeAs(http.MethodPut, wholeJourneys+"Verdict/draft", `{"content":{"typedField":"typedSecret"}}`)
-	s.changeAs(http.MethodPut, wholeJourneys+"Verdict/draft", `{"content":{"typedField":"typedAgain"}}`)
-	s.changeAs(http.MethodDelete, wholeJourneys+"Verdict/draft", "")
-	if got := s.listChanges(below, ""); !slices.Equal(got, history) {
+	s := newTestServer(t, func(c *config.Config) { c.Audit.Dir = dir })
+	history := s.listChanges(alphaPath, "")
+	s.changeAs(http.MethodPut, journeysPath+"Verdict/draft", `{"content":{"typedField":"typedSecret"}}`)
+	s.changeAs(http.MethodPut, journeysPath+"Verdict/draft", `{"content":{"typedField":"typedAgain"}}`)
+	s.changeAs(http.MethodDelete, journeysPath+"Verdict/draft", "")
+	if got := s.listChanges(alphaPath, ""); !slices.Equal(got, history) {
 		t.Errorf("change history: %q, want %q", got, history)
 	}
 	var logged string

@@ -28,11 +28,11 @@ func measureCounting(b *testing.B, gotoURL string) {
 	c := testConfig(b, nil)
 	c.Hashing = password.Params{Memory: 8, Time: 1, Threads: 1}
 	m := start(b, c, nil)
-	request := journey.StartRequest{Realm: where, Tree: "Login"}
+	request := journey.StartRequest{Realm: alphaRealm, Tree: "Login"}
 	if gotoURL != "" {
 		request.Request.Parameters = map[string][]string{"goto": {gotoURL}}
 	}
-	if _, _, err := m.store.PutDocument(b.Context(), realm.Document{Kind: realm.KindClient, Realm: where, ID: "wiki", Body: []byte("{}")}, realm.Precondition{}); err != nil {
+	if _, _, err := m.store.PutDocument(b.Context(), realm.Document{Kind: realm.KindClient, Realm: alphaRealm, ID: "wiki", Body: []byte("{}")}, realm.Precondition{}); err != nil {
 		b.Fatal(err)
 	}
 	answers := []callback.Answer{{Type: callback.Name, Values: []any{"nobody"}}, {Type: callback.Password, Values: []any{"wrong"}}}
@@ -49,16 +49,16 @@ func measureCounting(b *testing.B, gotoURL string) {
 	perLogin := float64(usedCPU(b)-before) / float64(b.N)
 
 	catalog := m.changes.realms.Catalog
-	plan, err := catalog.CurrentPlan(b.Context(), where, "Login")
-	settings, settingsErr := catalog.Settings(b.Context(), where)
+	plan, err := catalog.CurrentPlan(b.Context(), alphaRealm, "Login")
+	settings, settingsErr := catalog.Settings(b.Context(), alphaRealm)
 	if err = errors.Join(err, settingsErr); err != nil {
 		b.Fatal(err)
 	}
 	const repetitions = 500_000
-	started := actors.Progress{Realm: where, Tree: "Login", Started: time.Now(), To: []journey.Frame{{Tree: "Login", Node: anyone}}}
+	started := actors.Progress{Realm: alphaRealm, Tree: "Login", Started: time.Now(), To: []journey.Frame{{Tree: "Login", Node: usernameNodeID}}}
 	failed := started
 	failed.From, failed.To, failed.Done = started.To, []journey.Frame{{Tree: "Login", Node: failure}}, &journey.Done{}
-	failed.Visits = []journey.Visit{{Tree: "Login", Node: anyone, Name: "Sign in", Outcome: "outcome"}, {Tree: "Login", Node: greeting, Name: "Check", Outcome: "false"}}
+	failed.Visits = []journey.Visit{{Tree: "Login", Node: usernameNodeID, Name: "Sign in", Outcome: "outcome"}, {Tree: "Login", Node: extraNodeID, Name: "Check", Outcome: "false"}}
 	before = usedCPU(b)
 	for range repetitions {
 		if !m.isMixedCluster() {

@@ -15,10 +15,10 @@ import (
 
 // journeyCounts returns the counts of a journey that are not zero by name, and the members whose counts are
 // missing. The counts are nil if the request fails.
-func (s *site) journeyCounts(journey string, filter logbook.Segment) (counts map[string]int, missing []string) {
+func (s *testServer) journeyCounts(journey string, filter logbook.Segment) (counts map[string]int, missing []string) {
 	s.t.Helper()
 	query := logbook.Query{Version: filter.Version, Application: filter.Application}.Values().Encode()
-	a := s.do(http.MethodGet, wholeJourneys+journey+"/counts?"+query, "", s.operator()...)
+	a := s.do(http.MethodGet, journeysPath+journey+"/counts?"+query, "", s.operatorHeader()...)
 	var traffic logbook.Traffic
 	if a.status != http.StatusOK || json.Unmarshal([]byte(a.text), &traffic) != nil {
 		return nil, nil
@@ -34,7 +34,7 @@ func (s *site) journeyCounts(journey string, filter logbook.Segment) (counts map
 	return counts, traffic.MissingMembers
 }
 
-// expectedCounts holds the result of site.journeyCounts for each filter.
+// expectedCounts holds the result of testServer.journeyCounts for each filter.
 type expectedCounts map[logbook.Segment]map[string]int
 
 // add adds one login of a segment to the named counts.
@@ -50,7 +50,7 @@ func (e expectedCounts) add(s logbook.Segment, names ...string) {
 }
 
 // await waits until s reports the expected counts for each filter. A step is counted after its response is ready.
-func (e expectedCounts) await(s *site, journey string) {
+func (e expectedCounts) await(s *testServer, journey string) {
 	s.t.Helper()
 	for filter, want := range e {
 		var got map[string]int
@@ -65,18 +65,18 @@ func (e expectedCounts) await(s *site, journey string) {
 }
 
 // beginFor starts a login that returns to gotoURL.
-func (s *site) beginFor(journey, gotoURL string) answered {
+func (s *testServer) beginFor(journey, gotoURL string) apiResponse {
 	return s.begin(journey + "&goto=" + url.QueryEscape(gotoURL))
 }
 
 // awaitVersion waits until all members attribute new logins to a version of the journey, and to allowed sites.
-func awaitVersion(t *testing.T, sites []*site, journey string, version int) {
+func awaitVersion(t *testing.T, sites []*testServer, journey string, version int) {
 	t.Helper()
 	for _, s := range sites {
 		eventually(t, "the member runs the version, and has the counts of all members", func() bool {
 			catalog := s.changes.realms.Catalog
-			plan, err := catalog.CurrentPlan(t.Context(), where, journey)
-			settings, settingsErr := catalog.Settings(t.Context(), where)
+			plan, err := catalog.CurrentPlan(t.Context(), alphaRealm, journey)
+			settings, settingsErr := catalog.Settings(t.Context(), alphaRealm)
 			if err != nil || settingsErr != nil || s.isMixedCluster() {
 				return false
 			}
@@ -97,8 +97,8 @@ func TestJourneyCountsEqualWhatClientsDid(t *testing.T) {
 	if testenv.Long() {
 		batch, restarts = 2500, 3
 	}
-	sites := threeSites(t)
-	sites[0].namedThen("Asking", "MessageNode", "Agree", `{"message":{"en":"Agreed?"}}`, `"true":"`+success+`","false":"`+failure+`"`)
+	sites := startThreeServers(t)
+	sites[0].addUsernameThenNode("Asking", "MessageNode", "Agree", `{"message":{"en":"Agreed?"}}`, `"true":"`+success+`","false":"`+failure+`"`)
 	sites[0].putClient("wiki", "{}")
 	applications := [][2]string{
 		{"/am/oauth2/authorize?client_id=wiki", "wiki"},
@@ -112,15 +112,15 @@ func TestJourneyCountsEqualWhatClientsDid(t *testing.T) {
 	version, want := 1, expectedCounts{}
 	publish := func() {
 		if version++; version%2 == 0 {
-			sites[0].node(greeting, "MessageNode", fmt.Sprintf(`{"message":{"en":"Agreed to version %d?"}}`, version))
+			sites[0].putNode(extraNodeID, "MessageNode", fmt.Sprintf(`{"message":{"en":"Agreed to version %d?"}}`, version))
 		} else {
-			sites[0].changeAs(http.MethodPost, wholeJourneys+"Asking?_action=rollback", `{"version":1}`)
+			sites[0].changeAs(http.MethodPost, journeysPath+"Asking?_action=rollback", `{"version":1}`)
 		}
 		awaitVersion(t, sites, "Asking", version)
 	}
 	runBatch := func() {
 		// Each start of a member resets the demo realm's settings.
-		sites[0].changeAs(http.MethodPut, below+"/realm-config/services/validation", `{"validGotoDestinations":["https://*.example.com/*","https://*.example.com/*?*"]}`)
+		sites[0].changeAs(http.MethodPut, alphaPath+"/realm-config/services/validation", `{"validGotoDestinations":["https://*.example.com/*","https://*.example.com/*?*"]}`)
 		awaitVersion(t, sites, "Asking", version)
 		for i := range batch {
 			application := applications[i%len(applications)]
@@ -129,7 +129,7 @@ func TestJourneyCountsEqualWhatClientsDid(t *testing.T) {
 				publish()
 			}
 			if i%4 == 0 {
-				want.add(segment, "started", "left at "+anyone)
+				want.add(segment, "started", "left at "+usernameNodeID)
 				continue
 			}
 			second := sites[(i+1)%3].reply(page, sites[0].demo.User)
@@ -144,7 +144,7 @@ func TestJourneyCountsEqualWhatClientsDid(t *testing.T) {
 				sites[(i+1)%3].reply(second, "1")
 				want.add(segment, "Agree false", "failed")
 			default:
-				want.add(segment, "left at "+greeting)
+				want.add(segment, "left at "+extraNodeID)
 			}
 		}
 	}
@@ -170,7 +170,7 @@ func TestJourneyCountsEqualWhatClientsDid(t *testing.T) {
 // an inner journey has also left at the calling node, and a change of the inner journey is no new version.
 func TestJourneyCountsOfStartsAndInnerJourneys(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	const page, call = "00000001-0000-4000-8000-000000000000", "00000002-0000-4000-8000-000000000001"
 	for name, first := range map[string][3]string{
 		"Replayed": {"ModifyAuthLevelNode", `{"authLevelIncrement":1}`, "outcome=1"},
@@ -186,7 +186,7 @@ func TestJourneyCountsOfStartsAndInnerJourneys(t *testing.T) {
 			"started": 3, "succeeded": 1, "failed": 1, first[0] + " outcome": 3, "UsernameCollectorNode outcome": 2,
 			"InnerTreeEvaluatorNode true": 1, "InnerTreeEvaluatorNode false": 1, "left at " + call: 1, "left at " + page: 1,
 		}}.await(s, name)
-		if login := s.latest(); login.Tree != name || login.Version != 1 {
+		if login := s.latestLogin(); login.Tree != name || login.Version != 1 {
 			t.Errorf("the login history has version %d of %s, want version 1 of %s", login.Version, login.Tree, name)
 		}
 	}
@@ -194,9 +194,9 @@ func TestJourneyCountsOfStartsAndInnerJourneys(t *testing.T) {
 
 func TestJourneyCountsStartWithTheChoiceOfAJourney(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	s.defineGraph("Asking", 1, [3]string{"UsernameCollectorNode", "{}", "outcome=success"})
 	advice := `<Advices><AttributeValuePair><Attribute name="AuthenticateToServiceConditionAdvice"/><Value>Asking</Value><Value>Login</Value></AttributeValuePair></Advices>`
-	s.reply(s.do(http.MethodPost, below+"/authenticate?authIndexType=composite_advice&authIndexValue="+url.QueryEscape(advice), ""), "0")
+	s.reply(s.do(http.MethodPost, alphaPath+"/authenticate?authIndexType=composite_advice&authIndexValue="+url.QueryEscape(advice), ""), "0")
 	expectedCounts{{}: {"started": 1, "left at 00000001-0000-4000-8000-000000000000": 1}}.await(s, "Asking")
 }

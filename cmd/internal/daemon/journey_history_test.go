@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	wholeJourneys = below + "/realm-config/sojourn/journeys/"
+	journeysPath  = alphaPath + "/realm-config/sojourn/journeys/"
 	verdictScript = "cccccccc-0000-4000-8000-000000000003"
 )
 
@@ -32,9 +32,9 @@ func verdictJourney(name string, idPrefix int, outcome string) string {
 		"scripts":{%[6]q:{"name":"Verdict","language":"JAVASCRIPT","script":["outcome = '%[7]s'"]}}}}}`, name, ask, decide, success, failure, verdictScript, outcome)
 }
 
-func (s *site) wantJourneyVersions(journey string, want ...string) {
+func (s *testServer) wantJourneyVersions(journey string, want ...string) {
 	s.t.Helper()
-	a := s.do(http.MethodGet, wholeJourneys+journey+"/versions", "", s.operator()...)
+	a := s.do(http.MethodGet, journeysPath+journey+"/versions", "", s.operatorHeader()...)
 	var page struct{ Result []changelog.JourneyVersion }
 	err := json.Unmarshal([]byte(a.text), &page)
 	var got []string
@@ -46,19 +46,19 @@ func (s *site) wantJourneyVersions(journey string, want ...string) {
 	}
 }
 
-func (s *site) journeyRevision(journey string) string {
-	return s.do(http.MethodGet, wholeJourneys+journey, "", s.operator()...).header.Get("Etag")
+func (s *testServer) journeyRevision(journey string) string {
+	return s.do(http.MethodGet, journeysPath+journey, "", s.operatorHeader()...).header.Get("Etag")
 }
 
 func TestJourneyRollbackDuringALogin(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	s.changeAs(http.MethodPut, wholeJourneys+"Verdict?note=closed", verdictJourney("Verdict", 1, "false"))
-	s.changeAs(http.MethodPut, wholeJourneys+"Other?note=open", verdictJourney("Other", 2, "true"))
+	s := newTestServer(t)
+	s.changeAs(http.MethodPut, journeysPath+"Verdict?note=closed", verdictJourney("Verdict", 1, "false"))
+	s.changeAs(http.MethodPut, journeysPath+"Other?note=open", verdictJourney("Other", 2, "true"))
 	inProgress := s.begin("Verdict")
 
 	for _, body := range []string{`{"version":1,"dryRun":true}`, `{"version":1,"note":"again"}`} {
-		a := s.do(http.MethodPost, wholeJourneys+"Verdict?_action=rollback", body, s.operator()...)
+		a := s.do(http.MethodPost, journeysPath+"Verdict?_action=rollback", body, s.operatorHeader()...)
 		if want := `{"version":3,"affectedJourneys":["Other"]}`; a.text != want {
 			t.Fatalf("%s: %d %s, want %s", body, a.status, a.text, want)
 		}
@@ -66,7 +66,7 @@ func TestJourneyRollbackDuringALogin(t *testing.T) {
 	if a := s.reply(s.begin("Verdict"), "demo"); a.status != http.StatusUnauthorized {
 		t.Errorf("a new login: %d %s", a.status, a.text)
 	}
-	if a := s.reply(inProgress, "demo"); a.member(t, "tokenId") == "" {
+	if a := s.reply(inProgress, "demo"); a.field(t, "tokenId") == "" {
 		t.Errorf("the login in progress: %d %s", a.status, a.text)
 	}
 	s.wantJourneyVersions("Verdict", "3 operator rest again", "2 operator rest open Other", "1 operator rest closed")
@@ -76,14 +76,14 @@ func TestJourneyRollbackDuringALogin(t *testing.T) {
 // Of several writers that have read the same revision, one succeeds, whichever members they use.
 func TestJourneyIfMatchIsAtomic(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	s.changeAs(http.MethodPut, wholeJourneys+"Verdict", verdictJourney("Verdict", 1, "true"), "If-None-Match", "*")
+	s := newTestServer(t)
+	s.changeAs(http.MethodPut, journeysPath+"Verdict", verdictJourney("Verdict", 1, "true"), "If-None-Match", "*")
 	precondition := realm.Precondition{IfMatch: strings.Trim(s.journeyRevision("Verdict"), `"`)}
 	errs := make([]error, 8)
 	var writers sync.WaitGroup
 	for i := range errs {
 		member := s.newChangeHistory(s.changes.realms.Catalog).recorder(filesOrigin)
-		script := realm.Document{Kind: realm.KindScript, Realm: where, ID: verdictScript, Body: fmt.Appendf(nil, `{"name":"Verdict","script":["// %d"]}`, i)}
+		script := realm.Document{Kind: realm.KindScript, Realm: alphaRealm, ID: verdictScript, Body: fmt.Appendf(nil, `{"name":"Verdict","script":["// %d"]}`, i)}
 		writers.Go(func() {
 			_, errs[i] = member.PublishJourney(t.Context(), journeyhistory.Publication{Journey: "Verdict", Precondition: precondition, Writes: []realm.DocumentWrite{{Document: script}}})
 		})
@@ -99,28 +99,28 @@ func TestJourneyVersionsOfEveryPath(t *testing.T) {
 	t.Parallel()
 	for name, mixed := range map[string]bool{"uniform cluster": false, "mixed cluster": true} {
 		t.Run(name, func(t *testing.T) {
-			s := newSite(t)
+			s := newTestServer(t)
 			s.changes.MixedCluster = func() bool { return mixed }
-			putIfMatch := func(revision string, want int) answered {
+			putIfMatch := func(revision string, want int) apiResponse {
 				t.Helper()
-				a := s.do(http.MethodPut, wholeJourneys+"Verdict", verdictJourney("Verdict", 1, "true"), append(s.operator(), "If-Match", revision)...)
+				a := s.do(http.MethodPut, journeysPath+"Verdict", verdictJourney("Verdict", 1, "true"), append(s.operatorHeader(), "If-Match", revision)...)
 				if a.status != want {
 					t.Fatalf("If-Match %s: %d %s, want %d", revision, a.status, a.text, want)
 				}
 				return a
 			}
 			putIfMatch("*", http.StatusPreconditionFailed)
-			s.changeAs(http.MethodPut, wholeJourneys+"Verdict", verdictJourney("Verdict", 1, "true"))
+			s.changeAs(http.MethodPut, journeysPath+"Verdict", verdictJourney("Verdict", 1, "true"))
 			revision := s.journeyRevision("Verdict")
-			s.changeAs(http.MethodPut, below+"/scripts/"+verdictScript, `{"name":"Verdict","script":["outcome = 'false'"]}`)
+			s.changeAs(http.MethodPut, alphaPath+"/scripts/"+verdictScript, `{"name":"Verdict","script":["outcome = 'false'"]}`)
 			putIfMatch(revision, http.StatusPreconditionFailed)
 			if a := putIfMatch(s.journeyRevision("Verdict"), http.StatusOK); a.header.Get("Etag") != s.journeyRevision("Verdict") {
 				t.Errorf("the write returned the revision %s", a.header.Get("Etag"))
 			}
 
-			backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operator()...).text
-			s.changeAs(http.MethodDelete, below+"/realm-config/authentication/authenticationtrees/trees/Verdict", "")
-			s.changeAs(http.MethodPost, wholeJourneys+"Verdict?_action=rollback", `{"version":2}`)
+			backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operatorHeader()...).text
+			s.changeAs(http.MethodDelete, alphaPath+"/realm-config/authentication/authenticationtrees/trees/Verdict", "")
+			s.changeAs(http.MethodPost, journeysPath+"Verdict?_action=rollback", `{"version":2}`)
 			s.wantJourneyVersions("Verdict", "4 operator rest", "3 operator rest", "2 operator rest", "1 operator rest")
 			s.changeAs(http.MethodPost, "/global-config/sojourn/backup", backup, "Content-Type", "application/octet-stream")
 
@@ -139,7 +139,7 @@ func TestJourneyVersionsOfEveryPath(t *testing.T) {
 			s.wantJourneyVersions("Verdict", "4 files", "3 operator rest", "2 operator rest", "1 operator rest")
 
 			s.changeAs(http.MethodDelete, "/global-config/realms/L2FscGhh", "")
-			if left, err := s.store.Documents(t.Context(), journeyhistory.Kind, where); err != nil || len(left) > 0 {
+			if left, err := s.store.Documents(t.Context(), journeyhistory.Kind, alphaRealm); err != nil || len(left) > 0 {
 				t.Errorf("%d versions outlive their realm: %v", len(left), err)
 			}
 		})

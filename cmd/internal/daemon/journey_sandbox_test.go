@@ -78,7 +78,7 @@ func TestTryingAJourneyHasNoRealEffects(t *testing.T) {
 	must(os.WriteFile(filepath.Join(values, "esv.key"), []byte("real-value\n"), 0o600))
 	cfg := testConfig(t, func(c *config.Config) {
 		c.Scripts.Hosts, c.Scripts.Values = []string{address.String()}, values
-		c.Limits.RequestTime = 50 * time.Second // the sandbox gets half, and so stops before member.ask gives up
+		c.Limits.RequestTime = 50 * time.Second // the sandbox gets half, and so stops before member.request gives up
 		c.Mail.Host, c.Mail.Port, c.Mail.From = "127.0.0.1", address.Port, "sojourn@example.com"
 	})
 	cfg.Hashing = password.Params{Memory: 64, Time: 1, Threads: 1}
@@ -99,7 +99,7 @@ func TestTryingAJourneyHasNoRealEffects(t *testing.T) {
 	signIn := func(user string) (token string) {
 		t.Helper()
 		var success struct{ TokenID string }
-		_, body := m.ask(t, http.MethodPost, "/json/realms/root/realms/staff/authenticate?authIndexType=service&authIndexValue=Login", nil, "X-OpenAM-Username", user, "X-OpenAM-Password", userPassword)
+		_, body := m.request(t, http.MethodPost, "/json/realms/root/realms/staff/authenticate?authIndexType=service&authIndexValue=Login", nil, "X-OpenAM-Username", user, "X-OpenAM-Password", userPassword)
 		if json.Unmarshal([]byte(body), &success) != nil || success.TokenID == "" {
 			t.Fatalf("%s cannot sign in: %s", user, body)
 		}
@@ -108,7 +108,7 @@ func TestTryingAJourneyHasNoRealEffects(t *testing.T) {
 	cookie := "iPlanetDirectoryPro=" + signIn("local")
 	expectPage := func(method, path string, fields url.Values, texts ...string) {
 		t.Helper()
-		status, page := m.ask(t, method, "/operate/journeys/"+path, strings.NewReader(fields.Encode()), "Cookie", cookie, "Content-Type", "application/x-www-form-urlencoded")
+		status, page := m.request(t, method, "/operate/journeys/"+path, strings.NewReader(fields.Encode()), "Cookie", cookie, "Content-Type", "application/x-www-form-urlencoded")
 		if _, content, isHTML := strings.Cut(page, "<main"); isHTML {
 			page = content
 		}

@@ -12,8 +12,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// checked verifies a JWS with a key set, and returns the ID of the signing key.
-func checked(t *testing.T, text string, set *jose.JSONWebKeySet) string {
+// verifyJWS verifies a JWS with a key set, and returns the ID of the signing key.
+func verifyJWS(t *testing.T, text string, set *jose.JSONWebKeySet) string {
 	t.Helper()
 	signed, err := jose.ParseSignedCompact(text, []jose.SignatureAlgorithm{jose.RS256, jose.PS256, jose.ES256})
 	if err != nil {
@@ -52,7 +52,7 @@ func TestConcurrentSignInsBeforeFirstSigningKey(t *testing.T) {
 			t.Fatalf("%d keys are public, %v", len(set.Keys), err)
 		}
 		for _, text := range texts {
-			checked(t, text, set)
+			verifyJWS(t, text, set)
 		}
 	}
 	if _, err := managers[0].Sign(t.Context(), "none", nil); err == nil {
@@ -64,7 +64,7 @@ func TestConcurrentSignInsBeforeFirstSigningKey(t *testing.T) {
 // has passed. An old ID token can still be verified long after the rotation.
 func TestSigningKeysRotate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newLagging(t, 1).managers[0]
+		k := newLaggingStore(t, 1).managers[0]
 		k.cfg.Realms.(*oneRealm).settings.Provider = &realm.Provider{}
 		sign := func() string {
 			text, err := k.Sign(t.Context(), "ES256", []byte(`{}`))
@@ -85,20 +85,20 @@ func TestSigningKeysRotate(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(clientside.PublicationDelay - time.Second)
-		first := checked(t, sign(), before)
+		first := verifyJWS(t, sign(), before)
 		time.Sleep(time.Second)
 		now, err := k.Public(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if checked(t, sign(), now) == first {
+		if verifyJWS(t, sign(), now) == first {
 			t.Error("the new key does not sign")
 		}
 		time.Sleep(300 * 24 * time.Hour)
 		if now, err = k.Public(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		checked(t, old, now)
+		verifyJWS(t, old, now)
 	})
 }
 
@@ -106,7 +106,7 @@ func TestSigningKeysRotate(t *testing.T) {
 // realm.
 func TestGrantKeysAreRetainedForTokenLifetime(t *testing.T) {
 	t.Parallel()
-	k := newLagging(t, 1).managers[0]
+	k := newLaggingStore(t, 1).managers[0]
 	k.cfg.Realms.(*oneRealm).settings.Provider = &realm.Provider{RefreshTokenLifetime: 100 * 24 * time.Hour}
 	all, err := k.Rotate(t.Context(), []string{string(clientside.GrantEncryption)}, nil)
 	if err != nil {

@@ -28,9 +28,9 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// lagging is a fake replicated store in which members can lag behind. A successful write has reached all members.
+// laggingStore is a fake replicated store in which members can lag behind. A successful write has reached all members.
 // A failed write may reach members later, or never.
-type lagging struct {
+type laggingStore struct {
 	log      []realm.Document
 	applied  []int
 	managers []*keyManager
@@ -48,7 +48,7 @@ const (
 
 var errLost = &unavailable.Error{Reason: "the leader has changed"}
 
-func (l *lagging) last(id string, applied int) (realm.Document, error) {
+func (l *laggingStore) last(id string, applied int) (realm.Document, error) {
 	for _, d := range slices.Backward(l.log[:applied]) {
 		if d.ID == id {
 			return d, nil
@@ -57,7 +57,7 @@ func (l *lagging) last(id string, applied int) (realm.Document, error) {
 	return realm.Document{}, realm.ErrNoDocument
 }
 
-func (l *lagging) put(d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
+func (l *laggingStore) put(d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
 	how := done
 	if l.outcome != nil {
 		how = l.outcome()
@@ -80,7 +80,7 @@ func (l *lagging) put(d realm.Document, p realm.Precondition) (realm.Document, b
 	return d, was.Rev == "", nil
 }
 
-func (l *lagging) apply(member, to int) {
+func (l *laggingStore) apply(member, to int) {
 	if l.applied[member] < to {
 		l.applied[member] = to
 		l.managers[member].OnDocumentChange(realm.KindKeys)
@@ -89,7 +89,7 @@ func (l *lagging) apply(member, to int) {
 
 // part is one member's view of the store.
 type part struct {
-	*lagging
+	*laggingStore
 	member int
 }
 
@@ -159,9 +159,9 @@ func testManager(t *testing.T, d documentStore, s secret.Secret, log *slog.Logge
 	return k
 }
 
-func newLagging(t *testing.T, members int) *lagging {
+func newLaggingStore(t *testing.T, members int) *laggingStore {
 	t.Helper()
-	l, s := &lagging{applied: make([]int, members)}, testSecret(t)
+	l, s := &laggingStore{applied: make([]int, members)}, testSecret(t)
 	for member := range members {
 		l.managers = append(l.managers, testManager(t, part{l, member}, s, slog.New(slog.DiscardHandler)))
 	}
@@ -174,7 +174,7 @@ func TestRotationNeverUsesKeyUnknownToAMember(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		const members = 3
-		l := newLagging(t, members)
+		l := newLaggingStore(t, members)
 		l.outcome = func() outcome { return outcome(rapid.IntRange(int(done), int(late)).Draw(rt, "outcome")) }
 		for range rapid.IntRange(1, 12).Draw(rt, "steps") {
 			who := rapid.IntRange(0, members-1).Draw(rt, "who")
@@ -206,7 +206,7 @@ func accepts(k *wire.AuthIDKeys, key []byte) bool {
 // creating another.
 func TestInterruptedRotationIsCompleted(t *testing.T) {
 	t.Parallel()
-	l := newLagging(t, 3)
+	l := newLaggingStore(t, 3)
 	fate := []outcome{done, lost} // the generation is announced, and then the member loses contact with the leader
 	l.outcome = func() outcome {
 		if len(fate) == 0 {
@@ -285,7 +285,7 @@ func TestTwoRotationsAtOnce(t *testing.T) {
 // accepts the tokens of the new generation.
 func TestOldKeyGenerationExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLagging(t, 2)
+		l := newLaggingStore(t, 2)
 		k := l.managers[0]
 		codec := clientside.New(k.ClientSideKeys, rand.Reader)
 		how := realm.DefaultSettings().ClientSide
@@ -340,7 +340,7 @@ func TestOldKeyGenerationExpires(t *testing.T) {
 // The previous generation is accepted for the longest login or session lifetime of any realm.
 func TestKeyRetentionCoversLongestLifetime(t *testing.T) {
 	t.Parallel()
-	l := newLagging(t, 1)
+	l := newLaggingStore(t, 1)
 	k := l.managers[0]
 	k.cfg.Realms.(*oneRealm).settings.MaxSession = 90 * 24 * time.Hour
 	for p, want := range map[clientside.RingID]time.Duration{clientside.AuthID: 24 * time.Hour, clientside.TokenMAC: 90 * 24 * time.Hour} {
@@ -359,7 +359,7 @@ func TestKeyRetentionCoversLongestLifetime(t *testing.T) {
 // the purpose that needs it.
 func TestPrivateKeysAreGeneratedOnDemand(t *testing.T) {
 	var log bytes.Buffer
-	l, s := &lagging{applied: make([]int, 1)}, testSecret(t)
+	l, s := &laggingStore{applied: make([]int, 1)}, testSecret(t)
 	k := testManager(t, part{l, 0}, s, slog.New(slog.NewTextHandler(&log, nil)))
 	l.managers = []*keyManager{k}
 	settings := &k.cfg.Realms.(*oneRealm).settings
@@ -414,7 +414,7 @@ func TestPrivateKeysAreGeneratedOnDemand(t *testing.T) {
 // arrives, it opens the token.
 func TestTokenWithUnknownNewerKey(t *testing.T) {
 	t.Parallel()
-	l := newLagging(t, 2)
+	l := newLaggingStore(t, 2)
 	ahead, behind := l.managers[0], l.managers[1]
 	how := realm.DefaultSettings().ClientSide
 	l.log = append(l.log, realm.Document{ID: string(clientside.CookieEncryption), Rev: "1", Body: []byte(
@@ -442,7 +442,7 @@ func TestTokenWithUnknownNewerKey(t *testing.T) {
 
 func TestRotateRefuses(t *testing.T) {
 	t.Parallel()
-	l := newLagging(t, 1)
+	l := newLaggingStore(t, 1)
 	k := l.managers[0]
 	var refused *api.ConflictError
 	if _, err := k.Rotate(t.Context(), []string{"frob"}, nil); !errors.As(err, &refused) {
@@ -464,7 +464,7 @@ func TestRotateRefuses(t *testing.T) {
 
 // The first generation has the keys that members derived from the secret before key rotation existed.
 func TestFirstGenerationMatchesLegacyDerivedKeys(t *testing.T) {
-	l, s := &lagging{applied: make([]int, 1)}, testSecret(t)
+	l, s := &laggingStore{applied: make([]int, 1)}, testSecret(t)
 	k := testManager(t, part{l, 0}, s, slog.New(slog.DiscardHandler))
 	if !bytes.Equal(k.AuthIDKeys().Active, s.Derive(secret.AuthID)) {
 		t.Error("the authId key is not the one that is derived from the secret")

@@ -56,8 +56,8 @@ func answer(t *testing.T, conn net.Conn) int {
 
 const half = "POST /am/json/authenticate HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{"
 
-// awaited starts a request, and returns its connection once the server is waiting for the body.
-func (m *member) awaited(t *testing.T) net.Conn {
+// startPendingRequest starts a request, and returns its connection once the server is waiting for the body.
+func (m *member) startPendingRequest(t *testing.T) net.Conn {
 	t.Helper()
 	conn := m.dial(t, strings.TrimSuffix(strings.Replace(half, "Host: x", "Host: x\r\nExpect: 100-continue", 1), "{"))
 	const goOn = "HTTP/1.1 100 Continue\r\n\r\n"
@@ -85,7 +85,7 @@ var limitTests = map[string]struct {
 				"fits": {strings.NewReader(fits), true}, "larger": {strings.NewReader(larger), false},
 				"larger, of unknown length": {iotest.DataErrReader(strings.NewReader(larger)), false},
 			} {
-				if status, text := m.ask(t, http.MethodPost, "/json/authenticate", tc.body); (status == http.StatusRequestEntityTooLarge) == tc.not {
+				if status, text := m.request(t, http.MethodPost, "/json/authenticate", tc.body); (status == http.StatusRequestEntityTooLarge) == tc.not {
 					t.Errorf("%s: %d %s", name, status, text)
 				}
 			}
@@ -108,7 +108,7 @@ var limitTests = map[string]struct {
 	"header": {
 		func(l *config.Limits) { l.Header = 8 << 10 },
 		func(t *testing.T, m *member) {
-			if status, _ := m.ask(t, http.MethodGet, "/json/health/live", nil, "X-Long", strings.Repeat("x", 7<<10)); status != http.StatusOK {
+			if status, _ := m.request(t, http.MethodGet, "/json/health/live", nil, "X-Long", strings.Repeat("x", 7<<10)); status != http.StatusOK {
 				t.Errorf("fits: %d", status)
 			}
 			// net/http allows 4 KiB more than the configured limit.
@@ -165,7 +165,7 @@ var limitTests = map[string]struct {
 	"drainTime": {
 		func(l *config.Limits) { l.DrainTime = 50 * time.Millisecond },
 		func(t *testing.T, m *member) {
-			m.awaited(t)
+			m.startPendingRequest(t)
 			if err := m.stop(); err == nil || !strings.Contains(err.Error(), "after 50ms were aborted") {
 				t.Errorf("Run = %v", err)
 			}
@@ -174,9 +174,9 @@ var limitTests = map[string]struct {
 	"connections": {
 		func(l *config.Limits) { l.Connections = 2 },
 		func(t *testing.T, m *member) {
-			busy := m.awaited(t)
+			busy := m.startPendingRequest(t)
 			idle := m.dial(t, "")
-			other := m.awaited(t)
+			other := m.startPendingRequest(t)
 			if _, err := idle.Read(make([]byte, 1)); err == nil { // the server closed it to make room
 				t.Error("the idle connection received data, want it to be closed")
 			}
@@ -200,7 +200,7 @@ var limitTests = map[string]struct {
 			for refused == 0 { // until requests overlap
 				path, body := m.firstPage(t, "wrong")
 				counts := tally(func() int {
-					status, _ := m.ask(t, http.MethodPost, path, strings.NewReader(body))
+					status, _ := m.request(t, http.MethodPost, path, strings.NewReader(body))
 					return status
 				})
 				refused = counts[http.StatusServiceUnavailable]
@@ -216,7 +216,7 @@ var limitTests = map[string]struct {
 	"reserved": {
 		func(l *config.Limits) { l.Requests, l.Reserved = 100, 98 },
 		func(t *testing.T, m *member) {
-			counts := m.guesses(t)
+			counts := m.sendWrongPasswords(t)
 			if counts[http.StatusUnauthorized] == 0 || counts[http.StatusServiceUnavailable] == 0 || len(counts) != 2 {
 				t.Errorf("statuses: %v", counts)
 			}
@@ -228,7 +228,7 @@ var limitTests = map[string]struct {
 	"streams": {
 		func(l *config.Limits) { l.Streams = 1 },
 		func(t *testing.T, m *member) {
-			header := m.operator()
+			header := m.operatorHeader()
 			request := "GET /am/json/sessions/notifications HTTP/1.1\r\nHost: x\r\n" + header[0] + ": " + header[1] + "\r\n\r\n"
 			if line, err := bufio.NewReader(m.dial(t, request)).ReadString('\n'); err != nil || !strings.Contains(line, " 200 ") {
 				t.Fatalf("a stream: %q, %v", line, err)
@@ -249,7 +249,7 @@ var limitTests = map[string]struct {
 	"hashQueue": {
 		func(l *config.Limits) { l.HashWorkers, l.HashQueue = 1, 1 },
 		func(t *testing.T, m *member) {
-			counts := m.guesses(t)
+			counts := m.sendWrongPasswords(t)
 			if counts[http.StatusUnauthorized] == 0 || counts[http.StatusServiceUnavailable] == 0 || len(counts) != 2 {
 				t.Errorf("statuses: %v", counts)
 			}
@@ -316,8 +316,8 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// guesses sends concurrent logins with a wrong password from many clients, and counts the statuses.
-func (m *member) guesses(t *testing.T) map[int]int {
+// sendWrongPasswords sends concurrent logins with a wrong password from many clients, and counts the statuses.
+func (m *member) sendWrongPasswords(t *testing.T) map[int]int {
 	t.Helper()
 	return tally(func() int {
 		status, _ := m.login(t, "wrong")
@@ -349,22 +349,22 @@ func (m *member) putTree(t *testing.T, size int) (int, string) {
 	t.Helper()
 	head, tail := `{"entryNodeId":"70e691a5-1e33-4ac3-a356-e7b6d60d92e0","nodes":{},"staticNodes":{},"description":"`, `"}`
 	body := head + strings.Repeat("x", size-len(head)-len(tail)+1) + tail
-	return m.ask(t, http.MethodPut, fmt.Sprintf("/json/realm-config/authentication/authenticationtrees/trees/big%d", size),
-		strings.NewReader(body), m.operator()...)
+	return m.request(t, http.MethodPut, fmt.Sprintf("/json/realm-config/authentication/authenticationtrees/trees/big%d", size),
+		strings.NewReader(body), m.operatorHeader()...)
 }
 
 // secondPage submits the first page of a journey that then shows a second page.
 func (m *member) secondPage(t *testing.T) (int, string) {
 	t.Helper()
 	path, body := m.firstPage(t, m.demo.Password)
-	return m.ask(t, http.MethodPost, path, strings.NewReader(body))
+	return m.request(t, http.MethodPost, path, strings.NewReader(body))
 }
 
 // firstPage starts the journey Choice, and returns the path and body of a request that submits its first page.
 func (m *member) firstPage(t *testing.T, password string) (path, body string) {
 	t.Helper()
 	path = "/json/authenticate?authIndexType=service&authIndexValue=Choice"
-	status, text := m.ask(t, http.MethodPost, path, nil)
+	status, text := m.request(t, http.MethodPost, path, nil)
 	var step struct {
 		AuthID    string           `json:"authId"`
 		Callbacks []map[string]any `json:"callbacks"`

@@ -29,9 +29,9 @@ journeys:
 `
 
 // listFailures returns the user and reason of each failed login, sorted.
-func (s *site) listFailures() (failures []string) {
+func (s *testServer) listFailures() (failures []string) {
 	s.t.Helper()
-	a := s.do(http.MethodGet, "/global-config/sojourn/logins?failed=true", "", s.operator()...)
+	a := s.do(http.MethodGet, "/global-config/sojourn/logins?failed=true", "", s.operatorHeader()...)
 	var page struct{ Result []logbook.Login }
 	if err := json.Unmarshal([]byte(a.text), &page); err != nil {
 		s.t.Fatalf("%d %s: %v", a.status, a.text, err)
@@ -45,7 +45,7 @@ func (s *site) listFailures() (failures []string) {
 
 func TestGuessesInUnfinishedLoginsAreListed(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	export, err := builtin.Decode([]byte(retryingJourneys))
 	if err != nil {
 		t.Fatal(err)
@@ -54,11 +54,11 @@ func TestGuessesInUnfinishedLoginsAreListed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a := s.do(http.MethodPut, below+"/realm-config/sojourn/journeys/Guess", string(body), s.operator()...); a.status != http.StatusCreated {
+	if a := s.do(http.MethodPut, alphaPath+"/realm-config/sojourn/journeys/Guess", string(body), s.operatorHeader()...); a.status != http.StatusCreated {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
 	var want []string
-	expect := func(a answered, failures ...string) answered {
+	expect := func(a apiResponse, failures ...string) apiResponse {
 		t.Helper()
 		want = slices.Sorted(slices.Values(append(want, failures...)))
 		if got := s.listFailures(); a.status != http.StatusOK || !slices.Equal(got, want) {
@@ -80,12 +80,12 @@ func TestGuessesInUnfinishedLoginsAreListed(t *testing.T) {
 	a = expect(s.begin("Guess", "X-OpenAM-Username", "demo", "X-OpenAM-Password", s.demo.Password))
 	expect(s.reply(a, "1", "0"), "demo: wrong authenticator app code")
 
-	counts := s.do(http.MethodGet, "/global-config/sojourn/logins?count=client", "", s.operator()...)
+	counts := s.do(http.MethodGet, "/global-config/sojourn/logins?count=client", "", s.operatorHeader()...)
 	if !strings.Contains(counts.text, `{"name":"127.0.0.1","succeeded":0,"failed":6}`) {
 		t.Errorf("counts by client: %s", counts.text)
 	}
 	admin := s.user(func(who *identity.Identity) { who.RealmAdmin = true; delete(who.Attributes, "oathDeviceProfiles") })
-	page := s.page("?realm="+string(admin.Realm), s.token())
+	page := s.consolePage("?realm="+string(admin.Realm), s.token())
 	if !strings.Contains(page.text, "6 of 7 in the last hour") || !strings.Contains(page.text, "wrong authenticator app code") {
 		t.Errorf("the operators' page: %d %s", page.status, page.text)
 	}

@@ -16,10 +16,10 @@ import (
 
 const failure = "e301438c-0bd0-429c-ab0c-66126501069a"
 
-// latest returns the most recent login in the login history.
-func (s *site) latest() logbook.Login {
+// latestLogin returns the most recent login in the login history.
+func (s *testServer) latestLogin() logbook.Login {
 	s.t.Helper()
-	a := s.do(http.MethodGet, "/global-config/sojourn/logins?limit=1", "", s.operator()...)
+	a := s.do(http.MethodGet, "/global-config/sojourn/logins?limit=1", "", s.operatorHeader()...)
 	var page struct{ Result []logbook.Login }
 	if err := json.Unmarshal([]byte(a.text), &page); err != nil || len(page.Result) != 1 {
 		s.t.Fatalf("%d %s: %v", a.status, a.text, err)
@@ -27,87 +27,87 @@ func (s *site) latest() logbook.Login {
 	return page.Result[0]
 }
 
-// namedThen adds a journey that asks for a username and then runs one node of the given type.
-func (s *site) namedThen(tree, kind, title, config, connections string) {
+// addUsernameThenNode adds a journey that asks for a username and then runs one node of the given type.
+func (s *testServer) addUsernameThenNode(tree, kind, title, config, connections string) {
 	s.t.Helper()
-	s.node(anyone, "UsernameCollectorNode", "{}")
-	s.node(greeting, kind, config)
-	s.tree(tree, `{"entryNodeId":"`+anyone+`","nodes":{
-		"`+anyone+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+greeting+`"}},
-		"`+greeting+`":{"nodeType":"`+kind+`","displayName":"`+title+`","connections":{`+connections+`}}}}`)
+	s.putNode(usernameNodeID, "UsernameCollectorNode", "{}")
+	s.putNode(extraNodeID, kind, config)
+	s.putJourney(tree, `{"entryNodeId":"`+usernameNodeID+`","nodes":{
+		"`+usernameNodeID+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+extraNodeID+`"}},
+		"`+extraNodeID+`":{"nodeType":"`+kind+`","displayName":"`+title+`","connections":{`+connections+`}}}}`)
 }
 
 // For each way in which a login can fail, the login history gives the operator the reason.
 func TestWhyLoginsFail(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	const trueFalse = `"true":"` + success + `","false":"` + failure + `"`
 	for name, tt := range map[string]struct {
-		fail func(s *site) answered
+		fail func(s *testServer) apiResponse
 		why  string
 	}{
-		"wrong password": {func(s *site) answered { return s.login("X-OpenAM-Password", "wrong") }, "wrong password"},
-		"no password": {func(s *site) answered {
+		"wrong password": {func(s *testServer) apiResponse { return s.login("X-OpenAM-Password", "wrong") }, "wrong password"},
+		"no password": {func(s *testServer) apiResponse {
 			s.user(func(who *identity.Identity) { who.Hash = "" })
 			return s.login()
 		}, "the user has no password"},
-		"unknown user, locked": {func(s *site) answered {
+		"unknown user, locked": {func(s *testServer) apiResponse {
 			s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true,"loginFailureCount":1}}`)
 			s.login("X-OpenAM-Username", "never")
 			return s.login("X-OpenAM-Username", "never")
 		}, "no such user"},
-		"unknown user": {func(s *site) answered { return s.login("X-OpenAM-Username", "nobody") }, "no such user"},
-		"inactive account": {func(s *site) answered {
+		"unknown user": {func(s *testServer) apiResponse { return s.login("X-OpenAM-Username", "nobody") }, "no such user"},
+		"inactive account": {func(s *testServer) apiResponse {
 			s.user(func(who *identity.Identity) { who.Status = identity.Inactive })
 			return s.login()
 		}, "the account is inactive"},
-		"locked out": {func(s *site) answered {
+		"locked out": {func(s *testServer) apiResponse {
 			s.user(func(*identity.Identity) {})
 			s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true,"loginFailureCount":1}}`)
 			s.login("X-OpenAM-Password", "wrong")
 			return s.login("X-OpenAM-Password", "wrong")
 		}, "the account is locked"},
-		"no profile": {func(s *site) answered {
-			s.believing()
+		"no profile": {func(s *testServer) apiResponse {
+			s.addUsernameOnlyJourney()
 			return s.reply(s.begin("Believing"), "stranger")
 		}, "the user has no profile"},
-		"too many sessions": {func(s *site) answered {
+		"too many sessions": {func(s *testServer) apiResponse {
 			s.set(realm.DocumentSession, `{"dynamic":{"quotaLimit":1},"quotas":{"iplanet-am-session-enable-session-constraint":"ON",`+
 				`"behaviourWhenQuotaExhausted":"org.forgerock.openam.session.service.DenyAccessAction"}}`)
 			s.login()
 			return s.login()
 		}, "the user has reached the session limit"},
-		"a script that throws": {func(s *site) answered {
+		"a script that throws": {func(s *testServer) apiResponse {
 			const id = "5e771265-0000-4000-8000-000000000031"
 			text := base64.StdEncoding.EncodeToString([]byte("var a = 1;\nthrow new Error('out of order');"))
-			if a := s.do(http.MethodPut, below+"/scripts/"+id, `{"name":"Risk","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+text+`"}`,
-				append(s.operator(), "Accept-API-Version", "protocol=2.0,resource=1.1")...); a.status/100 != 2 {
+			if a := s.do(http.MethodPut, alphaPath+"/scripts/"+id, `{"name":"Risk","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+text+`"}`,
+				append(s.operatorHeader(), "Accept-API-Version", "protocol=2.0,resource=1.1")...); a.status/100 != 2 {
 				s.t.Fatalf("%d %s", a.status, a.text)
 			}
-			s.namedThen("Scripted", "ScriptedDecisionNode", "Risk", `{"script":"`+id+`","outcomes":["true","false"],"inputs":["*"],"outputs":["*"]}`, trueFalse)
+			s.addUsernameThenNode("Scripted", "ScriptedDecisionNode", "Risk", `{"script":"`+id+`","outcomes":["true","false"],"inputs":["*"],"outputs":["*"]}`, trueFalse)
 			return s.reply(s.begin("Scripted"), "demo")
 		}, `script "Risk", line 2: Error: out of order`},
-		"a refused message": {func(s *site) answered {
-			s.namedThen("Asking", "MessageNode", "Accept the rules", `{"message":{"en":"Agreed?"},"messageYes":{"en":"Yes"},"messageNo":{"en":"No"}}`, trueFalse)
+		"a refused message": {func(s *testServer) apiResponse {
+			s.addUsernameThenNode("Asking", "MessageNode", "Accept the rules", `{"message":{"en":"Agreed?"},"messageYes":{"en":"Yes"},"messageNo":{"en":"No"}}`, trueFalse)
 			return s.reply(s.reply(s.begin("Asking"), "demo"), "1")
 		}, `Accept the rules had the outcome "false"`},
-		"nobody identified": {func(s *site) answered {
-			s.node(greeting, "MessageNode", `{"message":{"en":"Hello"}}`)
-			s.tree("Blind", `{"entryNodeId":"`+greeting+`","nodes":{"`+greeting+`":{"nodeType":"MessageNode","displayName":"Hello","connections":{`+trueFalse+`}}}}`)
+		"nobody identified": {func(s *testServer) apiResponse {
+			s.putNode(extraNodeID, "MessageNode", `{"message":{"en":"Hello"}}`)
+			s.putJourney("Blind", `{"entryNodeId":"`+extraNodeID+`","nodes":{"`+extraNodeID+`":{"nodeType":"MessageNode","displayName":"Hello","connections":{`+trueFalse+`}}}}`)
 			return s.reply(s.begin("Blind"), "0")
 		}, "the journey reached Success without identifying a user"},
-		"no such journey": {func(s *site) answered { return s.begin("Nope") }, `/alpha has no journey "Nope"`},
-		"a journey switched off": {func(s *site) answered {
-			s.node(anyone, "UsernameCollectorNode", "{}")
-			s.tree("Off", strings.Replace(nameAsked, "{", `{"enabled":false,`, 1))
+		"no such journey": {func(s *testServer) apiResponse { return s.begin("Nope") }, `/alpha has no journey "Nope"`},
+		"a journey switched off": {func(s *testServer) apiResponse {
+			s.putNode(usernameNodeID, "UsernameCollectorNode", "{}")
+			s.putJourney("Off", strings.Replace(usernameOnlyTree, "{", `{"enabled":false,`, 1))
 			return s.begin("Off")
 		}, `journey "Off" is disabled`},
-		"a link used twice": {func(s *site) answered {
+		"a link used twice": {func(s *testServer) apiResponse {
 			link, _ := s.suspend()
 			s.resume(link)
 			return s.resume(link)
 		}, "the link was already used, has expired, or was opened in another browser"},
-		"a form behind a proxy that changes the name": {func(s *site) answered {
+		"a form behind a proxy that changes the name": {func(s *testServer) apiResponse {
 			r, err := http.NewRequestWithContext(s.context(), http.MethodPost, s.base+"/XUI/", http.NoBody)
 			if err != nil {
 				s.t.Fatal(err)
@@ -115,18 +115,18 @@ func TestWhyLoginsFail(t *testing.T) {
 			r.Header.Set("Origin", "http://login.example.com")
 			return s.send(r)
 		}, "Host header"},
-		"an answer that does not fit": {func(s *site) answered {
+		"an answer that does not fit": {func(s *testServer) apiResponse {
 			a := s.begin("")
-			return s.do(http.MethodPost, below+"/authenticate", `{"authId":"`+a.member(s.t, "authId")+`","callbacks":[]}`)
+			return s.do(http.MethodPost, alphaPath+"/authenticate", `{"authId":"`+a.field(s.t, "authId")+`","callbacks":[]}`)
 		}, "callback"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			at := &site{s.member, t, s.mails}
+			at := &testServer{s.member, t, s.emails}
 			a := tt.fail(at)
 			if a.status < 400 {
 				t.Fatalf("the login did not fail: %d %s", a.status, a.text)
 			}
-			l := at.latest()
+			l := at.latestLogin()
 			if !strings.Contains(l.Reason, tt.why) || l.Outcome != logbook.Failed && l.Outcome != logbook.Refused {
 				t.Errorf("%s, %q; want %q", l.Outcome, l.Reason, tt.why)
 			}
@@ -142,7 +142,7 @@ func TestWhyLoginsFail(t *testing.T) {
 func TestLoginsOfAllMembers(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
 	t.Parallel()
-	sites := threeSites(t)
+	sites := startThreeServers(t)
 	first := sites[0].begin("")
 	for i, s := range sites { // the login's leader runs a step, and the other members forward it
 		a := s.reply(s.begin(""), s.demo.User, "wrong")
@@ -154,7 +154,7 @@ func TestLoginsOfAllMembers(t *testing.T) {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
 	for i, s := range sites {
-		a := s.do(http.MethodGet, "/global-config/sojourn/logins?failed=true", "", s.operator()...)
+		a := s.do(http.MethodGet, "/global-config/sojourn/logins?failed=true", "", s.operatorHeader()...)
 		var page struct{ Result []logbook.Login }
 		if err := json.Unmarshal([]byte(a.text), &page); err != nil || len(page.Result) != 4 {
 			t.Fatalf("member %d returned %d %s, %v; want 4 logins", i, a.status, a.text, err)
@@ -171,11 +171,11 @@ func TestLoginsOfAllMembers(t *testing.T) {
 // logins.
 func TestLoginsOfARealm(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	s.login("X-OpenAM-Password", "wrong")
 	s.do(http.MethodPost, "/authenticate", "", "X-OpenAM-Username", "nobody", "X-OpenAM-Password", "wrong") // at the top level
 	s.user(func(who *identity.Identity) { who.RealmAdmin = true })
-	token := s.login().member(t, "tokenId")
+	token := s.login().field(t, "tokenId")
 	ask := func(path string, headers ...string) (all []logbook.Count) {
 		t.Helper()
 		a := s.do(http.MethodGet, path, "", headers...)
@@ -186,22 +186,22 @@ func TestLoginsOfARealm(t *testing.T) {
 		return all
 	}
 	alpha, top := logbook.Count{Realm: "/alpha", Name: "Login", Succeeded: 1, Failed: 1}, logbook.Count{Realm: "/", Name: "Login", Failed: 1}
-	if got := ask(below+"/realm-config/sojourn/logins?count=journey", "iPlanetDirectoryPro", token); !slices.Equal(got, []logbook.Count{alpha}) {
+	if got := ask(alphaPath+"/realm-config/sojourn/logins?count=journey", "iPlanetDirectoryPro", token); !slices.Equal(got, []logbook.Count{alpha}) {
 		t.Errorf("the realm's administrator got %+v", got)
 	}
-	if got := ask("/global-config/sojourn/logins?count=journey", s.operator()...); !slices.Equal(got, []logbook.Count{alpha, top}) {
+	if got := ask("/global-config/sojourn/logins?count=journey", s.operatorHeader()...); !slices.Equal(got, []logbook.Count{alpha, top}) {
 		t.Errorf("the operator got %+v", got)
 	}
 	for path, want := range map[string]int{
 		"/global-config/sojourn/logins": http.StatusForbidden, "/global-config/sojourn/figures": http.StatusForbidden, "/realm-config/sojourn/logins": http.StatusForbidden,
-		below + "/realm-config/sojourn/figures": http.StatusOK, below + "/realm-config/sojourn/logins?count=weather": http.StatusBadRequest,
+		alphaPath + "/realm-config/sojourn/figures": http.StatusOK, alphaPath + "/realm-config/sojourn/logins?count=weather": http.StatusBadRequest,
 	} {
 		if a := s.do(http.MethodGet, path, "", "iPlanetDirectoryPro", token); a.status != want {
 			t.Errorf("%s: %d %s", path, a.status, a.text)
 		}
 	}
 	var f logbook.Figures
-	if err := json.Unmarshal([]byte(s.do(http.MethodGet, below+"/realm-config/sojourn/figures", "", "iPlanetDirectoryPro", token).text), &f); err != nil || !slices.Equal(f.Journeys, []logbook.Count{alpha}) || f.Reasons["wrong password"] != 1 {
+	if err := json.Unmarshal([]byte(s.do(http.MethodGet, alphaPath+"/realm-config/sojourn/figures", "", "iPlanetDirectoryPro", token).text), &f); err != nil || !slices.Equal(f.Journeys, []logbook.Count{alpha}) || f.Reasons["wrong password"] != 1 {
 		t.Errorf("figures %+v, %v", f, err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 func TestMembersReportReleaseAndLoginTime(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
 	t.Parallel()
-	all := threeSites(t)
+	all := startThreeServers(t)
 	for _, s := range all[1:] {
 		s.token()
 	}

@@ -19,7 +19,7 @@ type scraped map[string]string
 
 func (m *member) scrape(t *testing.T, headers ...string) scraped {
 	t.Helper()
-	status, text := m.ask(t, http.MethodGet, "/metrics", nil, headers...)
+	status, text := m.request(t, http.MethodGet, "/metrics", nil, headers...)
 	if status != http.StatusOK {
 		t.Fatalf("%d %s", status, text)
 	}
@@ -35,7 +35,7 @@ func (m *member) scrape(t *testing.T, headers ...string) scraped {
 // The metrics reflect the logins and logouts that users perform.
 func TestMetricsOfLogins(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	s.monitoring.meters.Count("logins")
 	token := s.token()
 	s.begin("Login", "iPlanetDirectoryPro", token) // a user who is already logged in starts no journey
@@ -45,11 +45,11 @@ func TestMetricsOfLogins(t *testing.T) {
 	s.login()
 	s.user(func(*identity.Identity) {})
 	s.begin("NoSuchTree")
-	s.believing()
+	s.addUsernameOnlyJourney()
 	s.reply(s.begin("Believing"), "stranger")
 	s.set(realm.DocumentAuthentication, `{"trees":{"authenticationSessionsStateManagement":"JWT"}}`)
 	s.begin("Login")
-	s.sessions("logout", token)
+	s.sessionAction("logout", token)
 
 	page := s.scrape(t, "Authorization", "Basic cHJvbWV0aGV1czpzZWNyZXQ=") // prometheus:secret
 	for series, want := range map[string]string{
@@ -146,7 +146,7 @@ func TestMetricsAccessControl(t *testing.T) {
 			{"with the password", guarded, 200, []string{"Authorization", "Basic cHJvbWV0aGV1czpzZWNyZXQ="}}, // prometheus:secret
 			{"--dev", dev, 200, nil},
 		} {
-			if status, _ := tc.at.ask(t, http.MethodGet, path, nil, tc.headers...); status != tc.want {
+			if status, _ := tc.at.request(t, http.MethodGet, path, nil, tc.headers...); status != tc.want {
 				t.Errorf("%s, %s: %d, want %d", path, tc.what, status, tc.want)
 			}
 		}
@@ -164,7 +164,7 @@ func TestMetricsPort(t *testing.T) {
 			t.Errorf("below %q: %v", base, page)
 		}
 	}
-	if status, _ := at.ask(t, http.MethodGet, "/json/serverinfo/*", nil); status != http.StatusNotFound {
+	if status, _ := at.request(t, http.MethodGet, "/json/serverinfo/*", nil); status != http.StatusNotFound {
 		t.Errorf("an API request on the metrics port got status %d, want 404", status)
 	}
 	if err := m.stop(); err != nil {

@@ -17,17 +17,17 @@ import (
 func TestNodeSecretsSurviveWrites(t *testing.T) {
 	t.Parallel()
 	const (
-		nodes = below + "/realm-config/authentication/authenticationtrees/nodes"
-		path  = nodes + "/OneTimePasswordSmtpSenderNode/" + anyone
+		nodes = alphaPath + "/realm-config/authentication/authenticationtrees/nodes"
+		path  = nodes + "/OneTimePasswordSmtpSenderNode/" + usernameNodeID
 	)
-	s := newSite(t)
+	s := newTestServer(t)
 	journeyWith := func(attributes string) string {
-		return `{"trees":{"Mail":{"tree":{"entryNodeId":"` + anyone + `","nodes":{"` + anyone + `":{"nodeType":"OneTimePasswordSmtpSenderNode",` +
-			`"connections":{"outcome":"` + failure + `"}}}},"nodes":{"` + anyone + `":{"_type":{"_id":"OneTimePasswordSmtpSenderNode"},` + attributes + `}}}}}`
+		return `{"trees":{"Mail":{"tree":{"entryNodeId":"` + usernameNodeID + `","nodes":{"` + usernameNodeID + `":{"nodeType":"OneTimePasswordSmtpSenderNode",` +
+			`"connections":{"outcome":"` + failure + `"}}}},"nodes":{"` + usernameNodeID + `":{"_type":{"_id":"OneTimePasswordSmtpSenderNode"},` + attributes + `}}}}}`
 	}
 	put := func(path, body string) {
 		t.Helper()
-		if a := s.do(http.MethodPut, path, body, s.operator()...); a.status >= http.StatusBadRequest || strings.Contains(a.text, "s3cret") {
+		if a := s.do(http.MethodPut, path, body, s.operatorHeader()...); a.status >= http.StatusBadRequest || strings.Contains(a.text, "s3cret") {
 			t.Fatalf("%s: %d %s", path, a.status, a.text)
 		}
 	}
@@ -48,7 +48,7 @@ func TestNodeSecretsSurviveWrites(t *testing.T) {
 	}
 	for way, write := range map[string]func(attributes string){
 		"node":      func(attributes string) { put(path, "{"+attributes+"}") },
-		"journey":   func(attributes string) { put(below+"/realm-config/sojourn/journeys/Mail", journeyWith(attributes)) },
+		"journey":   func(attributes string) { put(alphaPath+"/realm-config/sojourn/journeys/Mail", journeyWith(attributes)) },
 		"directory": applyDirectory,
 	} {
 		for _, step := range []struct {
@@ -61,12 +61,12 @@ func TestNodeSecretsSurviveWrites(t *testing.T) {
 			{`"hostName":"b.example"`, false},
 		} {
 			write(step.attributes)
-			if a := s.do(http.MethodGet, path+"?includeSecrets=true", "", s.operator()...); a.status != http.StatusOK || strings.Contains(a.text, "s3cret") != step.stored {
+			if a := s.do(http.MethodGet, path+"?includeSecrets=true", "", s.operatorHeader()...); a.status != http.StatusOK || strings.Contains(a.text, "s3cret") != step.stored {
 				t.Errorf("%s, after %s: %d %s", way, step.attributes, a.status, a.text)
 			}
-			for _, a := range []answered{
-				s.do(http.MethodGet, path, "", s.operator()...),
-				s.do(http.MethodPost, nodes+"?_action=nextdescendents", "{}", s.operator()...),
+			for _, a := range []apiResponse{
+				s.do(http.MethodGet, path, "", s.operatorHeader()...),
+				s.do(http.MethodPost, nodes+"?_action=nextdescendents", "{}", s.operatorHeader()...),
 			} {
 				if !strings.Contains(a.text, ".example") || strings.Contains(a.text, "s3cret") {
 					t.Errorf("%s, after %s: the response is %d %s", way, step.attributes, a.status, a.text)

@@ -49,15 +49,15 @@ func (p printedEmails) expect(t *testing.T, to string, texts ...string) string {
 	return email
 }
 
-// newPrintingSite starts a member that has no mail server and prints its emails.
-func newPrintingSite(t *testing.T, edit func(*config.Config)) (*site, printedEmails) {
+// newPrintingServer starts a member that has no mail server and prints its emails.
+func newPrintingServer(t *testing.T, edit func(*config.Config)) (*testServer, printedEmails) {
 	t.Helper()
 	c, emails := testConfig(t, edit), make(printedEmails, 100)
 	c.HTTP.PublicURL, c.MailOutput, c.Hashing = "https://login.example.com", emails, password.Params{Memory: 64, Time: 1, Threads: 1}
-	return &site{member: start(t, c, nil), t: t}, emails
+	return &testServer{member: start(t, c, nil), t: t}, emails
 }
 
-func (s *site) requireOK(a answered) answered {
+func (s *testServer) requireOK(a apiResponse) apiResponse {
 	s.t.Helper()
 	if a.status != http.StatusOK && a.status != http.StatusCreated {
 		s.t.Fatalf("%d %s", a.status, a.text)
@@ -66,59 +66,59 @@ func (s *site) requireOK(a answered) answered {
 }
 
 // addWithEmail creates a user, which must not send a notification.
-func (s *site) addWithEmail(name, address string) {
+func (s *testServer) addWithEmail(name, address string) {
 	s.t.Helper()
-	s.requireOK(s.put(name, `{"userpassword":"`+firstPassword+`","mail":"`+address+`"}`))
+	s.requireOK(s.putUser(name, `{"userpassword":"`+firstPassword+`","mail":"`+address+`"}`))
 }
 
 // Each step reads the next email, so an extra email fails the step after it.
 func TestNotificationsOverREST(t *testing.T) {
 	t.Parallel()
-	s, emails := newPrintingSite(t, nil)
+	s, emails := newPrintingServer(t, nil)
 	const ann, byAdministrator = "ann@example.com", "Changed by: an administrator"
 	s.addWithEmail("ann", ann)
-	s.requireOK(s.put("ann", `{"sn":"Lee"}`))
-	s.requireOK(s.do(http.MethodPost, below+"/users?_action=import&overwrite=true", `{"username":"ann","mail":"ann@example.com","userpassword":"`+secondPassword+`"}`,
-		append(s.operator(), "Content-Type", "application/x-ndjson")...))
+	s.requireOK(s.putUser("ann", `{"sn":"Lee"}`))
+	s.requireOK(s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true", `{"username":"ann","mail":"ann@example.com","userpassword":"`+secondPassword+`"}`,
+		append(s.operatorHeader(), "Content-Type", "application/x-ndjson")...))
 
-	token := s.requireOK(s.enter("", "ann", secondPassword)).member(t, "tokenId")
-	s.requireOK(s.do(http.MethodPost, below+"/users/ann?_action=changePassword", `{"currentpassword":"`+secondPassword+`","userpassword":"`+firstPassword+`"}`, "iPlanetDirectoryPro", token))
+	token := s.requireOK(s.loginAs("", "ann", secondPassword)).field(t, "tokenId")
+	s.requireOK(s.do(http.MethodPost, alphaPath+"/users/ann?_action=changePassword", `{"currentpassword":"`+secondPassword+`","userpassword":"`+firstPassword+`"}`, "iPlanetDirectoryPro", token))
 	email := emails.expect(t, ann, "Your password was changed.", "Account: ann\n", "Site: login.example.com (/alpha)\n", "Changed by: you")
 	if strings.Contains(email, "Horse") || strings.Contains(email, "argon2") {
 		t.Errorf("the email contains a credential:%s", email)
 	}
 
-	s.requireOK(s.put("ann", `{"oathDeviceProfiles":"{\"uuid\":\"o1\",\"sharedSecret\":\"3132333435\"}"}`))
+	s.requireOK(s.putUser("ann", `{"oathDeviceProfiles":"{\"uuid\":\"o1\",\"sharedSecret\":\"3132333435\"}"}`))
 	emails.expect(t, ann, "An authenticator app was added", byAdministrator)
-	const app = below + "/users/ann/devices/2fa/oath/o1"
-	s.requireOK(s.do(http.MethodPut, app, `{"deviceName":"Renamed"}`, s.operator()...))
-	s.requireOK(s.do(http.MethodPost, app+"?_action=recoveryCodes", "{}", s.operator()...))
+	const app = alphaPath + "/users/ann/devices/2fa/oath/o1"
+	s.requireOK(s.do(http.MethodPut, app, `{"deviceName":"Renamed"}`, s.operatorHeader()...))
+	s.requireOK(s.do(http.MethodPost, app+"?_action=recoveryCodes", "{}", s.operatorHeader()...))
 	emails.expect(t, ann, "\nNew recovery codes were created.\n")
-	s.requireOK(s.do(http.MethodDelete, app, "", s.operator()...))
+	s.requireOK(s.do(http.MethodDelete, app, "", s.operatorHeader()...))
 	emails.expect(t, ann, "\nAn authenticator app was removed from your account.\n")
-	s.requireOK(s.put("ann", `{"aliasList":"google-123"}`))
+	s.requireOK(s.putUser("ann", `{"aliasList":"google-123"}`))
 	emails.expect(t, ann, "linked or unlinked")
 
-	s.requireOK(s.put("ann", `{"mail":"lee@example.com"}`))
+	s.requireOK(s.putUser("ann", `{"mail":"lee@example.com"}`))
 	emails.expect(t, ann, "Your email address was changed.", byAdministrator)
 	emails.expect(t, "lee@example.com", "Your email address was changed.")
 
-	s.requireOK(s.do(http.MethodPut, below+"/realm-config/emailTemplates/securityNotification",
-		`{"mimeType":"text/plain","subject":{"en":"Shop alert"},"message":{"en":"Dear {{object.userName}}: {{object.changes}}"}}`, s.operator()...))
-	s.requireOK(s.put("ann", `{"userpassword":"`+secondPassword+`"}`))
+	s.requireOK(s.do(http.MethodPut, alphaPath+"/realm-config/emailTemplates/securityNotification",
+		`{"mimeType":"text/plain","subject":{"en":"Shop alert"},"message":{"en":"Dear {{object.userName}}: {{object.changes}}"}}`, s.operatorHeader()...))
+	s.requireOK(s.putUser("ann", `{"userpassword":"`+secondPassword+`"}`))
 	emails.expect(t, "lee@example.com", "Shop alert", "Dear ann: Your password was changed.")
 }
 
 func TestUpdateMailJourneySendsOneNotification(t *testing.T) {
 	t.Parallel()
-	s, emails := newPrintingSite(t, nil)
+	s, emails := newPrintingServer(t, nil)
 	s.addWithEmail("ann", "ann@example.com")
-	cookie := "iPlanetDirectoryPro=" + s.enter("", "ann", firstPassword).member(t, "tokenId")
-	answer := func(step answered, value string) answered {
+	cookie := "iPlanetDirectoryPro=" + s.loginAs("", "ann", firstPassword).field(t, "tokenId")
+	answer := func(step apiResponse, value string) apiResponse {
 		t.Helper()
 		body := strings.Replace(step.text, `"name":"IDToken1","value":""`, `"name":"IDToken1","value":"`+value+`"`, 1)
 		body = strings.Replace(body, `"name":"IDToken1","value":"ann@example.com"`, `"name":"IDToken1","value":"`+value+`"`, 1)
-		return s.requireOK(s.do(http.MethodPost, below+"/authenticate", body, "Cookie", cookie))
+		return s.requireOK(s.do(http.MethodPost, alphaPath+"/authenticate", body, "Cookie", cookie))
 	}
 	answer(answer(s.begin("UpdateMail", "Cookie", cookie), firstPassword), "lee@example.com")
 	link, err := url.Parse(regexp.MustCompile(`https://\S+`).FindString(emails.expect(t, "lee@example.com", "Confirm your new email address")))
@@ -132,32 +132,32 @@ func TestUpdateMailJourneySendsOneNotification(t *testing.T) {
 
 // showNotificationsSetting shows the effect of account.notifications. It needs emails in order, so it
 // uses a member of its own.
-func showNotificationsSetting(t *testing.T, _ *site) {
-	s, emails := newPrintingSite(t, nil)
+func showNotificationsSetting(t *testing.T, _ *testServer) {
+	s, emails := newPrintingServer(t, nil)
 	s.addWithEmail("ann", "ann@example.com")
-	s.requireOK(s.put("ann", `{"userpassword":"`+secondPassword+`"}`))
+	s.requireOK(s.putUser("ann", `{"userpassword":"`+secondPassword+`"}`))
 	emails.expect(t, "ann@example.com", notificationSubject)
 
 	s.set(realm.DocumentSojourn, `{"account":{"notifications":false}}`)
-	s.requireOK(s.put("ann", `{"userpassword":"`+firstPassword+`"}`))
-	s.requireOK(s.do(http.MethodPut, "/users/demo", `{"userpassword":"`+firstPassword+`"}`, s.operator()...))
+	s.requireOK(s.putUser("ann", `{"userpassword":"`+firstPassword+`"}`))
+	s.requireOK(s.do(http.MethodPut, "/users/demo", `{"userpassword":"`+firstPassword+`"}`, s.operatorHeader()...))
 	emails.expect(t, "demo@example.com", "Site: login.example.com\n") // the next email is that of the other realm
 }
 
 func TestNotificationsHaveTheirOwnHourlyLimit(t *testing.T) {
 	t.Parallel()
 	const limit = 18
-	s := newSite(t)
+	s := newTestServer(t)
 	changePassword := func(name string, times int) {
 		t.Helper()
 		for i := range times {
-			s.requireOK(s.put(name, fmt.Sprintf(`{"userpassword":"Changed-Horse-%d"}`, i)))
+			s.requireOK(s.putUser(name, fmt.Sprintf(`{"userpassword":"Changed-Horse-%d"}`, i)))
 		}
 	}
 	expectNotifications := func(name string, count int) {
 		t.Helper()
 		for range count {
-			if email := receiveEmail(t, s.mails.notifications); !strings.Contains(email, "Account: "+name+"\r\n") {
+			if email := receiveEmail(t, s.emails.notifications); !strings.Contains(email, "Account: "+name+"\r\n") {
 				t.Fatalf("want a notification for %s, got:\n%s", name, email)
 			}
 		}
@@ -172,7 +172,7 @@ func TestNotificationsHaveTheirOwnHourlyLimit(t *testing.T) {
 	s.suspend()
 	for range limit - 1 {
 		s.requireOK(s.begin("Suspending", "X-OpenAM-Username", s.demo.User))
-		receiveEmail(t, s.mails.mails)
+		receiveEmail(t, s.emails.emails)
 	}
 
 	changePassword(s.demo.User, 1)

@@ -137,7 +137,7 @@ func sendExchange(t *testing.T, m *member, e exchange, variables map[string]stri
 	request.Header.Set("Content-Type", "application/json")
 	switch e.caller {
 	case "operator":
-		request.Header.Set(m.operator()[0], m.operator()[1])
+		request.Header.Set(m.operatorHeader()[0], m.operatorHeader()[1])
 	case "user":
 		request.Header.Set(m.config.Cookie.Name, variables["token"])
 	}

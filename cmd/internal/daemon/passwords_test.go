@@ -8,20 +8,20 @@ import (
 	"sojourn/internal/realm"
 )
 
-// add creates a user with a password in the realm.
-func (s *site) add(name, password string) answered {
+// addUser creates a user with a password in the realm.
+func (s *testServer) addUser(name, password string) apiResponse {
 	s.t.Helper()
-	return s.do(http.MethodPost, below+"/users?_action=create", `{"username":"`+name+`","userpassword":"`+password+`"}`, s.operator()...)
+	return s.do(http.MethodPost, alphaPath+"/users?_action=create", `{"username":"`+name+`","userpassword":"`+password+`"}`, s.operatorHeader()...)
 }
 
-// put changes a user of the realm.
-func (s *site) put(name, body string) answered {
+// putUser changes a user of the realm.
+func (s *testServer) putUser(name, body string) apiResponse {
 	s.t.Helper()
-	return s.do(http.MethodPut, below+"/users/"+name, body, s.operator()...)
+	return s.do(http.MethodPut, alphaPath+"/users/"+name, body, s.operatorHeader()...)
 }
 
-// enter logs a user of the realm in.
-func (s *site) enter(tree, name, password string, headers ...string) answered {
+// loginAs logs a user of the realm in.
+func (s *testServer) loginAs(tree, name, password string, headers ...string) apiResponse {
 	s.t.Helper()
 	return s.begin(tree, append([]string{"X-OpenAM-Username", name, "X-OpenAM-Password", password}, headers...)...)
 }
@@ -32,48 +32,48 @@ const (
 )
 
 // passwordEffects returns the tests for the password policy settings.
-func passwordEffects() map[string]func(*testing.T, *site) {
-	refuses := func(setting, password, says string) func(*testing.T, *site) {
-		return func(t *testing.T, s *site) {
+func passwordEffects() map[string]func(*testing.T, *testServer) {
+	refuses := func(setting, password, says string) func(*testing.T, *testServer) {
+		return func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentSojourn, `{}`)
-			if a := s.add("ruled", firstPassword); a.status != http.StatusCreated {
+			if a := s.addUser("ruled", firstPassword); a.status != http.StatusCreated {
 				t.Fatalf("%d %s", a.status, a.text)
 			}
-			t.Cleanup(func() { s.do(http.MethodDelete, below+"/users/ruled", "", s.operator()...) })
+			t.Cleanup(func() { s.do(http.MethodDelete, alphaPath+"/users/ruled", "", s.operatorHeader()...) })
 			change := `{"userpassword":"` + password + `"}`
-			for _, a := range []answered{s.add("another", password), s.put("ruled", change)} {
+			for _, a := range []apiResponse{s.addUser("another", password), s.putUser("ruled", change)} {
 				if a.status != http.StatusBadRequest || !strings.Contains(a.text, says) || strings.Contains(a.text, password) {
 					t.Errorf("by default: %d %s", a.status, a.text)
 				}
 			}
 			s.set(realm.DocumentSojourn, setting)
-			if a := s.put("ruled", change); a.status != http.StatusOK {
+			if a := s.putUser("ruled", change); a.status != http.StatusOK {
 				t.Errorf("with the setting: %d %s", a.status, a.text)
 			}
 		}
 	}
-	return map[string]func(*testing.T, *site){
+	return map[string]func(*testing.T, *testServer){
 		"sojourn passwords.minimumLength": refuses(`{"passwords":{"minimumLength":6}}`, "7Horses", "at least 8 characters"),
 		"sojourn passwords.refuseCommon":  refuses(`{"passwords":{"refuseCommon":false}}`, "trustno1", "common password"),
-		"sojourn passwords.keepSessions": func(t *testing.T, s *site) {
+		"sojourn passwords.keepSessions": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentSojourn, `{"passwords":{"keepSessions":true}}`)
-			s.add("stays", firstPassword)
-			t.Cleanup(func() { s.do(http.MethodDelete, below+"/users/stays", "", s.operator()...) })
-			token := s.enter("", "stays", firstPassword).member(t, "tokenId")
-			if a := s.put("stays", `{"userpassword":"`+secondPassword+`"}`); a.status != http.StatusOK || !s.valid(token) {
+			s.addUser("stays", firstPassword)
+			t.Cleanup(func() { s.do(http.MethodDelete, alphaPath+"/users/stays", "", s.operatorHeader()...) })
+			token := s.loginAs("", "stays", firstPassword).field(t, "tokenId")
+			if a := s.putUser("stays", `{"userpassword":"`+secondPassword+`"}`); a.status != http.StatusOK || !s.valid(token) {
 				t.Errorf("%d %s; valid: %t", a.status, a.text, s.valid(token))
 			}
 			s.set(realm.DocumentSojourn, `{}`)
-			if a := s.put("stays", `{"userpassword":"`+firstPassword+`"}`); a.status != http.StatusOK || s.valid(token) {
+			if a := s.putUser("stays", `{"userpassword":"`+firstPassword+`"}`); a.status != http.StatusOK || s.valid(token) {
 				t.Errorf("by default: %d %s; valid: %t", a.status, a.text, s.valid(token))
 			}
 		},
 	}
 }
 
-// remembering stores two journeys: Remember, which sets and accepts a remember-me cookie, and Renew, which changes
+// addRememberMeJourneys stores two journeys: Remember, which sets and accepts a remember-me cookie, and Renew, which changes
 // a user's password.
-func (s *site) remembering() {
+func (s *testServer) addRememberMeJourneys() {
 	s.t.Helper()
 	const (
 		cookie, name, password = "70000000-0000-4000-8000-000000000001", "70000000-0000-4000-8000-000000000002", "70000000-0000-4000-8000-000000000003"
@@ -86,19 +86,19 @@ func (s *site) remembering() {
 		cookie: "PersistentCookieDecisionNode", name: "UsernameCollectorNode", password: "PasswordCollectorNode", check: "DataStoreDecisionNode",
 		set: "SetPersistentCookieNode", next: "ValidatedPasswordNode", store: "PatchObjectNode",
 	} {
-		s.node(id, kind, "{}")
+		s.putNode(id, kind, "{}")
 	}
 	at := func(id, kind, connections string) string {
 		return `"` + id + `":{"nodeType":"` + kind + `","displayName":"` + kind + `","connections":{` + connections + `}}`
 	}
-	s.tree("Remember", `{"entryNodeId":"`+cookie+`","nodes":{`+strings.Join([]string{
+	s.putJourney("Remember", `{"entryNodeId":"`+cookie+`","nodes":{`+strings.Join([]string{
 		at(cookie, "PersistentCookieDecisionNode", `"true":"`+success+`","false":"`+name+`"`),
 		at(name, "UsernameCollectorNode", `"outcome":"`+password+`"`),
 		at(password, "PasswordCollectorNode", `"outcome":"`+check+`"`),
 		at(check, "DataStoreDecisionNode", `"true":"`+set+`","false":"`+failure+`"`),
 		at(set, "SetPersistentCookieNode", `"outcome":"`+success+`"`),
 	}, ",")+`}}`)
-	s.tree("Renew", `{"entryNodeId":"`+name+`","nodes":{`+strings.Join([]string{
+	s.putJourney("Renew", `{"entryNodeId":"`+name+`","nodes":{`+strings.Join([]string{
 		at(name, "UsernameCollectorNode", `"outcome":"`+next+`"`),
 		at(next, "ValidatedPasswordNode", `"outcome":"`+store+`"`),
 		at(store, "PatchObjectNode", `"PATCHED":"`+success+`","FAILURE":"`+failure+`"`),
@@ -109,12 +109,12 @@ func (s *site) remembering() {
 // cookie.
 func TestRememberMeCookieIsRevokedWithSessions(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	s.remembering()
-	operator := s.operator()
-	own := func(name string) answered {
-		token := s.enter("", name, firstPassword).member(t, "tokenId")
-		a := s.do(http.MethodPost, below+"/users/"+name+"?_action=changePassword",
+	s := newTestServer(t)
+	s.addRememberMeJourneys()
+	operator := s.operatorHeader()
+	own := func(name string) apiResponse {
+		token := s.loginAs("", name, firstPassword).field(t, "tokenId")
+		a := s.do(http.MethodPost, alphaPath+"/users/"+name+"?_action=changePassword",
 			`{"currentpassword":"`+firstPassword+`","userpassword":"`+secondPassword+`"}`, "iPlanetDirectoryPro", token)
 		if !s.valid(token) {
 			t.Error("the session in which the password was changed has ended")
@@ -122,57 +122,57 @@ func TestRememberMeCookieIsRevokedWithSessions(t *testing.T) {
 		return a
 	}
 	for name, tt := range map[string]struct {
-		end      func(name string) answered
+		end      func(name string) apiResponse
 		password string // afterwards
 		closes   bool
 	}{
-		"password": {func(name string) answered { return s.put(name, `{"userpassword":"`+secondPassword+`"}`) }, secondPassword, false},
+		"password": {func(name string) apiResponse { return s.putUser(name, `{"userpassword":"`+secondPassword+`"}`) }, secondPassword, false},
 		"changed":  {own, secondPassword, false},
-		"journey":  {func(name string) answered { return s.reply(s.reply(s.begin("Renew"), name), secondPassword) }, secondPassword, false},
-		"ended": {func(name string) answered {
-			return s.do(http.MethodPost, below+"/sessions?_action=logoutByUser", `{"username":"`+name+`"}`, operator...)
+		"journey":  {func(name string) apiResponse { return s.reply(s.reply(s.begin("Renew"), name), secondPassword) }, secondPassword, false},
+		"ended": {func(name string) apiResponse {
+			return s.do(http.MethodPost, alphaPath+"/sessions?_action=logoutByUser", `{"username":"`+name+`"}`, operator...)
 		}, firstPassword, false},
-		"closed": {func(name string) answered {
-			s.put(name, `{"inetUserStatus":"Inactive"}`)
-			return s.put(name, `{"inetUserStatus":"Active"}`)
+		"closed": {func(name string) apiResponse {
+			s.putUser(name, `{"inetUserStatus":"Inactive"}`)
+			return s.putUser(name, `{"inetUserStatus":"Active"}`)
 		}, firstPassword, true},
-		"imported": {func(name string) answered {
+		"imported": {func(name string) apiResponse {
 			lines := `{"username":"` + name + `","inetUserStatus":["Inactive"]}` + "\n"
-			s.do(http.MethodPost, below+"/users?_action=import&overwrite=true", lines, operator...)
-			return s.put(name, `{"inetUserStatus":"Active"}`)
+			s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true", lines, operator...)
+			return s.putUser(name, `{"inetUserStatus":"Active"}`)
 		}, firstPassword, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if a := s.add(name, firstPassword); a.status != http.StatusCreated {
+			if a := s.addUser(name, firstPassword); a.status != http.StatusCreated {
 				t.Fatalf("%d %s", a.status, a.text)
 			}
-			again := func(a answered) bool {
+			again := func(a apiResponse) bool {
 				t.Helper()
 				cookie, _, _ := strings.Cut(a.cookie("session-jwt="), ";")
 				if cookie == "" {
 					t.Fatalf("no cookie: %d %s", a.status, a.text)
 				}
-				return s.begin("Remember", "Cookie", cookie).member(t, "tokenId") != ""
+				return s.begin("Remember", "Cookie", cookie).field(t, "tokenId") != ""
 			}
-			a := s.enter("Remember", name, firstPassword)
-			if token := a.member(t, "tokenId"); !s.valid(token) || !again(a) {
+			a := s.loginAs("Remember", name, firstPassword)
+			if token := a.field(t, "tokenId"); !s.valid(token) || !again(a) {
 				t.Fatalf("the session or the remember-me cookie is not valid: %d %s", a.status, a.text)
 			}
 			if ended := tt.end(name); ended.status != http.StatusOK {
 				t.Fatalf("%d %s", ended.status, ended.text)
 			}
-			if s.valid(a.member(t, "tokenId")) || again(a) {
-				t.Errorf("the session is valid: %t, the cookie is valid: %t; want neither", s.valid(a.member(t, "tokenId")), again(a))
+			if s.valid(a.field(t, "tokenId")) || again(a) {
+				t.Errorf("the session is valid: %t, the cookie is valid: %t; want neither", s.valid(a.field(t, "tokenId")), again(a))
 			}
 			if tt.closes { // the checks of a later login are skipped if the account was disabled
 				return
 			}
-			next := s.enter("Remember", name, tt.password)
+			next := s.loginAs("Remember", name, tt.password)
 			if !again(next) {
 				t.Fatal("a login right after the revocation did not get a valid remember-me cookie")
 			}
 			jar, _, _ := strings.Cut(next.cookie("session-jwt="), ";")
-			out := s.do(http.MethodPost, below+"/sessions?_action=logout", "{}", "Cookie", jar+"; iPlanetDirectoryPro="+next.member(t, "tokenId"))
+			out := s.do(http.MethodPost, alphaPath+"/sessions?_action=logout", "{}", "Cookie", jar+"; iPlanetDirectoryPro="+next.field(t, "tokenId"))
 			if out.status != http.StatusOK || again(next) {
 				t.Errorf("after a logout, a copy of the cookie is valid: %t, %d %s", again(next), out.status, out.text)
 			}
@@ -183,12 +183,12 @@ func TestRememberMeCookieIsRevokedWithSessions(t *testing.T) {
 // A wrong current password in changePassword counts toward the realm's lockout, like a failed login.
 func TestChangePasswordCountsTowardLockout(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":true,"loginFailureCount":3,"lockoutDuration":5}}`)
-	s.add("guessed", firstPassword)
-	token := s.enter("", "guessed", firstPassword).member(t, "tokenId")
-	change := func(old string) answered {
-		return s.do(http.MethodPost, below+"/users/guessed?_action=changePassword",
+	s.addUser("guessed", firstPassword)
+	token := s.loginAs("", "guessed", firstPassword).field(t, "tokenId")
+	change := func(old string) apiResponse {
+		return s.do(http.MethodPost, alphaPath+"/users/guessed?_action=changePassword",
 			`{"currentpassword":"`+old+`","userpassword":"`+secondPassword+`"}`, "iPlanetDirectoryPro", token)
 	}
 	for range 3 {

@@ -37,28 +37,28 @@ func TestProviderTrialChangesNoUser(t *testing.T) {
 	t.Parallel()
 	var redeemed atomic.Int32
 	provider := newOAuthProvider(t, &redeemed)
-	s := newSite(t, func(c *config.Config) { c.Scripts.Hosts = []string{provider.Listener.Addr().String()} })
+	s := newTestServer(t, func(c *config.Config) { c.Scripts.Hosts = []string{provider.Listener.Addr().String()} })
 	s.set("sojourn", `{"roles":{"administrators":["admins"]}}`)
-	s.requireOK(s.put("ann", `{"aliasList":"office-1","sn":"Lee"}`))
-	const scriptID, path = "0b1c2d3e-0000-4000-8000-000000000001", below + "/realm-config/services/SocialIdentityProviders/oauth2Config/office"
+	s.requireOK(s.putUser("ann", `{"aliasList":"office-1","sn":"Lee"}`))
+	const scriptID, path = "0b1c2d3e-0000-4000-8000-000000000001", alphaPath + "/realm-config/services/SocialIdentityProviders/oauth2Config/office"
 	source := `idRepository.setAttribute("ann", "sn", ["Changed"]); ({email: rawProfile.get("email"), givenName: "From the script"});`
-	s.requireOK(s.do(http.MethodPut, below+"/scripts/"+scriptID,
-		`{"name":"map","language":"JAVASCRIPT","context":"SOCIAL_IDP_PROFILE_TRANSFORMATION","script":"`+base64.StdEncoding.EncodeToString([]byte(source))+`"}`, s.operator()...))
+	s.requireOK(s.do(http.MethodPut, alphaPath+"/scripts/"+scriptID,
+		`{"name":"map","language":"JAVASCRIPT","context":"SOCIAL_IDP_PROFILE_TRANSFORMATION","script":"`+base64.StdEncoding.EncodeToString([]byte(source))+`"}`, s.operatorHeader()...))
 	s.requireOK(s.do(http.MethodPut, path, fmt.Sprintf(`{"clientId":"shop","clientSecret":"secret","enabled":false,"transform":%q,"allowedDomains":["example.com"],
 		"syncGroups":true,"syncProfile":true,"groupMappings":{"IT":["ops"]},"redirectURI":"https://app.example.com/back",
-		"authorizationEndpoint":"%[2]s/authorize","tokenEndpoint":"%[2]s/token","userInfoEndpoint":"%[2]s/user"}`, scriptID, provider.URL), s.operator()...))
+		"authorizationEndpoint":"%[2]s/authorize","tokenEndpoint":"%[2]s/token","userInfoEndpoint":"%[2]s/user"}`, scriptID, provider.URL), s.operatorHeader()...))
 	listUsers := func() string {
-		return s.requireOK(s.do(http.MethodGet, below+"/users?_queryFilter=true", "", s.operator()...)).text
+		return s.requireOK(s.do(http.MethodGet, alphaPath+"/users?_queryFilter=true", "", s.operatorHeader()...)).text
 	}
 	before := listUsers()
 
-	authURL, err := url.Parse(s.requireOK(s.do(http.MethodPost, path+"?_action=startTrial", "{}", s.operator()...)).member(t, "url"))
+	authURL, err := url.Parse(s.requireOK(s.do(http.MethodPost, path+"?_action=startTrial", "{}", s.operatorHeader()...)).field(t, "url"))
 	if err != nil || authURL.Query().Get("redirect_uri") != "https://login.example.com/am/XUI/return" {
 		t.Fatal(authURL, err)
 	}
 	state := authURL.Query().Get("state")
 	finish := func(code string) (result wire.ProviderTrialResult) {
-		a := s.requireOK(s.do(http.MethodPost, path+"?_action=finishTrial", fmt.Sprintf(`{"parameters":{"state":%q,"code":%q}}`, state, code), s.operator()...))
+		a := s.requireOK(s.do(http.MethodPost, path+"?_action=finishTrial", fmt.Sprintf(`{"parameters":{"state":%q,"code":%q}}`, state, code), s.operatorHeader()...))
 		if err := json.Unmarshal([]byte(a.text), &result); err != nil || strings.Contains(a.text, "access-") || a.header.Get("Set-Cookie") != "" {
 			t.Fatalf("the result has a token or sets a cookie: %v %s", err, a.text)
 		}
@@ -81,7 +81,7 @@ func TestProviderTrialChangesNoUser(t *testing.T) {
 		t.Errorf("the users have changed from %s to %s", before, after)
 	}
 
-	returned := s.outside("/XUI/return?code=1&state=" + state)
+	returned := s.getPath("/XUI/return?code=1&state=" + state)
 	if !strings.Contains(returned.text, `action="/am/operate/providers/test?name=office&amp;realm=%2Falpha"`) || returned.header.Get("Set-Cookie") != "" {
 		t.Errorf("the redirect URI does not lead to the console: %d %s", returned.status, returned.text)
 	}

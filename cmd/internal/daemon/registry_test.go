@@ -23,29 +23,29 @@ import (
 
 // documents is a fake store that calls changed after each write.
 type documents struct {
-	stored
+	memoryDocuments
 	changed func()
 	// failures is the number of writes that fail before the next one succeeds.
 	failures atomic.Int32
 }
 
-type stored = apitest.Documents
+type memoryDocuments = apitest.Documents
 
 func (d *documents) PutDocument(ctx context.Context, next realm.Document, p realm.Precondition) (realm.Document, bool, error) {
 	defer d.changed()
 	if d.failures.Add(-1) >= 0 {
 		return realm.Document{}, false, errors.New("the leader did not respond")
 	}
-	return d.stored.PutDocument(ctx, next, p)
+	return d.memoryDocuments.PutDocument(ctx, next, p)
 }
 
 func (d *documents) DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error) {
 	defer d.changed()
-	return d.stored.DeleteDocument(ctx, kind, r, id, p)
+	return d.memoryDocuments.DeleteDocument(ctx, kind, r, id, p)
 }
 
-// registryRig is a fake store that notifies its registries of changes.
-type registryRig struct {
+// registryFixture is a fake store that notifies its registries of changes.
+type registryFixture struct {
 	t     *testing.T
 	store *documents
 
@@ -53,9 +53,9 @@ type registryRig struct {
 	all []*incarnationRegistry
 }
 
-func newRegistryRig(t *testing.T) *registryRig {
-	r := &registryRig{t: t}
-	r.store = &documents{stored: stored{All: map[apitest.DocumentKey]realm.Document{}}, changed: func() {
+func newRegistryFixture(t *testing.T) *registryFixture {
+	r := &registryFixture{t: t}
+	r.store = &documents{memoryDocuments: memoryDocuments{All: map[apitest.DocumentKey]realm.Document{}}, changed: func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		for _, one := range r.all {
@@ -69,12 +69,12 @@ func newRegistryRig(t *testing.T) *registryRig {
 type process struct {
 	*incarnationRegistry
 	end  func() // kills it
-	over chan struct{}
+	done chan struct{}
 }
 
-func (r *registryRig) start(folder string, id placement.MemberID) *process {
-	p := &process{over: make(chan struct{})}
-	p.incarnationRegistry = newIncarnationRegistry(r.store, id, folder, func() []string { return nil }, slog.New(slog.NewTextHandler(r.t.Output(), nil)), func() { close(p.over) })
+func (r *registryFixture) start(folder string, id placement.MemberID) *process {
+	p := &process{done: make(chan struct{})}
+	p.incarnationRegistry = newIncarnationRegistry(r.store, id, folder, func() []string { return nil }, slog.New(slog.NewTextHandler(r.t.Output(), nil)), func() { close(p.done) })
 	r.mu.Lock()
 	r.all = append(r.all, p.incarnationRegistry)
 	r.mu.Unlock()
@@ -89,9 +89,9 @@ func (r *registryRig) start(folder string, id placement.MemberID) *process {
 	return p
 }
 
-func (p *process) isOver() bool {
+func (p *process) isDone() bool {
 	select {
-	case <-p.over:
+	case <-p.done:
 		return true
 	default:
 		return false
@@ -118,7 +118,7 @@ type ids = []placement.MemberID
 // does not delay its exit when the cluster has no quorum.
 func TestRetireSelfRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRegistryRig(t)
+		r := newRegistryFixture(t)
 		a, b := r.start("A", "a1"), r.start("B", "b1")
 		a.want(t, "both started", ids{"a1", "b1"})
 		b.end()
@@ -141,7 +141,7 @@ func TestRetireSelfRetries(t *testing.T) {
 func TestRegistry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()
-		r := newRegistryRig(t)
+		r := newRegistryFixture(t)
 		a, b, c := r.start("A", "a1"), r.start("B", "b1"), r.start("C", "c1")
 		a.WaitRegistered(ctx, time.Hour)
 		a.want(t, "all started", ids{"a1", "b1", "c1"})
@@ -169,7 +169,7 @@ func TestRegistry(t *testing.T) {
 			t.Fatalf("remove again: %t, %v", there, err)
 		}
 		a.want(t, "b was removed", ids{"a1"}, "b1", "b2", "c1")
-		if a.isOver() {
+		if a.isDone() {
 			t.Error("a considers itself retired")
 		}
 
@@ -184,15 +184,15 @@ func TestRegistry(t *testing.T) {
 // register again.
 func TestRemovedWhileItRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRegistryRig(t)
+		r := newRegistryFixture(t)
 		a, b := r.start("A", "a1"), r.start("B", "b1")
 		a.want(t, "both started", ids{"a1", "b1"})
 		if _, err := a.RetireStore(t.Context(), "B"); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		if !b.isOver() || a.isOver() {
-			t.Errorf("retired: a %t, b %t; want only b", a.isOver(), b.isOver())
+		if !b.isDone() || a.isDone() {
+			t.Errorf("retired: a %t, b %t; want only b", a.isDone(), b.isDone())
 		}
 		b.NotifyChanged()
 		a.want(t, "later", ids{"a1"}, "b1")
@@ -203,7 +203,7 @@ func TestRemovedWhileItRuns(t *testing.T) {
 // and WaitRegistered returns at its timeout. The process registers as soon as the store is back.
 func TestRegistryWaitsForTheStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRegistryRig(t)
+		r := newRegistryFixture(t)
 		r.store.FailWith(&unavailable.Error{Reason: "no leader"})
 		a := r.start("A", "a1")
 		begun := time.Now()
@@ -240,7 +240,7 @@ func TestRegistryWaitsForTheStore(t *testing.T) {
 func TestConcurrentChooseReplicasAgree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()
-		r := newRegistryRig(t)
+		r := newRegistryFixture(t)
 		a := r.start("A", "a1")
 		id := journey.ID{1}
 		if set, err := a.ChosenReplicas(ctx, id); set != nil || err != nil {
@@ -282,7 +282,7 @@ func TestConcurrentChooseReplicasAgree(t *testing.T) {
 // process. It also retires the process of a member that has been out of the cluster for a day.
 func TestSweep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRegistryRig(t)
+		r := newRegistryFixture(t)
 		a, b := r.start("A", "a1"), r.start("B", "b1")
 		a.want(t, "both started", ids{"a1", "b1"})
 		b.end()                        // as if its machine were destroyed
@@ -350,8 +350,8 @@ func put(t *testing.T, store *documents, kind realm.DocumentKind, id string, bod
 // them. A process of the current epoch may still be running, even outside the raft configuration.
 func TestPromotionRetiresProcessesOfLostSite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		rig := newRegistryRig(t)
-		registry := newIncarnationRegistry(rig.store, "self", "a", func() []string { return []string{"a", "b"} }, slog.New(slog.DiscardHandler), func() {})
+		fixture := newRegistryFixture(t)
+		registry := newIncarnationRegistry(fixture.store, "self", "a", func() []string { return []string{"a", "b"} }, slog.New(slog.DiscardHandler), func() {})
 		registry.epoch = func() uint64 { return 1 }
 		for store, entry := range map[string]incarnation.Entry{
 			"b": {Current: "configured"}, "c": {Current: "lost"}, "d": {Current: "joining", Epoch: 1},

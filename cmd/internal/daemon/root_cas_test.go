@@ -39,7 +39,7 @@ func sceptic(t *testing.T, signed []tls.Certificate) (address string, believed <
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = port.Close() })
-	told := make(chan bool, 1000)
+	handshakes := make(chan bool, 1000)
 	go func() {
 		for {
 			c, err := port.Accept()
@@ -47,11 +47,11 @@ func sceptic(t *testing.T, signed []tls.Certificate) (address string, believed <
 				return
 			}
 			_ = c.SetDeadline(time.Now().Add(10 * time.Second))
-			told <- tls.Server(c, &tls.Config{Certificates: signed, MinVersion: tls.VersionTLS12}).HandshakeContext(t.Context()) == nil
+			handshakes <- tls.Server(c, &tls.Config{Certificates: signed, MinVersion: tls.VersionTLS12}).HandshakeContext(t.Context()) == nil
 			_ = c.Close()
 		}
 	}()
-	return port.Addr().String(), told
+	return port.Addr().String(), handshakes
 }
 
 // Every outbound connection of a member trusts a certificate from the custom CA if, and only if, that CA is
@@ -63,12 +63,12 @@ func TestCustomCACertificates(t *testing.T) {
 	for _, known := range []string{ca, ""} {
 		t.Run(fmt.Sprintf("known %t", known != ""), func(t *testing.T) {
 			t.Parallel() // spans are exported in batches, after a delay
-			told := map[string]<-chan bool{}
+			handshakes := map[string]<-chan bool{}
 			at := map[string]string{}
 			for _, who := range []string{"mail", "mail of a node", "directory", "directory of a node", "webhook", "node", "traces"} {
-				at[who], told[who] = sceptic(t, signed)
+				at[who], handshakes[who] = sceptic(t, signed)
 			}
-			s := newSite(t, func(c *config.Config) {
+			s := newTestServer(t, func(c *config.Config) {
 				c.CA = known
 				c.Scripts.Hosts = []string{at["node"], at["mail of a node"], at["directory of a node"]}
 				c.Webhooks.Hosts = []string{at["webhook"]}
@@ -82,33 +82,33 @@ func TestCustomCACertificates(t *testing.T) {
 			s.user(func(who *identity.Identity) {
 				who.Attributes = map[string][]string{"telephoneNumber": {"+1 555 010-9999"}, "mail": {"a@example.com"}}
 			})
-			s.coded("Mailed", "OneTimePasswordSmtpSenderNode", "{}")
+			s.addOTPJourney("Mailed", "OneTimePasswordSmtpSenderNode", "{}")
 			s.reply(s.begin("Mailed"), s.demo.User)
-			s.coded("Mailed", "OneTimePasswordSmtpSenderNode",
+			s.addOTPJourney("Mailed", "OneTimePasswordSmtpSenderNode",
 				fmt.Sprintf(`{"hostName":"127.0.0.1","hostPort":%d,"sslOption":"SSL","fromEmailAddress":"codes@example.org"}`, portIn(t, at["mail of a node"])))
 			s.reply(s.begin("Mailed"), s.demo.User)
-			s.do(http.MethodPut, below+"/realm-config/webhooks/texts", `{"url":"https://`+at["webhook"]+`/","body":"${text}"}`, s.operator()...)
-			s.coded("Texted", "OneTimePasswordSmsSenderNode", `{"smsGatewayImplementationClass":"texts"}`)
+			s.do(http.MethodPut, alphaPath+"/realm-config/webhooks/texts", `{"url":"https://`+at["webhook"]+`/","body":"${text}"}`, s.operatorHeader()...)
+			s.addOTPJourney("Texted", "OneTimePasswordSmsSenderNode", `{"smsGatewayImplementationClass":"texts"}`)
 			s.reply(s.begin("Texted"), s.demo.User)
 			for kind, settings := range map[string]string{
 				"RESTNode":         `{"restURL":"https://` + at["node"] + `/","requestMode":"GET"}`,
 				"LdapDecisionNode": fmt.Sprintf(`{"primaryServers":[%q],"ldapConnectionMode":"LDAPS","accountSearchBaseDn":["dc=example"]}`, at["directory of a node"]),
 			} {
-				s.node(anyone, "UsernameCollectorNode", "{}")
-				s.node(coding, "PasswordCollectorNode", "{}")
-				s.node(proving, kind, settings)
+				s.putNode(usernameNodeID, "UsernameCollectorNode", "{}")
+				s.putNode(secondNodeID, "PasswordCollectorNode", "{}")
+				s.putNode(lastNodeID, kind, settings)
 				outcomes := map[string]string{"RESTNode": `"NOMATCHRESPONSE":"` + success + `","ERROR":"` + failure + `"`, "LdapDecisionNode": `"TRUE":"` + success + `","FALSE":"` + failure + `"`}
-				s.tree("Asking", `{"entryNodeId":"`+anyone+`","nodes":{
-					"`+anyone+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+coding+`"}},
-					"`+coding+`":{"nodeType":"PasswordCollectorNode","displayName":"Password","connections":{"outcome":"`+proving+`"}},
-					"`+proving+`":{"nodeType":"`+kind+`","displayName":"Ask","connections":{`+outcomes[kind]+`}}}}`)
+				s.putJourney("Asking", `{"entryNodeId":"`+usernameNodeID+`","nodes":{
+					"`+usernameNodeID+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+secondNodeID+`"}},
+					"`+secondNodeID+`":{"nodeType":"PasswordCollectorNode","displayName":"Password","connections":{"outcome":"`+lastNodeID+`"}},
+					"`+lastNodeID+`":{"nodeType":"`+kind+`","displayName":"Ask","connections":{`+outcomes[kind]+`}}}}`)
 				s.reply(s.reply(s.begin("Asking"), s.demo.User), "correct horse")
 			}
-			if a := s.do(http.MethodPost, "/global-config/realms?_action=create", `{"name":"elsewhere","parentPath":"/","active":true,"aliases":[]}`, s.operator()...); a.status != http.StatusCreated {
+			if a := s.do(http.MethodPost, "/global-config/realms?_action=create", `{"name":"elsewhere","parentPath":"/","active":true,"aliases":[]}`, s.operatorHeader()...); a.status != http.StatusCreated {
 				t.Fatalf("%d %s", a.status, a.text)
 			}
-			s.do(http.MethodGet, "/realms/root/realms/elsewhere/users/ann", "", s.operator()...)
-			for who, believed := range told {
+			s.do(http.MethodGet, "/realms/root/realms/elsewhere/users/ann", "", s.operatorHeader()...)
+			for who, believed := range handshakes {
 				select {
 				case is := <-believed:
 					if is != (known != "") {

@@ -19,8 +19,8 @@ func BenchmarkLoginsBesideALoop(b *testing.B) {
 	c.Log = slog.New(slog.DiscardHandler)
 	m := start(b, c, nil)
 	put := func(path, body string) {
-		headers := append(m.operator(), "Accept-API-Version", "protocol=2.0,resource=1.0", "X-Requested-With", "test")
-		if status, text := m.ask(b, http.MethodPut, "/json/realms/root/"+path, strings.NewReader(body), headers...); status/100 != 2 {
+		headers := append(m.operatorHeader(), "Accept-API-Version", "protocol=2.0,resource=1.0", "X-Requested-With", "test")
+		if status, text := m.request(b, http.MethodPut, "/json/realms/root/"+path, strings.NewReader(body), headers...); status/100 != 2 {
 			b.Fatalf("%s: %d %s", path, status, text)
 		}
 	}
@@ -37,7 +37,7 @@ func BenchmarkLoginsBesideALoop(b *testing.B) {
 			"`+node+`":{"nodeType":"ScriptedDecisionNode","displayName":"script","connections":{"true":"5e771265-0000-4000-8000-000000000040"}},
 			"5e771265-0000-4000-8000-000000000040":{"nodeType":"UsernameCollectorNode","displayName":"name","connections":{"outcome":"`+success+`"}}}}`)
 		return func() {
-			status, text := m.ask(b, http.MethodPost, "/json/realms/root/authenticate?authIndexType=service&authIndexValue="+name, nil)
+			status, text := m.request(b, http.MethodPost, "/json/realms/root/authenticate?authIndexType=service&authIndexValue="+name, nil)
 			if asks := strings.Contains(text, "NameCallback"); asks != (name == "Quick") {
 				b.Errorf("%s: %d %s", name, status, text)
 			}

@@ -11,18 +11,18 @@ import (
 func TestConfigProvider(t *testing.T) {
 	t.Parallel()
 	const script = "5e771265-0000-4000-8000-000000000021"
-	s := newSite(t)
+	s := newTestServer(t)
 	text := base64.StdEncoding.EncodeToString([]byte(`config = {message: {en: "In " + realm}, messageYes: {en: "Go"}}`))
-	a := s.do(http.MethodPut, below+"/scripts/"+script, `{"name":"Words","language":"JAVASCRIPT","context":"CONFIG_PROVIDER_NODE","script":"`+text+`"}`,
-		append(s.operator(), "Accept-API-Version", "protocol=2.0,resource=1.1")...)
+	a := s.do(http.MethodPut, alphaPath+"/scripts/"+script, `{"name":"Words","language":"JAVASCRIPT","context":"CONFIG_PROVIDER_NODE","script":"`+text+`"}`,
+		append(s.operatorHeader(), "Accept-API-Version", "protocol=2.0,resource=1.1")...)
 	if a.status != http.StatusCreated {
 		t.Fatalf("script: %d %s", a.status, a.text)
 	}
-	s.node(greeting, "ConfigProviderNode", `{"nodeType":"MessageNode","script":"`+script+`","scriptInputs":["*"]}`)
-	s.node(anyone, "UsernameCollectorNode", "{}")
-	s.tree("Configured", `{"entryNodeId":"`+anyone+`","nodes":{
-		"`+anyone+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+greeting+`"}},
-		"`+greeting+`":{"nodeType":"ConfigProviderNode","displayName":"Ask","connections":{"true":"`+success+`","false":"`+failure+`","CONFIGURATION_FAILED":"`+failure+`"}}}}`)
+	s.putNode(extraNodeID, "ConfigProviderNode", `{"nodeType":"MessageNode","script":"`+script+`","scriptInputs":["*"]}`)
+	s.putNode(usernameNodeID, "UsernameCollectorNode", "{}")
+	s.putJourney("Configured", `{"entryNodeId":"`+usernameNodeID+`","nodes":{
+		"`+usernameNodeID+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+extraNodeID+`"}},
+		"`+extraNodeID+`":{"nodeType":"ConfigProviderNode","displayName":"Ask","connections":{"true":"`+success+`","false":"`+failure+`","CONFIGURATION_FAILED":"`+failure+`"}}}}`)
 	for answer, want := range map[string]int{"0": http.StatusOK, "1": http.StatusUnauthorized} {
 		a := s.reply(s.begin("Configured"), s.demo.User)
 		if !strings.Contains(a.text, "In /alpha") || !strings.Contains(a.text, `"Go","No"`) {

@@ -21,8 +21,8 @@ const (
 	folderEnd  = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
 )
 
-// folderJourney returns a journey file in frodo's export format.
-func folderJourney(name, kind string) string {
+// journeyFile returns a journey file in frodo's export format.
+func journeyFile(name, kind string) string {
 	id := strings.Replace(folderNode, "0001", "00"+string("abcdef"[len(name)%6])+"1", 1)
 	return `{"trees":{"` + name + `":{"tree":{"entryNodeId":"` + id + `","nodes":{
   "` + id + `":{"nodeType":"` + kind + `","connections":{"outcome":"` + folderEnd + `"}}}},
@@ -44,18 +44,18 @@ func TestRealmsDirectory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write("root/Login.json", folderJourney("Login", "UsernameCollectorNode"))
-	write("alpha/Other.json", folderJourney("Other", "UsernameCollectorNode"))
+	write("root/Login.json", journeyFile("Login", "UsernameCollectorNode"))
+	write("alpha/Other.json", journeyFile("Other", "UsernameCollectorNode"))
 	m := start(t, testConfig(t, func(c *config.Config) { c.RealmsDir = dir }), nil)
 	const trees = "/realm-config/authentication/authenticationtrees/trees"
 	has := func(in, name string) bool {
-		_, text := m.ask(t, http.MethodGet, "/json/realms/root"+in+trees+"?_queryFilter=true", nil, m.operator()...)
+		_, text := m.request(t, http.MethodGet, "/json/realms/root"+in+trees+"?_queryFilter=true", nil, m.operatorHeader()...)
 		return strings.Contains(text, `"_id":"`+name+`"`)
 	}
 	if !has("", "Login") || !has("/realms/alpha", "Other") {
 		t.Fatal("the journeys in the realms directory were not loaded")
 	}
-	status, text := m.ask(t, http.MethodDelete, "/json/realms/root"+trees+"/Login", nil, m.operator()...)
+	status, text := m.request(t, http.MethodDelete, "/json/realms/root"+trees+"/Login", nil, m.operatorHeader()...)
 	if status != http.StatusConflict || !strings.Contains(text, dir) {
 		t.Errorf("a write over the API: %d %s", status, text)
 	}
@@ -71,7 +71,7 @@ func TestRealmsDirectory(t *testing.T) {
 		}
 	}
 	write("root/Login.json", `{"trees":`) // a partially written file
-	write("root/New.json", folderJourney("New", "UsernameCollectorNode"))
+	write("root/New.json", journeyFile("New", "UsernameCollectorNode"))
 	until("a new journey does not come", func() bool { return has("", "New") })
 	if !has("", "Login") {
 		t.Error("a partially written file removed its journey")
@@ -86,7 +86,7 @@ func TestRealmsDirectory(t *testing.T) {
 
 	// A handwritten YAML journey, whose script is in a separate file that then changes.
 	script := func() string {
-		_, text := m.ask(t, http.MethodGet, "/json/realms/root/scripts?_queryFilter=true", nil, m.operator()...)
+		_, text := m.request(t, http.MethodGet, "/json/realms/root/scripts?_queryFilter=true", nil, m.operatorHeader()...)
 		return text
 	}
 	write("root/gate.js", "one")
@@ -110,7 +110,7 @@ func TestOAuthClientsFromRealmsDirectory(t *testing.T) {
 	m := start(t, testConfig(t, func(c *config.Config) { c.RealmsDir = dir }), nil)
 	const place = "/json/realms/root/realm-config/agents/OAuth2Client/grafana"
 	change := func(body string) int {
-		status, _ := m.ask(t, http.MethodPatch, place, strings.NewReader(body), m.operator()...)
+		status, _ := m.request(t, http.MethodPatch, place, strings.NewReader(body), m.operatorHeader()...)
 		return status
 	}
 	if status := change(`{"coreOAuth2ClientConfig":{"scopes":["email"]}}`); status != http.StatusConflict {

@@ -12,8 +12,8 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// threeSites starts a cluster of three members.
-func threeSites(t *testing.T, changes ...func(*config.Config)) []*site {
+// startThreeServers starts a cluster of three members.
+func startThreeServers(t *testing.T, changes ...func(*config.Config)) []*testServer {
 	t.Helper()
 	founder := testConfig(t, func(c *config.Config) { c.Name, c.Cluster.Addr = "m1", "127.0.0.1:0" })
 	for _, change := range changes {
@@ -21,11 +21,11 @@ func threeSites(t *testing.T, changes ...func(*config.Config)) []*site {
 	}
 	founder.Build.Version = "1.2.3"
 	founder.Hashing = password.Params{Memory: 64, Time: 1, Threads: 1}
-	all := []*site{{member: start(t, founder, nil), t: t}}
+	all := []*testServer{{member: start(t, founder, nil), t: t}}
 	for _, name := range []string{"m2", "m3"} {
 		c := founder
 		c.Name, c.Data, c.Cluster.Join = name, t.TempDir(), []string{all[0].ClusterAddr()}
-		all = append(all, &site{member: start(t, c, nil), t: t})
+		all = append(all, &testServer{member: start(t, c, nil), t: t})
 	}
 	last := all[len(all)-1].demo.Password // each start replaces the demo users
 	for _, s := range all {
@@ -55,8 +55,8 @@ func eventually(t *testing.T, what string, holds func() bool) {
 func TestSettingsOnEveryMember(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
 	t.Parallel()
-	all := threeSites(t)
-	seconds := func(s *site) float64 {
+	all := startThreeServers(t)
+	seconds := func(s *testServer) float64 {
 		claims := s.claims(s.begin(""))
 		return claims["exp"].(float64) - claims["iat"].(float64)
 	}
@@ -67,7 +67,7 @@ func TestSettingsOnEveryMember(t *testing.T) {
 		if round%2 == 0 {
 			writer.write(realm.DocumentAuthentication, body, false)
 		} else {
-			writer.do("DELETE", document(realm.DocumentAuthentication, false), "", writer.operator()...)
+			writer.do("DELETE", settingsPath(realm.DocumentAuthentication, false), "", writer.operatorHeader()...)
 			writer.write(realm.DocumentAuthentication, `{"defaults":`+body+`}`, true)
 		}
 		for i, s := range all {
@@ -89,7 +89,7 @@ func TestSettingsOnEveryMember(t *testing.T) {
 func TestReplicasOfARealm(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
 	t.Parallel()
-	all := threeSites(t)
+	all := startThreeServers(t)
 	held := func() (n int64) {
 		for _, s := range all {
 			n += int64(s.journeys.Metrics().Waiting)
@@ -102,7 +102,7 @@ func TestReplicasOfARealm(t *testing.T) {
 		step := all[0].begin("Retry")
 		answer := strings.NewReplacer(`{"name":"IDToken1","value":""}`, `{"name":"IDToken1","value":"demo"}`,
 			`{"name":"IDToken2","value":""}`, `{"name":"IDToken2","value":"wrong"}`).Replace(step.text)
-		if again := all[0].do("POST", below+"/authenticate", answer); !strings.Contains(again.text, "callbacks") {
+		if again := all[0].do("POST", alphaPath+"/authenticate", answer); !strings.Contains(again.text, "callbacks") {
 			t.Fatalf("%d %s", again.status, again.text)
 		}
 		eventually(t, fmt.Sprintf("%d replicas", replicas), func() bool { return held() == before+replicas })

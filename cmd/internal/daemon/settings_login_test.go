@@ -12,23 +12,23 @@ import (
 
 // Node IDs and a definition for the journeys that the tests add.
 const (
-	anyone    = "5e771265-0000-4000-8000-000000000001"
-	greeting  = "5e771265-0000-4000-8000-000000000002"
-	success   = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
-	nameAsked = `{"entryNodeId":"` + anyone + `","nodes":{"` + anyone + `":{"nodeType":"UsernameCollectorNode","displayName":"Name",` +
+	usernameNodeID   = "5e771265-0000-4000-8000-000000000001"
+	extraNodeID      = "5e771265-0000-4000-8000-000000000002"
+	success          = "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
+	usernameOnlyTree = `{"entryNodeId":"` + usernameNodeID + `","nodes":{"` + usernameNodeID + `":{"nodeType":"UsernameCollectorNode","displayName":"Name",` +
 		`"connections":{"outcome":"` + success + `"}}}}`
 )
 
-// believing adds the journey Believing, which accepts any username without a credential.
-func (s *site) believing() {
+// addUsernameOnlyJourney adds the journey Believing, which accepts any username without a credential.
+func (s *testServer) addUsernameOnlyJourney() {
 	s.t.Helper()
-	s.node(anyone, "UsernameCollectorNode", "{}")
-	s.tree("Believing", nameAsked)
+	s.putNode(usernameNodeID, "UsernameCollectorNode", "{}")
+	s.putJourney("Believing", usernameOnlyTree)
 }
 
-func journeyEffects() map[string]func(*testing.T, *site) {
-	return map[string]func(*testing.T, *site){
-		"authentication trees.authenticationSessionsMaxDuration": func(t *testing.T, s *site) {
+func journeyEffects() map[string]func(*testing.T, *testServer) {
+	return map[string]func(*testing.T, *testServer){
+		"authentication trees.authenticationSessionsMaxDuration": func(t *testing.T, s *testServer) {
 			lasts := func() float64 {
 				claims := s.claims(s.begin(""))
 				return claims["exp"].(float64) - claims["iat"].(float64)
@@ -36,7 +36,7 @@ func journeyEffects() map[string]func(*testing.T, *site) {
 			if got := lasts(); got < 299 || got > 301 {
 				t.Errorf("%v seconds by default", got)
 			}
-			s.global(realm.DocumentAuthentication, `{"defaults":{"trees":{"authenticationSessionsMaxDuration":7}}}`)
+			s.setGlobal(realm.DocumentAuthentication, `{"defaults":{"trees":{"authenticationSessionsMaxDuration":7}}}`)
 			if got := lasts(); got < 419 || got > 421 {
 				t.Errorf("%v seconds for all realms", got)
 			}
@@ -45,40 +45,40 @@ func journeyEffects() map[string]func(*testing.T, *site) {
 				t.Errorf("%v seconds in the realm", got)
 			}
 		},
-		"authentication trees.authenticationTreeCookieHttpOnly": func(t *testing.T, s *site) {
+		"authentication trees.authenticationTreeCookieHttpOnly": func(t *testing.T, s *testServer) {
 			cookie := "iPlanetDirectoryPro=" + s.token()
-			if a := s.begin("", "Cookie", cookie); a.status != http.StatusOK || a.member(t, "tokenId") != "" {
+			if a := s.begin("", "Cookie", cookie); a.status != http.StatusOK || a.field(t, "tokenId") != "" {
 				t.Errorf("%d %s", a.status, a.text)
 			}
 			s.set(realm.DocumentAuthentication, `{"trees":{"authenticationTreeCookieHttpOnly":false}}`)
-			if a := s.begin("", "Cookie", cookie); !strings.HasSuffix(cookie, "="+a.member(t, "tokenId")) {
+			if a := s.begin("", "Cookie", cookie); !strings.HasSuffix(cookie, "="+a.field(t, "tokenId")) {
 				t.Errorf("%d %s", a.status, a.text)
 			}
 		},
-		"authentication general.defaultAuthLevel": func(t *testing.T, s *site) {
-			before := s.stored(s.token()).AuthLevel
+		"authentication general.defaultAuthLevel": func(t *testing.T, s *testServer) {
+			before := s.storedSession(s.token()).AuthLevel
 			s.set(realm.DocumentAuthentication, `{"general":{"defaultAuthLevel":4}}`)
-			if got := s.stored(s.token()).AuthLevel; before != 0 || got != 4 {
+			if got := s.storedSession(s.token()).AuthLevel; before != 0 || got != 4 {
 				t.Errorf("level %d, then %d", before, got)
 			}
 		},
-		"authentication general.locale": func(t *testing.T, s *site) {
-			s.node(anyone, "UsernameCollectorNode", "{}")
-			s.node(greeting, "PageNode", `{"pageHeader":{"en":"Hello","de":"Hallo","fr":"Salut"},"pageDescription":{},"nodes":[{"_id":"`+anyone+`","nodeType":"UsernameCollectorNode","displayName":"Name"}]}`)
-			s.tree("Greeting", `{"entryNodeId":"`+greeting+`","nodes":{"`+greeting+`":{"nodeType":"PageNode","displayName":"Page","connections":{"outcome":"`+success+`"}}}}`)
-			if a := s.begin("Greeting"); a.member(t, "header") != "Hello" {
+		"authentication general.locale": func(t *testing.T, s *testServer) {
+			s.putNode(usernameNodeID, "UsernameCollectorNode", "{}")
+			s.putNode(extraNodeID, "PageNode", `{"pageHeader":{"en":"Hello","de":"Hallo","fr":"Salut"},"pageDescription":{},"nodes":[{"_id":"`+usernameNodeID+`","nodeType":"UsernameCollectorNode","displayName":"Name"}]}`)
+			s.putJourney("Greeting", `{"entryNodeId":"`+extraNodeID+`","nodes":{"`+extraNodeID+`":{"nodeType":"PageNode","displayName":"Page","connections":{"outcome":"`+success+`"}}}}`)
+			if a := s.begin("Greeting"); a.field(t, "header") != "Hello" {
 				t.Errorf("%d %s", a.status, a.text)
 			}
 			s.set(realm.DocumentAuthentication, `{"general":{"locale":"de_CH"}}`)
-			if a := s.begin("Greeting"); a.member(t, "header") != "Hallo" {
+			if a := s.begin("Greeting"); a.field(t, "header") != "Hallo" {
 				t.Errorf("%d %s", a.status, a.text)
 			}
-			if a := s.begin("Greeting", "Accept-Language", "fr"); a.member(t, "header") != "Salut" {
+			if a := s.begin("Greeting", "Accept-Language", "fr"); a.field(t, "header") != "Salut" {
 				t.Errorf("%d %s", a.status, a.text)
 			}
 		},
-		"authentication core.orgConfig": func(t *testing.T, s *site) {
-			s.believing()
+		"authentication core.orgConfig": func(t *testing.T, s *testServer) {
+			s.addUsernameOnlyJourney()
 			if a := s.begin(""); !strings.Contains(a.text, "PasswordCallback") {
 				t.Errorf("%d %s", a.status, a.text)
 			}
@@ -90,21 +90,21 @@ func journeyEffects() map[string]func(*testing.T, *site) {
 	}
 }
 
-func lockoutEffects() map[string]func(*testing.T, *site) {
+func lockoutEffects() map[string]func(*testing.T, *testServer) {
 	const on = `{"accountlockout":{"loginFailureLockoutMode":true,`
 	// fails logs in with a wrong password, and returns the error message that the client gets.
-	fails := func(s *site) string {
+	fails := func(s *testServer) string {
 		s.t.Helper()
 		a := s.login("X-OpenAM-Password", "wrong")
 		if a.status != http.StatusUnauthorized {
 			s.t.Errorf("%d %s", a.status, a.text)
 		}
-		return a.member(s.t, "message")
+		return a.field(s.t, "message")
 	}
-	fresh := func(s *site) { s.t.Helper(); s.user(func(*identity.Identity) {}) }
-	locked := func(s *site) bool { s.t.Helper(); return s.user(nil).Locked(time.Now()) }
-	return map[string]func(*testing.T, *site){
-		"authentication accountlockout.loginFailureLockoutMode": func(t *testing.T, s *site) {
+	fresh := func(s *testServer) { s.t.Helper(); s.user(func(*identity.Identity) {}) }
+	locked := func(s *testServer) bool { s.t.Helper(); return s.user(nil).Locked(time.Now()) }
+	return map[string]func(*testing.T, *testServer){
+		"authentication accountlockout.loginFailureLockoutMode": func(t *testing.T, s *testServer) {
 			fresh(s)
 			s.set(realm.DocumentAuthentication, `{"accountlockout":{"loginFailureLockoutMode":false,"loginFailureCount":1}}`)
 			if fails(s); locked(s) {
@@ -115,7 +115,7 @@ func lockoutEffects() map[string]func(*testing.T, *site) {
 				t.Error("not locked although lockout is on")
 			}
 		},
-		"authentication accountlockout.loginFailureCount": func(t *testing.T, s *site) {
+		"authentication accountlockout.loginFailureCount": func(t *testing.T, s *testServer) {
 			fresh(s)
 			s.set(realm.DocumentAuthentication, on+`"loginFailureCount":2}}`)
 			if fails(s); locked(s) {
@@ -125,7 +125,7 @@ func lockoutEffects() map[string]func(*testing.T, *site) {
 				t.Error("not locked after the second failure")
 			}
 		},
-		"authentication accountlockout.loginFailureDuration": func(t *testing.T, s *site) {
+		"authentication accountlockout.loginFailureDuration": func(t *testing.T, s *testServer) {
 			once := func(who *identity.Identity) {
 				who.Failures = identity.Failures{Count: 1, Since: time.Now().Add(-10 * time.Minute)}
 			}
@@ -140,7 +140,7 @@ func lockoutEffects() map[string]func(*testing.T, *site) {
 				t.Error("a failure from ten minutes ago was not counted within the one-hour window")
 			}
 		},
-		"authentication accountlockout.lockoutDuration": func(t *testing.T, s *site) {
+		"authentication accountlockout.lockoutDuration": func(t *testing.T, s *testServer) {
 			fresh(s)
 			s.set(realm.DocumentAuthentication, on+`"loginFailureCount":1,"lockoutDuration":30}}`)
 			fails(s)
@@ -149,7 +149,7 @@ func lockoutEffects() map[string]func(*testing.T, *site) {
 				t.Errorf("locked for %v", until)
 			}
 		},
-		"authentication accountlockout.lockoutDurationMultiplier": func(t *testing.T, s *site) {
+		"authentication accountlockout.lockoutDurationMultiplier": func(t *testing.T, s *testServer) {
 			s.user(func(who *identity.Identity) { who.Failures = identity.Failures{Locks: 1} })
 			s.set(realm.DocumentAuthentication, on+`"loginFailureCount":1,"lockoutDuration":10,"lockoutDurationMultiplier":3}}`)
 			fails(s)
@@ -157,42 +157,42 @@ func lockoutEffects() map[string]func(*testing.T, *site) {
 				t.Errorf("locked for %v", until)
 			}
 		},
-		"authentication accountlockout.lockoutWarnUserCount": func(t *testing.T, s *site) {
+		"authentication accountlockout.lockoutWarnUserCount": func(t *testing.T, s *testServer) {
 			fresh(s)
 			s.set(realm.DocumentAuthentication, on+`"loginFailureCount":5}}`)
-			if told := fails(s); strings.Contains(told, "Warning") {
-				t.Error(told)
+			if message := fails(s); strings.Contains(message, "Warning") {
+				t.Error(message)
 			}
 			s.set(realm.DocumentAuthentication, on+`"loginFailureCount":5,"lockoutWarnUserCount":2}}`)
-			if told := fails(s); told != "Warning: You will be locked out after 3 more failure(s)." {
-				t.Error(told)
+			if message := fails(s); message != "Warning: You will be locked out after 3 more failure(s)." {
+				t.Error(message)
 			}
 		},
 	}
 }
 
-func loginEffects() map[string]func(*testing.T, *site) {
-	serverinfo := func(s *site, name string) string {
+func loginEffects() map[string]func(*testing.T, *testServer) {
+	serverinfo := func(s *testServer, name string) string {
 		s.t.Helper()
-		return s.do(http.MethodGet, below+"/serverinfo/*", "").member(s.t, "zeroPageLogin", name)
+		return s.do(http.MethodGet, alphaPath+"/serverinfo/*", "").field(s.t, "zeroPageLogin", name)
 	}
-	asked := func(a answered) bool { return strings.Contains(a.text, "callbacks") }
-	return map[string]func(*testing.T, *site){
-		"authentication postauthprocess.loginSuccessUrl": func(t *testing.T, s *site) {
+	asked := func(a apiResponse) bool { return strings.Contains(a.text, "callbacks") }
+	return map[string]func(*testing.T, *testServer){
+		"authentication postauthprocess.loginSuccessUrl": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentAuthentication, `{"postauthprocess":{"loginSuccessUrl":["/home","/other"]}}`)
-			if got := s.login().member(t, "successUrl"); got != "/home" {
+			if got := s.login().field(t, "successUrl"); got != "/home" {
 				t.Error(got)
 			}
 		},
-		"authentication postauthprocess.loginFailureUrl": func(t *testing.T, s *site) {
+		"authentication postauthprocess.loginFailureUrl": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentAuthentication, `{"postauthprocess":{"loginFailureUrl":["/sorry"]}}`)
-			if got := s.login("X-OpenAM-Password", "wrong").member(t, "detail", "failureUrl"); got != "/sorry" {
+			if got := s.login("X-OpenAM-Password", "wrong").field(t, "detail", "failureUrl"); got != "/sorry" {
 				t.Error(got)
 			}
 		},
-		"authentication postauthprocess.userAttributeSessionMapping": func(t *testing.T, s *site) {
+		"authentication postauthprocess.userAttributeSessionMapping": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentAuthentication, `{"postauthprocess":{"userAttributeSessionMapping":["mail|user.mail","mail|AuthLevel","none|user.none"]}}`)
-			x := s.stored(s.token())
+			x := s.storedSession(s.token())
 			if got := x.Properties["user.mail"]; got != "demo@example.com" {
 				t.Errorf("user.mail is %q", got)
 			}
@@ -203,34 +203,34 @@ func loginEffects() map[string]func(*testing.T, *site) {
 				t.Error("an attribute that the user lacks was set")
 			}
 		},
-		"authentication userprofile.dynamicProfileCreation": func(t *testing.T, s *site) {
-			s.believing()
+		"authentication userprofile.dynamicProfileCreation": func(t *testing.T, s *testServer) {
+			s.addUsernameOnlyJourney()
 			stranger := []string{"X-OpenAM-Username", "stranger"}
-			if got := s.begin("Believing", stranger...).member(t, "message"); got != "User Requires Profile to Login" {
+			if got := s.begin("Believing", stranger...).field(t, "message"); got != "User Requires Profile to Login" {
 				t.Error(got)
 			}
 			s.set(realm.DocumentAuthentication, `{"userprofile":{"dynamicProfileCreation":"ignore"}}`)
-			if a := s.begin("Believing", stranger...); a.status != http.StatusOK || a.member(t, "tokenId") == "" {
+			if a := s.begin("Believing", stranger...); a.status != http.StatusOK || a.field(t, "tokenId") == "" {
 				t.Errorf("%d %s", a.status, a.text)
 			}
 		},
-		"authentication security.addClearSiteDataHeader": func(t *testing.T, s *site) {
-			if got := s.sessions("logout", s.token()).header["Clear-Site-Data"]; len(got) != 1 {
+		"authentication security.addClearSiteDataHeader": func(t *testing.T, s *testServer) {
+			if got := s.sessionAction("logout", s.token()).header["Clear-Site-Data"]; len(got) != 1 {
 				t.Errorf("%q", got)
 			}
 			s.set(realm.DocumentAuthentication, `{"security":{"addClearSiteDataHeader":false}}`)
-			if got := s.sessions("logout", s.token()).header["Clear-Site-Data"]; len(got) != 0 {
+			if got := s.sessionAction("logout", s.token()).header["Clear-Site-Data"]; len(got) != 0 {
 				t.Errorf("%q", got)
 			}
 		},
-		"authentication security.zeroPageLoginEnabled": func(t *testing.T, s *site) {
+		"authentication security.zeroPageLoginEnabled": func(t *testing.T, s *testServer) {
 			before := serverinfo(s, "enabled")
 			s.set(realm.DocumentAuthentication, `{"security":{"zeroPageLoginEnabled":true}}`)
 			if got := serverinfo(s, "enabled"); before != "false" || got != "true" {
 				t.Errorf("%s, then %s", before, got)
 			}
 		},
-		"authentication security.zeroPageLoginReferrerWhiteList": func(t *testing.T, s *site) {
+		"authentication security.zeroPageLoginReferrerWhiteList": func(t *testing.T, s *testServer) {
 			const listed = "https://app.example.com/login"
 			if a := s.login("Referer", "https://other.example.com/"); asked(a) {
 				t.Errorf("without a list: %s", a.text)
@@ -246,7 +246,7 @@ func loginEffects() map[string]func(*testing.T, *site) {
 				t.Error(got)
 			}
 		},
-		"authentication security.zeroPageLoginAllowedWithoutReferrer": func(t *testing.T, s *site) {
+		"authentication security.zeroPageLoginAllowedWithoutReferrer": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentAuthentication, `{"security":{"zeroPageLoginAllowedWithoutReferrer":false}}`)
 			if a := s.login(); !asked(a) {
 				t.Errorf("without a referrer: %s", a.text)
@@ -258,10 +258,10 @@ func loginEffects() map[string]func(*testing.T, *site) {
 				t.Error(got)
 			}
 		},
-		"validation validGotoDestinations": func(t *testing.T, s *site) {
+		"validation validGotoDestinations": func(t *testing.T, s *testServer) {
 			goto_ := func() string {
-				return s.do(http.MethodPost, below+"/users?_action=validateGoto", `{"goto":"https://app.example.com/x"}`,
-					"iPlanetDirectoryPro", s.token()).member(t, "successURL")
+				return s.do(http.MethodPost, alphaPath+"/users?_action=validateGoto", `{"goto":"https://app.example.com/x"}`,
+					"iPlanetDirectoryPro", s.token()).field(t, "successURL")
 			}
 			before := goto_()
 			s.set(realm.DocumentValidation, `{"validGotoDestinations":["https://app.example.com/*"]}`)

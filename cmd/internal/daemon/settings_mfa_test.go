@@ -16,21 +16,21 @@ import (
 const totpSecret = "3132333435363738393031323334353637383930"
 
 // addTemporaryUser adds a user with firstPassword and some attributes, until the test ends.
-func (s *site) addTemporaryUser(name, attributes string) {
+func (s *testServer) addTemporaryUser(name, attributes string) {
 	s.t.Helper()
-	s.add(name, firstPassword)
-	s.t.Cleanup(func() { s.do(http.MethodDelete, below+"/users/"+name, "", s.operator()...) })
-	if a := s.put(name, attributes); a.status != http.StatusOK {
+	s.addUser(name, firstPassword)
+	s.t.Cleanup(func() { s.do(http.MethodDelete, alphaPath+"/users/"+name, "", s.operatorHeader()...) })
+	if a := s.putUser(name, attributes); a.status != http.StatusOK {
 		s.t.Fatalf("%d %s", a.status, a.text)
 	}
 }
 
 // addUserWithApp adds a user who has an authenticator app with totpSecret.
-func (s *site) addUserWithApp(name string) {
+func (s *testServer) addUserWithApp(name string) {
 	s.t.Helper()
 	s.addTemporaryUser(name, "{}")
 	app := map[string][]string{string(factor.OATH): {`{"uuid":"1","sharedSecret":"` + totpSecret + `"}`}}
-	if _, err := s.store.UpdateIdentity(s.context(), where, name, identity.SetAttributes{Attributes: app}); err != nil {
+	if _, err := s.store.UpdateIdentity(s.context(), alphaRealm, name, identity.SetAttributes{Attributes: app}); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -40,11 +40,11 @@ func currentCode() string {
 }
 
 // loginResult signs a user in with the password, and returns what the server does next.
-func (s *site) loginResult(journey, name string) string {
+func (s *testServer) loginResult(journey, name string) string {
 	s.t.Helper()
 	a := s.reply(s.begin(journey), name, firstPassword)
 	switch {
-	case a.member(s.t, "tokenId") != "":
+	case a.field(s.t, "tokenId") != "":
 		return "session"
 	case strings.Contains(a.text, "otpauth://"):
 		return "enrollment"
@@ -54,7 +54,7 @@ func (s *site) loginResult(journey, name string) string {
 	return a.text
 }
 
-func (s *site) wantLogin(journey, name, want string) {
+func (s *testServer) wantLogin(journey, name, want string) {
 	s.t.Helper()
 	if got := s.loginResult(journey, name); got != want {
 		s.t.Errorf("%s in %s gets %s, want %s", name, journey, got, want)
@@ -63,24 +63,24 @@ func (s *site) wantLogin(journey, name, want string) {
 
 // addPasswordJourney adds a journey that checks only the password. With YAML's node IDs and the name of a
 // built-in journey, the server takes it for that journey.
-func (s *site) addPasswordJourney(name string) {
+func (s *testServer) addPasswordJourney(name string) {
 	s.t.Helper()
 	id := func(node string) string { return string(tree.DerivedID(name, node)) }
-	s.node(id("Name"), "UsernameCollectorNode", "{}")
-	s.node(id("Password"), "PasswordCollectorNode", "{}")
-	s.node(id("Page"), "PageNode", `{"nodes":[{"_id":"`+id("Name")+`","nodeType":"UsernameCollectorNode"},{"_id":"`+id("Password")+`","nodeType":"PasswordCollectorNode"}]}`)
-	s.node(id("Check"), "DataStoreDecisionNode", "{}")
-	s.tree(name, `{"entryNodeId":"`+id("Page")+`","nodes":{
+	s.putNode(id("Name"), "UsernameCollectorNode", "{}")
+	s.putNode(id("Password"), "PasswordCollectorNode", "{}")
+	s.putNode(id("Page"), "PageNode", `{"nodes":[{"_id":"`+id("Name")+`","nodeType":"UsernameCollectorNode"},{"_id":"`+id("Password")+`","nodeType":"PasswordCollectorNode"}]}`)
+	s.putNode(id("Check"), "DataStoreDecisionNode", "{}")
+	s.putJourney(name, `{"entryNodeId":"`+id("Page")+`","nodes":{
 		"`+id("Page")+`":{"nodeType":"PageNode","displayName":"Page","connections":{"outcome":"`+id("Check")+`"}},
 		"`+id("Check")+`":{"nodeType":"DataStoreDecisionNode","displayName":"Check","connections":{"true":"`+success+`","false":"`+failure+`"}}}}`)
 }
 
-func mfaEffects() map[string]func(*testing.T, *site) {
+func mfaEffects() map[string]func(*testing.T, *testServer) {
 	const custom, builtIn = "PasswordOnly", "MailCode"
 	// ledToEnroll checks that a policy requires MFA enrollment of a user who has the given attributes, and not of
 	// others.
-	ledToEnroll := func(attributes, policy string) func(*testing.T, *site) {
-		return func(_ *testing.T, s *site) {
+	ledToEnroll := func(attributes, policy string) func(*testing.T, *testServer) {
+		return func(_ *testing.T, s *testServer) {
 			s.addPasswordJourney(custom)
 			s.addTemporaryUser("covered", attributes)
 			s.addTemporaryUser("other", "{}")
@@ -90,10 +90,10 @@ func mfaEffects() map[string]func(*testing.T, *site) {
 			s.wantLogin(custom, "other", "session")
 		}
 	}
-	return map[string]func(*testing.T, *site){
+	return map[string]func(*testing.T, *testServer){
 		"sojourn mfa.groups": ledToEnroll(`{"isMemberOf":["finance"]}`, `{"groups":["Finance"]}`),
 		"sojourn mfa.role":   ledToEnroll(`{"sojournRole":"support"}`, `{"role":"reader"}`),
-		"sojourn mfa.mode": func(_ *testing.T, s *site) {
+		"sojourn mfa.mode": func(_ *testing.T, s *testServer) {
 			s.addPasswordJourney(custom)
 			s.addPasswordJourney(builtIn)
 			s.addUserWithApp("enrolled")
@@ -112,41 +112,41 @@ func mfaEffects() map[string]func(*testing.T, *site) {
 				s.wantLogin(custom, "enrolled", want.custom)
 				s.wantLogin(custom, "plain", want.plain)
 			}
-			token := s.reply(s.reply(s.begin(custom), "enrolled", firstPassword), currentCode(), "0").member(s.t, "tokenId")
-			if methods := s.stored(token).Properties[session.PropertyMethods]; !strings.Contains(methods, "password=") || !strings.Contains(methods, "totp=") {
+			token := s.reply(s.reply(s.begin(custom), "enrolled", firstPassword), currentCode(), "0").field(s.t, "tokenId")
+			if methods := s.storedSession(token).Properties[session.PropertyMethods]; !strings.Contains(methods, "password=") || !strings.Contains(methods, "totp=") {
 				s.t.Errorf("the session's methods are %q", methods)
 			}
 		},
-		"sojourn account.strongestLogin": func(t *testing.T, s *site) {
-			s.remembering()
+		"sojourn account.strongestLogin": func(t *testing.T, s *testServer) {
+			s.addRememberMeJourneys()
 			s.addPasswordJourney(custom)
 			s.addUserWithApp("enrolled")
-			token := s.enter(custom, "enrolled", firstPassword).member(t, "tokenId")
-			resetPassword := func() answered { return s.reply(s.reply(s.begin("Renew"), "enrolled"), secondPassword) }
-			if a := s.resets("enrolled", token); a.status != http.StatusForbidden || a.member(t, "detail", "secondFactor") != "true" {
+			token := s.loginAs(custom, "enrolled", firstPassword).field(t, "tokenId")
+			resetPassword := func() apiResponse { return s.reply(s.reply(s.begin("Renew"), "enrolled"), secondPassword) }
+			if a := s.resetPasskeys("enrolled", token); a.status != http.StatusForbidden || a.field(t, "detail", "secondFactor") != "true" {
 				t.Errorf("REST by default: %d %s", a.status, a.text)
 			}
 			if a := resetPassword(); !strings.Contains(a.text, "Enter verification code") {
 				t.Errorf("a journey by default: %d %s", a.status, a.text)
 			}
 			s.set(realm.DocumentSojourn, `{"account":{"strongestLogin":false}}`)
-			if a := s.resets("enrolled", token); a.status != http.StatusOK {
+			if a := s.resetPasskeys("enrolled", token); a.status != http.StatusOK {
 				t.Errorf("REST with the setting: %d %s", a.status, a.text)
 			}
-			if a := resetPassword(); a.member(t, "tokenId") == "" {
+			if a := resetPassword(); a.field(t, "tokenId") == "" {
 				t.Errorf("a journey with the setting: %d %s", a.status, a.text)
 			}
 		},
-		"sojourn journeys.allowedForLogin": func(t *testing.T, s *site) {
+		"sojourn journeys.allowedForLogin": func(t *testing.T, s *testServer) {
 			s.addPasswordJourney(custom)
 			s.addTemporaryUser("plain", "{}")
 			s.wantLogin(custom, "plain", "session")
 			s.set(realm.DocumentSojourn, `{"journeys":{"allowedForLogin":["Login"]}}`)
-			if a := s.enter(custom, "plain", firstPassword); a.status != http.StatusOK || a.member(t, "tokenId") != "" || a.cookie("iPlanetDirectoryPro=") != "" {
+			if a := s.loginAs(custom, "plain", firstPassword); a.status != http.StatusOK || a.field(t, "tokenId") != "" || a.cookie("iPlanetDirectoryPro=") != "" {
 				t.Errorf("a journey that is not listed: %d %s", a.status, a.text)
 			}
-			token := s.enter("Login", "plain", firstPassword).member(t, "tokenId")
-			if a := s.enter(custom, "plain", firstPassword, "iPlanetDirectoryPro", token); token == "" || a.member(t, "tokenId") == "" {
+			token := s.loginAs("Login", "plain", firstPassword).field(t, "tokenId")
+			if a := s.loginAs(custom, "plain", firstPassword, "iPlanetDirectoryPro", token); token == "" || a.field(t, "tokenId") == "" {
 				t.Errorf("for a user who has a session from a listed journey: %d %s", a.status, a.text)
 			}
 		},

@@ -9,8 +9,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// outside sends a GET request for a path that is not under /json.
-func (s *site) outside(path string, headers ...string) answered {
+// getPath sends a GET request for a path that is not under /json.
+func (s *testServer) getPath(path string, headers ...string) apiResponse {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.context(), http.MethodGet, s.base+path, http.NoBody)
 	if err != nil {
@@ -23,20 +23,20 @@ func (s *site) outside(path string, headers ...string) answered {
 	return s.send(r)
 }
 
-func pageEffects() map[string]func(*testing.T, *site) {
+func pageEffects() map[string]func(*testing.T, *testServer) {
 	// shows checks that the realm's login page contains text with the setting, and not without it.
-	shows := func(setting, text string) func(*testing.T, *site) {
-		return func(t *testing.T, s *site) {
-			if a := s.outside("/XUI/?realm=alpha"); a.status != http.StatusOK || strings.Contains(a.text, text) {
+	shows := func(setting, text string) func(*testing.T, *testServer) {
+		return func(t *testing.T, s *testServer) {
+			if a := s.getPath("/XUI/?realm=alpha"); a.status != http.StatusOK || strings.Contains(a.text, text) {
 				t.Errorf("before: %d %s", a.status, a.text)
 			}
 			s.set(realm.DocumentSojourn, `{"pages":{`+setting+`}}`)
-			if a := s.outside("/XUI/?realm=alpha"); !strings.Contains(a.text, text) {
+			if a := s.getPath("/XUI/?realm=alpha"); !strings.Contains(a.text, text) {
 				t.Errorf("%s is not in %s", text, a.text)
 			}
 		}
 	}
-	return map[string]func(*testing.T, *site){
+	return map[string]func(*testing.T, *testServer){
 		"sojourn pages.name":                 shows(`"name":"Example & Sons"`, "<title>Sign in – Example &amp; Sons</title>"),
 		"sojourn pages.logo":                 shows(`"logo":"data:image/svg+xml,x","name":"Example"`, `src="data:image/svg&#43;xml,x" alt="Example"`),
 		"sojourn pages.accent":               shows(`"accent":"#8a1c4a"`, "--accent:#8a1c4a"),
@@ -45,10 +45,10 @@ func pageEffects() map[string]func(*testing.T, *site) {
 		"sojourn pages.registrationUrl":      shows(`"registrationUrl":"https://a.example/new"`, `<a href="https://a.example/new">Create an account</a>`),
 		"sojourn pages.links":                shows(`"links":["Privacy|/privacy"]`, `<a href="/privacy">Privacy</a>`),
 		"sojourn pages.texts":                shows(`"texts":{"en":{"signIn":"Log in"}}`, `<button class="first">Log in</button>`),
-		"sojourn forwardAuth.headers": func(t *testing.T, s *site) {
+		"sojourn forwardAuth.headers": func(t *testing.T, s *testServer) {
 			s.user(func(who *identity.Identity) { who.Attributes["mail"] = []string{"a@example.com", "b@example.com"} })
 			s.set(realm.DocumentSojourn, `{"forwardAuth":{"headers":["mail|Remote-Email"]}}`)
-			if a := s.outside("/forward-auth", "iPlanetDirectoryPro", s.token()); a.status != http.StatusOK || a.header.Get("Remote-Email") != "a@example.com,b@example.com" {
+			if a := s.getPath("/forward-auth", "iPlanetDirectoryPro", s.token()); a.status != http.StatusOK || a.header.Get("Remote-Email") != "a@example.com,b@example.com" {
 				t.Errorf("%d %v", a.status, a.header)
 			}
 		},

@@ -10,65 +10,68 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-func sessionEffects() map[string]func(*testing.T, *site) {
+func sessionEffects() map[string]func(*testing.T, *testServer) {
 	// properties returns the session properties that a client can read.
-	properties := func(s *site) string { s.t.Helper(); return s.sessions("getSessionProperties", s.token()).text }
-	return map[string]func(*testing.T, *site){
-		"session dynamic.maxSessionTime": func(t *testing.T, s *site) {
-			s.global(realm.DocumentSession, `{"dynamic":{"maxSessionTime":50}}`)
-			if got := s.sessions("refresh", s.token()).member(t, "maxsessiontime"); got != "50" {
+	properties := func(s *testServer) string {
+		s.t.Helper()
+		return s.sessionAction("getSessionProperties", s.token()).text
+	}
+	return map[string]func(*testing.T, *testServer){
+		"session dynamic.maxSessionTime": func(t *testing.T, s *testServer) {
+			s.setGlobal(realm.DocumentSession, `{"dynamic":{"maxSessionTime":50}}`)
+			if got := s.sessionAction("refresh", s.token()).field(t, "maxsessiontime"); got != "50" {
 				t.Errorf("%s minutes for all realms", got)
 			}
 			s.set(realm.DocumentSession, `{"dynamic":{"maxSessionTime":40}}`)
-			if got := s.sessions("refresh", s.token()).member(t, "maxsessiontime"); got != "40" {
+			if got := s.sessionAction("refresh", s.token()).field(t, "maxsessiontime"); got != "40" {
 				t.Errorf("%s minutes in the realm", got)
 			}
 			s.user(func(who *identity.Identity) {
 				who.Attributes["iplanet-am-session-max-session-time"] = []string{"3"}
 			})
-			if got := s.sessions("refresh", s.token()).member(t, "maxsessiontime"); got != "3" {
+			if got := s.sessionAction("refresh", s.token()).field(t, "maxsessiontime"); got != "3" {
 				t.Errorf("%s minutes for the user", got)
 			}
 		},
-		"session dynamic.maxIdleTime": func(t *testing.T, s *site) {
+		"session dynamic.maxIdleTime": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentSession, `{"dynamic":{"maxIdleTime":11}}`)
-			if got := s.sessions("refresh", s.token()).member(t, "maxidletime"); got != "11" {
+			if got := s.sessionAction("refresh", s.token()).field(t, "maxidletime"); got != "11" {
 				t.Errorf("%s minutes in the realm", got)
 			}
 			s.user(func(who *identity.Identity) {
 				who.Attributes["iplanet-am-session-max-idle-time"] = []string{"2"}
 			})
-			if got := s.sessions("refresh", s.token()).member(t, "maxidletime"); got != "2" {
+			if got := s.sessionAction("refresh", s.token()).field(t, "maxidletime"); got != "2" {
 				t.Errorf("%s minutes for the user", got)
 			}
 		},
-		"session general.latestAccessTimeUpdateFrequency": func(t *testing.T, s *site) {
+		"session general.latestAccessTimeUpdateFrequency": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentSession, `{"general":{"latestAccessTimeUpdateFrequency":17}}`)
-			x := s.stored(s.token())
+			x := s.storedSession(s.token())
 			if at := x.LastAccess; x.Policy.ShouldPersistAccess(at, at.Add(16*time.Second)) || !x.Policy.ShouldPersistAccess(at, at.Add(17*time.Second)) {
 				t.Errorf("the access time is stored every %v, want 17s", x.Policy.TouchInterval)
 			}
 		},
-		"session search.maxSessionListSize": func(t *testing.T, s *site) {
+		"session search.maxSessionListSize": func(t *testing.T, s *testServer) {
 			s.token()
 			s.token()
 			s.set(realm.DocumentSession, `{"search":{"maxSessionListSize":1}}`)
-			a := s.do(http.MethodGet, below+`/sessions?_queryFilter=username%20eq%20%22demo%22%20and%20realm%20eq%20%22/alpha%22`, "", s.operator()...)
-			if got := a.member(t, "resultCount"); got != "1" {
+			a := s.do(http.MethodGet, alphaPath+`/sessions?_queryFilter=username%20eq%20%22demo%22%20and%20realm%20eq%20%22/alpha%22`, "", s.operatorHeader()...)
+			if got := a.field(t, "resultCount"); got != "1" {
 				t.Errorf("%s sessions are listed", got)
 			}
 		},
-		"session sessionPropertyWhitelist": func(t *testing.T, s *site) {
+		"session sessionPropertyWhitelist": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentSession, `{"sessionPropertyWhitelist":["UserId"]}`)
 			if got := properties(s); got != `{"UserId":"demo"}` {
 				t.Error(got)
 			}
 		},
-		"amSessionPropertyWhitelist sessionPropertyWhitelist": func(t *testing.T, s *site) {
+		"amSessionPropertyWhitelist sessionPropertyWhitelist": func(t *testing.T, s *testServer) {
 			if got := properties(s); !strings.HasPrefix(got, `{"AMCtxId":`) {
 				t.Error(got)
 			}
-			s.global(realm.DocumentProperties, `{"defaults":{"sessionPropertyWhitelist":["Service"]}}`)
+			s.setGlobal(realm.DocumentProperties, `{"defaults":{"sessionPropertyWhitelist":["Service"]}}`)
 			if got := properties(s); got != `{"Service":"Login"}` {
 				t.Error(got)
 			}
@@ -84,24 +87,24 @@ func sessionEffects() map[string]func(*testing.T, *site) {
 func TestSessionLimitPrecedence(t *testing.T) {
 	t.Parallel()
 	const limiting = "5e771265-0000-4000-8000-000000000004"
-	s := newSite(t)
-	s.node(anyone, "UsernameCollectorNode", "{}")
+	s := newTestServer(t)
+	s.putNode(usernameNodeID, "UsernameCollectorNode", "{}")
 	tree := func(to, more string) {
-		s.tree("Limited", `{"entryNodeId":"`+anyone+`",`+more+`"nodes":{"`+anyone+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+to+`"}},`+
+		s.putJourney("Limited", `{"entryNodeId":"`+usernameNodeID+`",`+more+`"nodes":{"`+usernameNodeID+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+to+`"}},`+
 			`"`+limiting+`":{"nodeType":"SetSessionPropertiesNode","displayName":"Limits","connections":{"outcome":"`+success+`"}}}}`)
 	}
 	limits := func() string {
-		refreshed := s.sessions("refresh", s.begin("Limited", "X-OpenAM-Username", s.demo.User).member(t, "tokenId"))
-		return refreshed.member(t, "maxsessiontime") + " " + refreshed.member(t, "maxidletime")
+		refreshed := s.sessionAction("refresh", s.begin("Limited", "X-OpenAM-Username", s.demo.User).field(t, "tokenId"))
+		return refreshed.field(t, "maxsessiontime") + " " + refreshed.field(t, "maxidletime")
 	}
-	s.node(limiting, "SetSessionPropertiesNode", `{"maxSessionTime":20,"maxIdleTime":2}`)
+	s.putNode(limiting, "SetSessionPropertiesNode", `{"maxSessionTime":20,"maxIdleTime":2}`)
 	tree(success, "")
 	for _, layer := range []struct {
 		name, want string
 		set        func()
 	}{
 		{"default", "120 30", func() {}},
-		{"all realms", "50 5", func() { s.global(realm.DocumentSession, `{"dynamic":{"maxSessionTime":50,"maxIdleTime":5}}`) }},
+		{"all realms", "50 5", func() { s.setGlobal(realm.DocumentSession, `{"dynamic":{"maxSessionTime":50,"maxIdleTime":5}}`) }},
 		{"realm", "40 4", func() { s.set(realm.DocumentSession, `{"dynamic":{"maxSessionTime":40,"maxIdleTime":4}}`) }},
 		{"tree", "30 3", func() { tree(success, `"maximumSessionTime":30,"maximumIdleTime":3,`) }},
 		{"node", "20 2", func() { tree(limiting, `"maximumSessionTime":30,"maximumIdleTime":3,`) }},
@@ -118,16 +121,16 @@ func TestSessionLimitPrecedence(t *testing.T) {
 	}
 }
 
-func quotaEffects() map[string]func(*testing.T, *site) {
+func quotaEffects() map[string]func(*testing.T, *testServer) {
 	const (
 		on    = `"quotas":{"iplanet-am-session-enable-session-constraint":"ON"`
 		class = `,"behaviourWhenQuotaExhausted":"org.forgerock.openam.session.service.`
 	)
 	// three ends the demo user's sessions and logs in three times. It returns a character for each login: 1 if its
 	// session is still valid, 0 if the session has ended, and - if the login was refused.
-	three := func(s *site) string {
+	three := func(s *testServer) string {
 		s.t.Helper()
-		if a := s.do(http.MethodPost, below+"/sessions?_action=logoutByUser", `{"username":"demo"}`, s.operator()...); a.status != http.StatusOK {
+		if a := s.do(http.MethodPost, alphaPath+"/sessions?_action=logoutByUser", `{"username":"demo"}`, s.operatorHeader()...); a.status != http.StatusOK {
 			s.t.Fatalf("%d %s", a.status, a.text)
 		}
 		var tokens []string
@@ -137,7 +140,7 @@ func quotaEffects() map[string]func(*testing.T, *site) {
 				tokens = append(tokens, "")
 				continue
 			}
-			tokens = append(tokens, a.member(s.t, "tokenId"))
+			tokens = append(tokens, a.field(s.t, "tokenId"))
 		}
 		var alive strings.Builder
 		for _, token := range tokens {
@@ -152,8 +155,8 @@ func quotaEffects() map[string]func(*testing.T, *site) {
 		}
 		return alive.String()
 	}
-	return map[string]func(*testing.T, *site){
-		"session quotas.iplanet-am-session-enable-session-constraint": func(t *testing.T, s *site) {
+	return map[string]func(*testing.T, *testServer){
+		"session quotas.iplanet-am-session-enable-session-constraint": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentSession, `{"dynamic":{"quotaLimit":1}}`)
 			if got := three(s); got != "111" {
 				t.Errorf("off: %s", got)
@@ -163,8 +166,8 @@ func quotaEffects() map[string]func(*testing.T, *site) {
 				t.Errorf("on: %s", got)
 			}
 		},
-		"session dynamic.quotaLimit": func(t *testing.T, s *site) {
-			s.global(realm.DocumentSession, `{`+on+`}}`)
+		"session dynamic.quotaLimit": func(t *testing.T, s *testServer) {
+			s.setGlobal(realm.DocumentSession, `{`+on+`}}`)
 			s.set(realm.DocumentSession, `{"dynamic":{"quotaLimit":2}}`)
 			if got := three(s); got != "011" {
 				t.Errorf("in the realm: %s", got)
@@ -176,7 +179,7 @@ func quotaEffects() map[string]func(*testing.T, *site) {
 				t.Errorf("for the user: %s", got)
 			}
 		},
-		"session quotas.behaviourWhenQuotaExhausted": func(t *testing.T, s *site) {
+		"session quotas.behaviourWhenQuotaExhausted": func(t *testing.T, s *testServer) {
 			for action, want := range map[string]string{
 				"DenyAccessAction": "11-", "DestroyOldestAction": "011", "DestroyAllAction": "001", "DestroyNextExpiringAction": "011",
 			} {

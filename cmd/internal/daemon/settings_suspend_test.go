@@ -17,29 +17,29 @@ import (
 	"sojourn/internal/realm"
 )
 
-// postbox is a fake SMTP server that accepts every email.
-type postbox struct {
+// fakeSMTPServer is a fake SMTP server that accepts every email.
+type fakeSMTPServer struct {
 	listener net.Listener
-	mails    chan string
+	emails   chan string
 	// notifications receives security notifications, and mails all other email.
 	notifications chan string
 	open          sync.WaitGroup
 }
 
-func newPostbox(t *testing.T) *postbox {
+func newFakeSMTPServer(t *testing.T) *fakeSMTPServer {
 	t.Helper()
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &postbox{listener: listener, mails: make(chan string, 100), notifications: make(chan string, 1000)}
+	p := &fakeSMTPServer{listener: listener, emails: make(chan string, 100), notifications: make(chan string, 1000)}
 	p.open.Go(func() {
 		for {
 			conn, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			p.open.Go(func() { p.take(conn) })
+			p.open.Go(func() { p.serve(conn) })
 		}
 	})
 	t.Cleanup(func() {
@@ -51,10 +51,10 @@ func newPostbox(t *testing.T) *postbox {
 	return p
 }
 
-func (p *postbox) port() int { return p.listener.Addr().(*net.TCPAddr).Port }
+func (p *fakeSMTPServer) port() int { return p.listener.Addr().(*net.TCPAddr).Port }
 
-// take serves one connection, with the minimum of SMTP that a client needs.
-func (p *postbox) take(conn net.Conn) {
+// serve serves one connection, with the minimum of SMTP that a client needs.
+func (p *fakeSMTPServer) serve(conn net.Conn) {
 	defer func() { _ = conn.Close() }()
 	in := bufio.NewScanner(conn)
 	say := func(text string) { _, _ = io.WriteString(conn, text+"\r\n") }
@@ -70,7 +70,7 @@ func (p *postbox) take(conn net.Conn) {
 			if strings.Contains(data.String(), "Subject: "+notificationSubject) {
 				p.notifications <- data.String()
 			} else {
-				p.mails <- data.String()
+				p.emails <- data.String()
 			}
 			say("250 taken")
 		case "QUIT":
@@ -82,10 +82,10 @@ func (p *postbox) take(conn net.Conn) {
 	}
 }
 
-// link returns the resume link in the next email.
-func (p *postbox) link(t *testing.T) *url.URL {
+// nextLink returns the resume link in the next email.
+func (p *fakeSMTPServer) nextLink(t *testing.T) *url.URL {
 	t.Helper()
-	mail := <-p.mails
+	mail := <-p.emails
 	_, text, _ := strings.Cut(mail, "\r\n\r\n")
 	if strings.Contains(strings.ToLower(mail), "quoted-printable") {
 		plain, err := io.ReadAll(quotedprintable.NewReader(strings.NewReader(text)))
@@ -104,35 +104,35 @@ func (p *postbox) link(t *testing.T) *url.URL {
 const suspending = "5e771265-0000-4000-8000-000000000003"
 
 // suspend runs a journey until it has emailed a resume link to the demo user.
-func (s *site) suspend() (link *url.URL, a answered) {
+func (s *testServer) suspend() (link *url.URL, a apiResponse) {
 	s.t.Helper()
-	path := below + "/realm-config/emailTemplates/resume"
+	path := alphaPath + "/realm-config/emailTemplates/resume"
 	template := s.do(http.MethodPut, path,
-		`{"enabled":true,"from":"a@example.com","mimeType":"text/plain","subject":{"en":"Go on"},"message":{"en":"{{object.resumeURI}}"},"defaultLocale":"en"}`, s.operator()...)
+		`{"enabled":true,"from":"a@example.com","mimeType":"text/plain","subject":{"en":"Go on"},"message":{"en":"{{object.resumeURI}}"},"defaultLocale":"en"}`, s.operatorHeader()...)
 	if template.status != http.StatusOK && template.status != http.StatusCreated {
 		s.t.Fatalf("%d %s", template.status, template.text)
 	}
-	s.node(anyone, "UsernameCollectorNode", "{}")
-	s.node(suspending, "EmailSuspendNode", `{"emailTemplateName":"resume","emailAttribute":"mail","objectLookup":true,"identityAttribute":"userName","emailSuspendMessage":{"en":"Look"}}`)
-	s.tree("Suspending", `{"entryNodeId":"`+anyone+`","nodes":{"`+anyone+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+suspending+`"}},`+
+	s.putNode(usernameNodeID, "UsernameCollectorNode", "{}")
+	s.putNode(suspending, "EmailSuspendNode", `{"emailTemplateName":"resume","emailAttribute":"mail","objectLookup":true,"identityAttribute":"userName","emailSuspendMessage":{"en":"Look"}}`)
+	s.putJourney("Suspending", `{"entryNodeId":"`+usernameNodeID+`","nodes":{"`+usernameNodeID+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+suspending+`"}},`+
 		`"`+suspending+`":{"nodeType":"EmailSuspendNode","displayName":"Mail","connections":{"outcome":"`+success+`"}}}}`)
 	a = s.begin("Suspending", "X-OpenAM-Username", s.demo.User)
 	if a.status != http.StatusOK || !strings.Contains(a.text, "SuspendedTextOutputCallback") {
 		s.t.Fatalf("%d %s", a.status, a.text)
 	}
-	return s.mails.link(s.t), a
+	return s.emails.nextLink(s.t), a
 }
 
 // resume continues a suspended login with an emailed link.
-func (s *site) resume(link *url.URL, headers ...string) answered {
+func (s *testServer) resume(link *url.URL, headers ...string) apiResponse {
 	s.t.Helper()
-	return s.do(http.MethodPost, below+"/authenticate?suspendedId="+url.QueryEscape(link.Query().Get("suspendedId")), "", headers...)
+	return s.do(http.MethodPost, alphaPath+"/authenticate?suspendedId="+url.QueryEscape(link.Query().Get("suspendedId")), "", headers...)
 }
 
-func suspendEffects() map[string]func(*testing.T, *site) {
+func suspendEffects() map[string]func(*testing.T, *testServer) {
 	const here = `{"journeys":{"resumeElsewhere":false}}`
-	return map[string]func(*testing.T, *site){
-		"authentication trees.suspendedAuthenticationTimeout": func(t *testing.T, s *site) {
+	return map[string]func(*testing.T, *testServer){
+		"authentication trees.suspendedAuthenticationTimeout": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentSojourn, here) // the resume cookie expires with the suspension
 			for _, minutes := range []int{2, 4} {
 				s.set(realm.DocumentAuthentication, fmt.Sprintf(`{"trees":{"suspendedAuthenticationTimeout":%d}}`, minutes))
@@ -145,7 +145,7 @@ func suspendEffects() map[string]func(*testing.T, *site) {
 				}
 			}
 		},
-		"authentication general.externalLoginPageUrl": func(t *testing.T, s *site) {
+		"authentication general.externalLoginPageUrl": func(t *testing.T, s *testServer) {
 			if link, _ := s.suspend(); !strings.HasPrefix(link.String(), "https://login.example.com/am/") {
 				t.Errorf("with the server's public URL: %s", link)
 			}
@@ -154,9 +154,9 @@ func suspendEffects() map[string]func(*testing.T, *site) {
 				t.Errorf("with the realm's login page URL: %s", link)
 			}
 		},
-		"sojourn journeys.resumeElsewhere": func(t *testing.T, s *site) {
+		"sojourn journeys.resumeElsewhere": func(t *testing.T, s *testServer) {
 			link, _ := s.suspend()
-			if a := s.resume(link); a.status != http.StatusOK || a.member(t, "tokenId") == "" {
+			if a := s.resume(link); a.status != http.StatusOK || a.field(t, "tokenId") == "" {
 				t.Errorf("in another browser, by default: %d %s", a.status, a.text)
 			}
 			s.set(realm.DocumentSojourn, here)
@@ -165,7 +165,7 @@ func suspendEffects() map[string]func(*testing.T, *site) {
 			if a := s.resume(link); a.status != http.StatusUnauthorized {
 				t.Errorf("in another browser, although the setting forbids it: %d %s", a.status, a.text)
 			}
-			if a := s.resume(link, "Cookie", proof); a.status != http.StatusOK || a.member(t, "tokenId") == "" {
+			if a := s.resume(link, "Cookie", proof); a.status != http.StatusOK || a.field(t, "tokenId") == "" {
 				t.Errorf("in the same browser: %d %s", a.status, a.text)
 			}
 		},

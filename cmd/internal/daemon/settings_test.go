@@ -22,22 +22,22 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// where is the realm whose settings are changed.
-const where = realm.Name("/alpha")
+// alphaRealm is the realm whose settings are changed.
+const alphaRealm = realm.Name("/alpha")
 
-// site is a member whose settings are changed over the API.
-type site struct {
+// testServer is a member whose settings are changed over the API.
+type testServer struct {
 	*member
-	t     *testing.T
-	mails *postbox
+	t      *testing.T
+	emails *fakeSMTPServer
 }
 
 // context returns the test's context without its cancellation, so that cleanup functions can use it too.
-func (s *site) context() context.Context { return context.WithoutCancel(s.t.Context()) }
+func (s *testServer) context() context.Context { return context.WithoutCancel(s.t.Context()) }
 
-func newSite(t *testing.T, also ...func(*config.Config)) *site {
+func newTestServer(t *testing.T, also ...func(*config.Config)) *testServer {
 	t.Helper()
-	mails := newPostbox(t)
+	mails := newFakeSMTPServer(t)
 	c := testConfig(t, func(c *config.Config) {
 		c.Cookie.LBValue, c.HTTP.PublicURL = "07", "https://login.example.com"
 		c.Mail = config.Mail{Host: "127.0.0.1", Port: mails.port(), TLS: "none", From: "a@example.com"}
@@ -47,17 +47,17 @@ func newSite(t *testing.T, also ...func(*config.Config)) *site {
 		}
 	})
 	c.Hashing = password.Params{Memory: 64, Time: 1, Threads: 1}
-	return &site{start(t, c, nil), t, mails}
+	return &testServer{start(t, c, nil), t, mails}
 }
 
-// answered is the response to an API request.
-type answered struct {
+// apiResponse is the response to an API request.
+type apiResponse struct {
 	status int
 	header http.Header
 	text   string
 }
 
-func (a answered) member(t *testing.T, path ...string) string {
+func (a apiResponse) field(t *testing.T, path ...string) string {
 	t.Helper()
 	raw := json.RawMessage(a.text)
 	for _, name := range path {
@@ -75,7 +75,7 @@ func (a answered) member(t *testing.T, path ...string) string {
 }
 
 // cookie returns the first Set-Cookie line that begins with prefix.
-func (a answered) cookie(prefix string) string {
+func (a apiResponse) cookie(prefix string) string {
 	for _, line := range a.header["Set-Cookie"] {
 		if strings.HasPrefix(line, prefix) {
 			return line
@@ -85,7 +85,7 @@ func (a answered) cookie(prefix string) string {
 }
 
 // do sends a request to a path under /json. headers holds name-value pairs, and the value "-" omits a header.
-func (s *site) do(method, path, body string, headers ...string) answered {
+func (s *testServer) do(method, path, body string, headers ...string) apiResponse {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.context(), method, s.base+"/json"+path, strings.NewReader(body))
 	if err != nil {
@@ -108,7 +108,7 @@ func (s *site) do(method, path, body string, headers ...string) answered {
 }
 
 // send sends a request and reads the whole response. It does not follow redirects.
-func (s *site) send(r *http.Request) answered {
+func (s *testServer) send(r *http.Request) apiResponse {
 	s.t.Helper()
 	response, err := http.DefaultTransport.RoundTrip(r)
 	if err != nil {
@@ -119,15 +119,15 @@ func (s *site) send(r *http.Request) answered {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return answered{response.StatusCode, response.Header, string(text)}
+	return apiResponse{response.StatusCode, response.Header, string(text)}
 }
 
-// below is the path prefix of the realm /alpha.
-const below = "/realms/root/realms/alpha"
+// alphaPath is the path prefix of the realm /alpha.
+const alphaPath = "/realms/root/realms/alpha"
 
-// document returns the path of a settings document.
-func document(id string, global bool) string {
-	root := below + "/realm-config/"
+// settingsPath returns the path of a settings document.
+func settingsPath(id string, global bool) string {
+	root := alphaPath + "/realm-config/"
 	if global {
 		root = "/global-config/"
 	}
@@ -140,28 +140,28 @@ func document(id string, global bool) string {
 	return root + "services/" + id
 }
 
-// set writes a settings document of the realm, and global writes one of the whole deployment. Both delete the
+// set writes a settings document of the realm, and setGlobal writes one of the whole deployment. Both delete the
 // document when the test ends.
-func (s *site) set(id, body string)    { s.t.Helper(); s.write(id, body, false) }
-func (s *site) global(id, body string) { s.t.Helper(); s.write(id, body, true) }
+func (s *testServer) set(id, body string)       { s.t.Helper(); s.write(id, body, false) }
+func (s *testServer) setGlobal(id, body string) { s.t.Helper(); s.write(id, body, true) }
 
-func (s *site) write(id, body string, global bool) {
+func (s *testServer) write(id, body string, global bool) {
 	s.t.Helper()
-	path := document(id, global)
-	if a := s.do(http.MethodPut, path, body, s.operator()...); a.status != http.StatusOK && a.status != http.StatusCreated {
+	path := settingsPath(id, global)
+	if a := s.do(http.MethodPut, path, body, s.operatorHeader()...); a.status != http.StatusOK && a.status != http.StatusCreated {
 		s.t.Fatalf("%s: %d %s", path, a.status, a.text)
 	}
 	s.t.Cleanup(func() {
-		if a := s.do(http.MethodDelete, path, "", s.operator()...); a.status != http.StatusOK && a.status != http.StatusNotFound {
+		if a := s.do(http.MethodDelete, path, "", s.operatorHeader()...); a.status != http.StatusOK && a.status != http.StatusNotFound {
 			s.t.Errorf("%s: %d %s", path, a.status, a.text)
 		}
 	})
 }
 
 // begin starts a login with the named journey, or with the default journey if the name is empty.
-func (s *site) begin(tree string, headers ...string) answered {
+func (s *testServer) begin(tree string, headers ...string) apiResponse {
 	s.t.Helper()
-	path := below + "/authenticate"
+	path := alphaPath + "/authenticate"
 	if tree != "" {
 		path += "?authIndexType=service&authIndexValue=" + tree
 	}
@@ -169,35 +169,35 @@ func (s *site) begin(tree string, headers ...string) answered {
 }
 
 // login logs the demo user in with one request.
-func (s *site) login(headers ...string) answered {
+func (s *testServer) login(headers ...string) apiResponse {
 	s.t.Helper()
 	return s.begin("", append([]string{"X-OpenAM-Username", s.demo.User, "X-OpenAM-Password", s.demo.Password}, headers...)...)
 }
 
 // token logs the demo user in and returns the session token.
-func (s *site) token() string {
+func (s *testServer) token() string {
 	s.t.Helper()
 	a := s.login()
-	token := a.member(s.t, "tokenId")
+	token := a.field(s.t, "tokenId")
 	if a.status != http.StatusOK || token == "" {
 		s.t.Fatalf("login: %d %s", a.status, a.text)
 	}
 	return token
 }
 
-// sessions calls an action of the sessions endpoint with a token.
-func (s *site) sessions(action, token string) answered {
+// sessionAction calls an action of the sessions endpoint with a token.
+func (s *testServer) sessionAction(action, token string) apiResponse {
 	s.t.Helper()
-	return s.do(http.MethodPost, below+"/sessions?_action="+action, "{}", "iPlanetDirectoryPro", token)
+	return s.do(http.MethodPost, alphaPath+"/sessions?_action="+action, "{}", "iPlanetDirectoryPro", token)
 }
 
-func (s *site) valid(token string) bool {
+func (s *testServer) valid(token string) bool {
 	s.t.Helper()
-	return s.sessions("validate&refresh=false", token).member(s.t, "valid") == "true"
+	return s.sessionAction("validate&refresh=false", token).field(s.t, "valid") == "true"
 }
 
-// stored returns the member's session for a token.
-func (s *site) stored(token string) session.Session {
+// storedSession returns the member's session for a token.
+func (s *testServer) storedSession(token string) session.Session {
 	s.t.Helper()
 	x, err := s.member.sessions.Session(s.context(), session.TokenID(token))
 	if err != nil {
@@ -207,9 +207,9 @@ func (s *site) stored(token string) session.Session {
 }
 
 // claims returns the claims of a step's authId.
-func (s *site) claims(a answered) map[string]any {
+func (s *testServer) claims(a apiResponse) map[string]any {
 	s.t.Helper()
-	parts := strings.Split(a.member(s.t, "authId"), ".")
+	parts := strings.Split(a.field(s.t, "authId"), ".")
 	if len(parts) != 3 {
 		s.t.Fatalf("%d %s", a.status, a.text)
 	}
@@ -226,9 +226,9 @@ func (s *site) claims(a answered) map[string]any {
 
 // user returns the stored demo user. If edit is not nil, user applies it, and restores the user when the test
 // ends.
-func (s *site) user(edit func(*identity.Identity)) identity.Identity {
+func (s *testServer) user(edit func(*identity.Identity)) identity.Identity {
 	s.t.Helper()
-	who, err := s.store.Identity(s.context(), where, s.demo.User)
+	who, err := s.store.Identity(s.context(), alphaRealm, s.demo.User)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -249,20 +249,20 @@ func (s *site) user(edit func(*identity.Identity)) identity.Identity {
 	return who
 }
 
-// node and tree write a node and a tree into the realm.
-func (s *site) node(id, kind, body string) {
+// putNode and putJourney write a node and a journey into the realm.
+func (s *testServer) putNode(id, kind, body string) {
 	s.t.Helper()
 	s.define("nodes/"+kind+"/"+id, body)
 }
 
-func (s *site) tree(name, body string) {
+func (s *testServer) putJourney(name, body string) {
 	s.t.Helper()
 	s.define("trees/"+name, body)
 }
 
-func (s *site) define(path, body string) {
+func (s *testServer) define(path, body string) {
 	s.t.Helper()
-	a := s.do(http.MethodPut, below+"/realm-config/authentication/authenticationtrees/"+path, body, s.operator()...)
+	a := s.do(http.MethodPut, alphaPath+"/realm-config/authentication/authenticationtrees/"+path, body, s.operatorHeader()...)
 	if a.status != http.StatusOK && a.status != http.StatusCreated {
 		s.t.Fatalf("%s: %d %s", path, a.status, a.text)
 	}
@@ -270,10 +270,10 @@ func (s *site) define(path, body string) {
 
 // effects returns a test for each setting, keyed by document and path. Each test checks that a change through the
 // API takes effect immediately.
-func effects() map[string]func(*testing.T, *site) {
-	all := map[string]func(*testing.T, *site){}
-	for _, some := range []map[string]func(*testing.T, *site){
-		journeyEffects(), lockoutEffects(), loginEffects(), sessionEffects(), quotaEffects(), cookieEffects(), apiEffects(), storeEffects(), clientSideEffects(), suspendEffects(), pageEffects(), askedEffects(), passwordEffects(), administratorEffects(), accountEffects(), mfaEffects(), providerEffects(), accessTokenEffects(),
+func effects() map[string]func(*testing.T, *testServer) {
+	all := map[string]func(*testing.T, *testServer){}
+	for _, some := range []map[string]func(*testing.T, *testServer){
+		journeyEffects(), lockoutEffects(), loginEffects(), sessionEffects(), quotaEffects(), cookieEffects(), apiEffects(), storeEffects(), clientSideEffects(), suspendEffects(), pageEffects(), termsAndQuestionsEffects(), passwordEffects(), administratorEffects(), accountEffects(), mfaEffects(), providerEffects(), accessTokenEffects(),
 		deviceFlowEffects(), dynamicClientEffects(),
 	} {
 		maps.Copy(all, some)
@@ -292,11 +292,11 @@ var elsewhere = map[string][2]string{
 func TestSettingsTakeEffect(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "tries every realm setting")
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	all := effects()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		t.Run(name, func(t *testing.T) {
-			at := &site{s.member, t, s.mails}
+			at := &testServer{s.member, t, s.emails}
 			all[name](t, at)
 		})
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestSetupFollowsTheInstallation(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	ctx := s.context()
 	operator, err := client.New(client.Config{Base: s.base, Operator: client.OperatorToken(s.config.Secret.OperatorToken().Reveal())})
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 
 // installEcho stores the journey "Echo" in the realm at path. At every step its script sends
 // back all headers, cookies and parameters that it can read.
-func (s *site) installEcho(path string) {
+func (s *testServer) installEcho(path string) {
 	s.t.Helper()
 	const id = "5e771265-0000-4000-8000-000000000031"
 	source := base64.StdEncoding.EncodeToString([]byte(
@@ -25,15 +25,15 @@ func (s *site) installEcho(path string) {
 		{trees + "nodes/ScriptedDecisionNode/" + id, "1.0", `{"script":"` + id + `","outcomes":["true"]}`},
 		{trees + "trees/Echo", "1.0", `{"entryNodeId":"` + id + `","nodes":{"` + id + `":{"nodeType":"ScriptedDecisionNode","displayName":"Echo","connections":{"true":"` + failure + `"}}}}`},
 	} {
-		if a := s.do(http.MethodPut, put[0], put[2], append(s.operator(), "Accept-API-Version", "protocol=1.0,resource="+put[1])...); a.status != http.StatusCreated {
+		if a := s.do(http.MethodPut, put[0], put[2], append(s.operatorHeader(), "Accept-API-Version", "protocol=1.0,resource="+put[1])...); a.status != http.StatusCreated {
 			s.t.Fatalf("%s: %d %s", put[0], a.status, a.text)
 		}
 	}
 }
 
-// echoes returns what the script of "Echo" in a realm reads at the first step, at a later
+// runEcho returns what the script of "Echo" in a realm reads at the first step, at a later
 // step, and on the login page.
-func (s *site) echoes(in realm.Name, query string, headers ...string) map[string]string {
+func (s *testServer) runEcho(in realm.Name, query string, headers ...string) map[string]string {
 	s.t.Helper()
 	query = "?realm=" + string(in) + "&authIndexType=service&authIndexValue=Echo" + query
 	headers = append(headers, "X-Ordinary", "ordinary-header")
@@ -41,7 +41,7 @@ func (s *site) echoes(in realm.Name, query string, headers ...string) map[string
 	all := map[string]string{
 		"first step": s.do(http.MethodPost, "/authenticate"+query, "", headers...).text,
 		"later step": s.do(http.MethodPost, "/authenticate"+query, plain.text, headers...).text,
-		"login page": s.outside("/XUI/"+query, headers...).text,
+		"login page": s.getPath("/XUI/"+query, headers...).text,
 	}
 	for way, text := range all {
 		if !strings.Contains(text, "ordinary-header") {
@@ -52,13 +52,13 @@ func (s *site) echoes(in realm.Name, query string, headers ...string) map[string
 }
 
 // rememberMeCookie returns the value of a remember-me cookie of the demo user.
-func (s *site) rememberMeCookie() string {
+func (s *testServer) rememberMeCookie() string {
 	s.t.Helper()
-	s.node(anyone, "UsernameCollectorNode", "{}")
-	s.node(greeting, "SetPersistentCookieNode", "{}")
-	s.tree("Remember", `{"entryNodeId":"`+anyone+`","nodes":{
-		"`+anyone+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+greeting+`"}},
-		"`+greeting+`":{"nodeType":"SetPersistentCookieNode","displayName":"Cookie","connections":{"outcome":"`+success+`"}}}}`)
+	s.putNode(usernameNodeID, "UsernameCollectorNode", "{}")
+	s.putNode(extraNodeID, "SetPersistentCookieNode", "{}")
+	s.putJourney("Remember", `{"entryNodeId":"`+usernameNodeID+`","nodes":{
+		"`+usernameNodeID+`":{"nodeType":"UsernameCollectorNode","displayName":"Name","connections":{"outcome":"`+extraNodeID+`"}},
+		"`+extraNodeID+`":{"nodeType":"SetPersistentCookieNode","displayName":"Cookie","connections":{"outcome":"`+success+`"}}}}`)
 	cookie, err := http.ParseSetCookie(s.reply(s.begin("Remember"), s.demo.User).cookie("session-jwt="))
 	if err != nil {
 		s.t.Fatal(err)
@@ -71,17 +71,17 @@ func (s *site) rememberMeCookie() string {
 func TestScriptsSeeOnlyCredentialsOfTheirRealm(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "tries every kind of credential")
 	t.Parallel()
-	s := newSite(t)
+	s := newTestServer(t)
 	s.installEcho("/realms/root")
-	s.installEcho(below)
-	s.provider(`{` + skipping + `}`)
+	s.installEcho(alphaPath)
+	s.configureProvider(`{` + skipConsentSetting + `}`)
 	oauth := s.tokens()
 	credentials := map[string]string{
 		"session":            s.token(),
 		"remember-me cookie": s.rememberMeCookie(),
-		"access token":       oauth.member(t, "access_token"),
-		"refresh token":      oauth.member(t, "refresh_token"),
-		"operator token":     strings.TrimPrefix(s.operator()[1], "Bearer "),
+		"access token":       oauth.field(t, "access_token"),
+		"refresh token":      oauth.field(t, "refresh_token"),
+		"operator token":     strings.TrimPrefix(s.operatorHeader()[1], "Bearer "),
 	}
 	s.set(realm.DocumentAuthentication, `{"general":{"statelessSessionsEnabled":true}}`)
 	credentials["client-side session"] = s.token()
@@ -110,13 +110,13 @@ func TestScriptsSeeOnlyCredentialsOfTheirRealm(t *testing.T) {
 			"name of a parameter":   {query: "&" + escaped},
 			"goto":                  {query: "&goto=" + url.QueryEscape("/app?t="+escaped)},
 		} {
-			for way, text := range s.echoes(realm.Root, tc.query, tc.headers...) {
+			for way, text := range s.runEcho(realm.Root, tc.query, tc.headers...) {
 				if strings.Contains(scriptOutput(text), marker) {
 					t.Errorf("%s in %s, %s: a script of another realm reads it", kind, place, way)
 				}
 			}
 			want := kind != "operator token" && (!tc.session || strings.HasSuffix(kind, "session"))
-			if got := strings.Contains(s.echoes(where, tc.query, tc.headers...)["first step"], marker); got != want {
+			if got := strings.Contains(s.runEcho(alphaRealm, tc.query, tc.headers...)["first step"], marker); got != want {
 				t.Errorf("%s in %s: a script of its own realm reads it: %t, want %t", kind, place, got, want)
 			}
 		}
@@ -133,10 +133,10 @@ func scriptOutput(response string) string {
 // Scripts cannot read what continues another login, but do read tokens of other servers.
 func TestScriptsSeeNoOtherLogins(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	s.installEcho(below)
+	s := newTestServer(t)
+	s.installEcho(alphaPath)
 	const otherAM = "Zk3Zk3Zk3Zk3Zk3Zk3Zk3Zk3Zk3.*AAJTSQACMDIAAlNLABxBQUFBQUFBQUFBQUFBQUFBQUFB*"
-	for way, text := range s.echoes(where, "",
+	for way, text := range s.runEcho(alphaRealm, "",
 		"Cookie", "reentry-abc=hidden; "+journey.SuspendedID("x").CookieName()+"=hidden; legacy="+otherAM,
 		"Referer", "https://login.example.com/am/XUI/?realm=/&suspendedId=hidden",
 	) {
@@ -150,15 +150,15 @@ func TestScriptsSeeNoOtherLogins(t *testing.T) {
 func TestClaimsScriptsSeeNoForeignCredentials(t *testing.T) {
 	t.Parallel()
 	const id = "5e771265-0000-4000-8000-000000000032"
-	s := newSite(t)
+	s := newTestServer(t)
 	source := base64.StdEncoding.EncodeToString([]byte(`claims.seen = JSON.stringify(requestProperties); ({values: claims})`))
-	if a := s.do(http.MethodPut, below+"/scripts/"+id, `{"name":"Echo","language":"JAVASCRIPT","context":"OIDC_CLAIMS","evaluatorVersion":"2.0","script":"`+source+`"}`,
-		append(s.operator(), "Accept-API-Version", "protocol=2.0,resource=1.1")...); a.status != http.StatusCreated {
+	if a := s.do(http.MethodPut, alphaPath+"/scripts/"+id, `{"name":"Echo","language":"JAVASCRIPT","context":"OIDC_CLAIMS","evaluatorVersion":"2.0","script":"`+source+`"}`,
+		append(s.operatorHeader(), "Accept-API-Version", "protocol=2.0,resource=1.1")...); a.status != http.StatusCreated {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
-	s.provider(`{` + skipping + `,"pluginsConfig":{"oidcClaimsScript":"` + id + `"}}`)
-	operator := strings.TrimPrefix(s.operator()[1], "Bearer ")
-	a := s.outside("/oauth2/alpha/userinfo?t="+operator, "Authorization", "Bearer "+s.tokens().member(t, "access_token"),
+	s.configureProvider(`{` + skipConsentSetting + `,"pluginsConfig":{"oidcClaimsScript":"` + id + `"}}`)
+	operator := strings.TrimPrefix(s.operatorHeader()[1], "Bearer ")
+	a := s.getPath("/oauth2/alpha/userinfo?t="+operator, "Authorization", "Bearer "+s.tokens().field(t, "access_token"),
 		"X-Original-Authorization", "Bearer "+operator, "X-Ordinary", "ordinary-header")
 	if !strings.Contains(a.text, "ordinary-header") || strings.Contains(a.text, operator) {
 		t.Errorf("%d %s", a.status, a.text)

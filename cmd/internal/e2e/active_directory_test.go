@@ -56,8 +56,8 @@ func startClusterInDomain(t *testing.T, domain *sambatest.Domain) (site, app str
 	must(t, os.WriteFile(config, fmt.Appendf(nil,
 		"ldap: [{realm: /corp, type: active-directory, servers: [%q], caFile: %q, bindDN: %q, passwordFile: %q, baseDN: %q, writable: [userPassword], timeout: 30s}]\n",
 		domain.URL, domain.CAFile, sambatest.Reader, domain.PasswordFile, sambatest.BaseDN), 0o600))
-	front := newFront(t)
-	members := founded(t, 3, "--config", config, "--set", "http.publicURL="+front.site, "--set", unhurried)
+	front := newLoadBalancer(t)
+	members := bootstrapCluster(t, 3, "--config", config, "--set", "http.publicURL="+front.site, "--set", longTimeoutFlag)
 	for _, m := range members {
 		front.hosts = append(front.hosts, m.HTTP)
 	}
@@ -67,7 +67,7 @@ func startClusterInDomain(t *testing.T, domain *sambatest.Domain) (site, app str
 		{"journeys", "add", "login", "passkey", "authenticator-app", "remember-me", "--realm", "/corp"},
 		{"clients", "add", "tickets", "--public", "--redirect", app + "/", "--realm", "/corp"},
 	} {
-		members[0].place.run(t, 0, "", append(command, "--server", members[0].base(), "--secret", members[0].place.secretFile)...)
+		members[0].env.run(t, 0, "", append(command, "--server", members[0].base(), "--secret", members[0].env.secretFile)...)
 	}
 	return front.site, app + "/"
 }

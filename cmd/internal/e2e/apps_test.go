@@ -26,7 +26,7 @@ func TestAMSDKAppInABrowser(t *testing.T) {
 	t.Cleanup(app.Close)
 	origin := strings.Replace(app.URL, "127.0.0.1", "localhost", 1)
 
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "http.origins="+origin)
 	must(t, m.client(t).PutSettings(t.Context(), "/", "validation", []byte(`{"validGotoDestinations":["`+origin+`/*"]}`)))
 	_, port, err := net.SplitHostPort(m.HTTP)

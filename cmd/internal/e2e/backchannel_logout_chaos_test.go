@@ -60,15 +60,15 @@ type ssoSession struct {
 }
 
 // signInEverywhere logs user0 in at a member, and then in to each application.
-func (s *signers) signInEverywhere(c *client.Client, base string, apps []*load.App) (sess ssoSession, err error) {
-	err = retryUntilSuccess(func() error { sess.token, err = s.login(c); return err })
+func (o *oauthCluster) signInEverywhere(c *client.Client, base string, apps []*load.App) (sess ssoSession, err error) {
+	err = retryUntilSuccess(func() error { sess.token, err = o.login(c); return err })
 	for i := 0; i < len(apps) && err == nil; i++ {
 		err = retryUntilSuccess(func() error {
-			code, err := apps[i].RequestCode(s.Context(), base, sess.token)
+			code, err := apps[i].RequestCode(o.Context(), base, sess.token)
 			if err != nil {
 				return err
 			}
-			tokens, err := apps[i].RedeemCode(s.Context(), base, code)
+			tokens, err := apps[i].RedeemCode(o.Context(), base, code)
 			if err == nil {
 				sess.sids = append(sess.sids, readSID(tokens.ID))
 			}
@@ -88,20 +88,20 @@ func retryUntilSuccess(request func() error) error {
 }
 
 // killAndRestart kills the leader or a follower with signal 9, and starts it again.
-func (s *signers) killAndRestart(operators []*client.Client, leader bool) {
+func (o *oauthCluster) killAndRestart(operators []*client.Client, leader bool) {
 	victim := -1
-	eventually(s.T, time.Minute, "the cluster has a leader", func() bool {
-		members, _ := operators[0].Members(s.Context())
+	eventually(o.T, time.Minute, "the cluster has a leader", func() bool {
+		members, _ := operators[0].Members(o.Context())
 		for i := range operators {
-			if slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Leader == leader && m.Name == s.Name(i) }) {
+			if slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Leader == leader && m.Name == o.Name(i) }) {
 				victim = i
 			}
 		}
 		return victim >= 0
 	})
-	must(s.T, s.Kill(victim))
-	must(s.T, s.Restart(s.Context(), victim))
-	must(s.T, s.WaitReady(s.Context(), victim))
+	must(o.T, o.Kill(victim))
+	must(o.T, o.Restart(o.Context(), victim))
+	must(o.T, o.WaitReady(o.Context(), victim))
 }
 
 // A thousand sessions with three applications each are logged out while members are killed. Every
@@ -112,7 +112,7 @@ func TestBackchannelLogoutOutlivesMembers(t *testing.T) {
 	receiver := &logoutReceiver{}
 	server := httptest.NewServer(receiver)
 	defer server.Close()
-	s := newSigners(t, "", "--set", "webhooks.hosts=127.0.0.1")
+	s := newOAuthCluster(t, "", "--set", "webhooks.hosts=127.0.0.1")
 	operators := []*client.Client{s.client(0), s.client(1), s.client(2)}
 	var apps []*load.App
 	for _, id := range []string{"wiki", "shop", "flaky"} {

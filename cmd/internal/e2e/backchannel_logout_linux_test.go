@@ -53,7 +53,7 @@ func testSingleLogout(t *testing.T, members []*member, site, programs string) {
 	apps := []expressApp{}
 	for i, issuer := range []string{"/am/oauth2/alpha", "/am/oauth2/realms/root/realms/alpha"} {
 		app := newExpressApp(t, []string{"wiki", "shop"}[i])
-		app.start(t, programs, site+issuer, register(t, members[0], app.id, append(app.clientFlags(), "--realm", realm)...))
+		app.start(t, programs, site+issuer, registerClient(t, members[0], app.id, append(app.clientFlags(), "--realm", realm)...))
 		apps = append(apps, app)
 	}
 	user := newBrowser(t, username, cheapPassword)

@@ -25,19 +25,19 @@ import (
 func TestBackupRestore(t *testing.T) {
 	testenv.SkipUnlessLong(t, "restores a thousand sessions, several times")
 	const users = 8
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	c := m.client(t)
 	importUsers(t, c, "user", users)
 	importBig(t, c, 400)
 	alive := makeSessions(t, c, "user", users, 1000)
 	ended := makeSessions(t, c, "user", users, 100)
-	each(t, len(ended), func(i int) error {
+	forEachParallel(t, len(ended), func(i int) error {
 		_, err := c.Logout(t.Context(), ended[i])
 		return err
 	})
 
-	stop := logins(t, c, users)
+	stop := runLoginLoad(t, c, users)
 	file := filepath.Join(p.dir, "backup")
 	p.run(t, 0, "", "backup", "--server", m.base(), "--secret", p.secretFile, file)
 	t.Logf("%d logins and logouts during the backup", stop())
@@ -54,17 +54,17 @@ func TestBackupRestore(t *testing.T) {
 	m.terminate(t)
 
 	// Simulate the loss of the data directory: only the backup and the secret remain.
-	second := &place{dir: p.dir, data: filepath.Join(p.dir, "second"), secretFile: p.secretFile, operator: p.operator, seed: p.seed}
+	second := &memberEnv{dir: p.dir, data: filepath.Join(p.dir, "second"), secretFile: p.secretFile, operator: p.operator, seed: p.seed}
 	m = second.start(t)
 	c = m.client(t)
 	second.run(t, 2, "", "restore", "--server", m.base(), "--secret", p.secretFile, file) // without --yes
 	second.run(t, 0, "", "restore", "--yes", "--server", m.base(), "--secret", p.secretFile, file)
 	restored := func(when string) {
 		t.Helper()
-		if bad := invalid(t, c, alive); bad > 0 {
+		if bad := countInvalid(t, c, alive); bad > 0 {
 			t.Fatalf("%s: %d of %d sessions are lost", when, bad, len(alive))
 		}
-		if back := len(ended) - invalid(t, c, ended); back > 0 {
+		if back := len(ended) - countInvalid(t, c, ended); back > 0 {
 			t.Fatalf("%s: %d logged-out sessions are valid again", when, back)
 		}
 		login(t, c, "user1", cheapPassword)
@@ -123,7 +123,7 @@ func TestBackupRestore(t *testing.T) {
 	restored("after a kill")
 
 	// A cluster with a different secret cannot decrypt the backup.
-	third := newPlace(t)
+	third := newMemberEnv(t)
 	m = third.start(t)
 	if _, said := third.run(t, 1, "", "restore", "--yes", "--server", m.base(), "--secret", third.secretFile, file); !strings.Contains(said, "created with a different cluster secret") {
 		t.Errorf("the restore failed with an error that does not mention the different cluster secret: %s", said)
@@ -149,9 +149,9 @@ func importBig(t *testing.T, c *client.Client, n int) {
 	}
 }
 
-// logins logs users in and out until stop is called. stop waits for the workers, and returns the number of logins
+// runLoginLoad logs users in and out until stop is called. stop waits for the workers, and returns the number of logins
 // and logouts.
-func logins(t *testing.T, c *client.Client, users int) (stop func() int) {
+func runLoginLoad(t *testing.T, c *client.Client, users int) (stop func() int) {
 	t.Helper()
 	done := make(chan struct{})
 	var group sync.WaitGroup

@@ -47,7 +47,7 @@ func (r request) bytes() []byte {
 // object as its body, and the member must keep serving.
 func TestBadInput(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "sends large and malformed requests to a real member")
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	c := m.client(t)
 	ids := authIDs(t, p, c)
@@ -126,14 +126,14 @@ func TestBadInput(t *testing.T) {
 		{"a cookie without the header against forgery", request{target: "/am/json/sessions?_action=logout", header: "Cookie: iPlanetDirectoryPro=x\r\n", body: "{}"}, 403, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			conn := m.pipe(t)
+			conn := m.dialPipelined(t)
 			// The server may reject the request before it has read all of it, so ignore write errors.
 			_ = conn.send(tt.request.bytes())
 			a, err := conn.receive()
 			if err != nil {
 				t.Fatal(err)
 			}
-			amShaped(t, a, tt.status, tt.message)
+			checkAMError(t, a, tt.status, tt.message)
 			if _, err := c.Start(t.Context(), client.Journey{Tree: "Login"}); err != nil {
 				t.Fatalf("starting a login after the bad request failed: %v", err)
 			}
@@ -145,9 +145,9 @@ func TestBadInput(t *testing.T) {
 	login(t, c, p.seed.User, p.seed.Password)
 }
 
-// amShaped checks that a response has the given status and message prefix, and that its body is exactly PingAM's
+// checkAMError checks that a response has the given status and message prefix, and that its body is exactly PingAM's
 // error object.
-func amShaped(t *testing.T, a answer, status int, message string) {
+func checkAMError(t *testing.T, a httpResponse, status int, message string) {
 	t.Helper()
 	var body struct {
 		Code            int
@@ -182,7 +182,7 @@ type badIDs struct {
 }
 
 // authIDs creates a valid authId, and invalid ones that each have one defect.
-func authIDs(t *testing.T, p *place, c *client.Client) badIDs {
+func authIDs(t *testing.T, p *memberEnv, c *client.Client) badIDs {
 	t.Helper()
 	text, err := os.ReadFile(p.secretFile)
 	must(t, err)

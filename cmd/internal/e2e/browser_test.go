@@ -36,10 +36,10 @@ const hops = 20
 
 // visit opens a URL, or posts a form to it, and follows redirects until it reaches a final page. If until is not
 // empty, visit stops at the first URL with that prefix, without opening it.
-func (b *browser) visit(address string, form url.Values, until string) (where string, page visited, err error) {
+func (b *browser) visit(address string, form url.Values, until string) (where string, page browserResponse, err error) {
 	for range hops {
 		if until != "" && strings.HasPrefix(address, until) {
-			return address, visited{}, nil
+			return address, browserResponse{}, nil
 		}
 		if page, err = b.open(address, form); err != nil {
 			return address, page, err
@@ -61,7 +61,7 @@ func (b *browser) visit(address string, form url.Values, until string) (where st
 			address, form = next.String(), nil
 		case form == nil && strings.Contains(page.body, `<input id="IDToken2"`):
 			b.logins++
-			form = url.Values{"IDToken1": {b.user}, "IDToken2": {b.password}, "authId": {hidden(page.body, "authId")}, "t": {hidden(page.body, "t")}}
+			form = url.Values{"IDToken1": {b.user}, "IDToken2": {b.password}, "authId": {hiddenField(page.body, "authId")}, "t": {hiddenField(page.body, "t")}}
 		default:
 			return address, page, nil
 		}
@@ -70,14 +70,14 @@ func (b *browser) visit(address string, form url.Values, until string) (where st
 }
 
 // open gets a page, or posts a form to it.
-func (b *browser) open(address string, form url.Values) (visited, error) {
+func (b *browser) open(address string, form url.Values) (browserResponse, error) {
 	method := http.MethodGet
 	if form != nil {
 		method = http.MethodPost
 	}
 	in, err := http.NewRequest(method, address, strings.NewReader(form.Encode())) //nolint:noctx // loopback
 	if err != nil {
-		return visited{}, err
+		return browserResponse{}, err
 	}
 	in.Header.Set("Accept", "text/html")
 	if form != nil {
@@ -86,15 +86,15 @@ func (b *browser) open(address string, form url.Values) (visited, error) {
 	}
 	out, err := b.http.Do(in)
 	if err != nil {
-		return visited{}, err
+		return browserResponse{}, err
 	}
 	defer func() { _ = out.Body.Close() }()
 	text, err := io.ReadAll(out.Body)
-	return visited{status: out.StatusCode, header: out.Header, body: string(text)}, err
+	return browserResponse{status: out.StatusCode, header: out.Header, body: string(text)}, err
 }
 
-// visited is the response that a browser received.
-type visited struct {
+// browserResponse is the response that a browser received.
+type browserResponse struct {
 	status int
 	header http.Header
 	body   string
@@ -104,7 +104,7 @@ type visited struct {
 
 var refresh = regexp.MustCompile(`content="0;url=([^"]*)"`)
 
-func hidden(page, name string) string {
+func hiddenField(page, name string) string {
 	found := regexp.MustCompile(`name="` + name + `" value="([^"]*)"`).FindStringSubmatch(page)
 	if found == nil {
 		return ""

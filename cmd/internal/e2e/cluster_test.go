@@ -26,12 +26,12 @@ import (
 func runChaos(t *testing.T, s chaos.Scenario) *chaos.Report {
 	t.Helper()
 	report := chaosReport(t, s, load.Config{})
-	judge(t, report)
+	checkReport(t, report)
 	return report
 }
 
-// judge fails the test if the report lists a violated guarantee or limit.
-func judge(t *testing.T, report *chaos.Report) {
+// checkReport fails the test if the report lists a violated guarantee or limit.
+func checkReport(t *testing.T, report *chaos.Report) {
 	t.Helper()
 	if !report.OK() {
 		t.Errorf("%d guarantees or limits were violated", len(report.Missed))
@@ -58,7 +58,7 @@ func chaosReport(t *testing.T, s chaos.Scenario, of load.Config) *chaos.Report {
 	must(t, err)
 	of.UseApp = true
 	if s.Mount != nil {
-		binary = booted(t, dir, binary)
+		binary = writeBootIDWrapper(t, dir, binary)
 		defer unmount(t, dir)
 	}
 	report, err := chaos.Run(t.Context(), chaos.Config{

@@ -23,7 +23,7 @@ type shell struct {
 
 func newShell(t *testing.T) shell {
 	t.Helper()
-	m := newPlace(t).start(t)
+	m := newMemberEnv(t).start(t)
 	return shell{t, m, m.client(t)}
 }
 
@@ -31,18 +31,18 @@ func newShell(t *testing.T) shell {
 // exit code and returns standard error.
 func (s shell) ok(stdin string, args ...string) string {
 	s.t.Helper()
-	out, _ := s.m.place.run(s.t, 0, stdin, s.reaching(args)...)
+	out, _ := s.m.env.run(s.t, 0, stdin, s.reaching(args)...)
 	return out
 }
 
 func (s shell) fails(code int, stdin string, args ...string) string {
 	s.t.Helper()
-	_, said := s.m.place.run(s.t, code, stdin, s.reaching(args)...)
+	_, said := s.m.env.run(s.t, code, stdin, s.reaching(args)...)
 	return said
 }
 
 func (s shell) reaching(args []string) []string {
-	return append(slices.Clone(args), "--server", s.m.base(), "--secret", s.m.place.secretFile)
+	return append(slices.Clone(args), "--server", s.m.base(), "--secret", s.m.env.secretFile)
 }
 
 // names runs a list command with --json, and returns the names in its output.
@@ -113,7 +113,7 @@ func TestCommandUsers(t *testing.T) {
 
 func TestCommandSessions(t *testing.T) {
 	s := newShell(t)
-	user, password := s.m.place.seed.User, s.m.place.seed.Password
+	user, password := s.m.env.seed.User, s.m.env.seed.Password
 	tokens := []wire.TokenID{login(t, s.c, user, password), login(t, s.c, user, password), login(t, s.c, user, password)}
 	list := s.ok("", "sessions", "list", "--user", user, "--json")
 	for _, token := range tokens {
@@ -126,11 +126,11 @@ func TestCommandSessions(t *testing.T) {
 		t.Fatalf("%d sessions are listed, want %d (%v): %s", len(rows), len(tokens), err, list)
 	}
 	s.ok("", "sessions", "end", rows[0].Handle)
-	if bad := invalid(t, s.c, tokens); bad != 1 {
+	if bad := countInvalid(t, s.c, tokens); bad != 1 {
 		t.Errorf("%d sessions ended, want only the one with the given handle", bad)
 	}
 	s.ok("", "sessions", "end", "--user", user)
-	if bad := invalid(t, s.c, tokens); bad != len(tokens) {
+	if bad := countInvalid(t, s.c, tokens); bad != len(tokens) {
 		t.Errorf("%d sessions ended, want all %d", bad, len(tokens))
 	}
 	s.fails(2, "", "sessions", "end")
@@ -189,13 +189,13 @@ func TestCommandJourneys(t *testing.T) {
 	stored := slices.Clone(built)
 	for _, path := range files {
 		before := len(stored)
-		code, _, _ := s.m.place.command(t, "", s.reaching([]string{"journeys", "import", path})...)
+		code, _, _ := s.m.env.command(t, "", s.reaching([]string{"journeys", "import", path})...)
 		stored = s.names("journeys", "list")
 		if code != 0 && len(stored) != before {
 			t.Errorf("the import of %s failed, but changed the stored journeys to %q", filepath.Base(path), stored)
 		}
 		// "check" may be stricter, because the member may have inner trees that the file lacks.
-		if checked, _, _ := s.m.place.command(t, "", "journeys", "check", path); checked < code {
+		if checked, _, _ := s.m.env.command(t, "", "journeys", "check", path); checked < code {
 			t.Errorf("%s: check exited with %d, but import with %d", filepath.Base(path), checked, code)
 		}
 	}
@@ -220,7 +220,7 @@ func TestCommandJourneys(t *testing.T) {
 		through = append(through, "UsernamePassword", "Retry")
 	}
 	for _, tree := range through {
-		if !slices.Contains(stored, tree) || !s.logsIn("/", tree, s.m.place.seed.User, s.m.place.seed.Password) {
+		if !slices.Contains(stored, tree) || !s.logsIn("/", tree, s.m.env.seed.User, s.m.env.seed.Password) {
 			t.Errorf("cannot log in with the journey %s", tree)
 		}
 	}
@@ -231,16 +231,16 @@ func TestCommandJourneys(t *testing.T) {
 func TestCommandsWithoutMember(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "runs the binary many times")
 	s := newShell(t)
-	other := newPlace(t)
+	other := newMemberEnv(t)
 	said := ""
-	if _, said = s.m.place.run(t, 1, "", "users", "list", "--server", s.m.base(), "--secret", other.secretFile); !strings.Contains(said, "secret") {
+	if _, said = s.m.env.run(t, 1, "", "users", "list", "--server", s.m.base(), "--secret", other.secretFile); !strings.Contains(said, "secret") {
 		t.Errorf("with the wrong secret, the error does not mention the secret: %s", said)
 	}
 	s.m.terminate(t)
 	if said = s.fails(1, "", "users", "list"); !strings.Contains(said, s.m.HTTP) || !strings.Contains(said, "sojourn serve") && !strings.Contains(said, "--server") {
 		t.Errorf("with no server running, want an error with the address and a remedy, got: %s", said)
 	}
-	if strings.Contains(said, string(s.m.place.operator)) {
+	if strings.Contains(said, string(s.m.env.operator)) {
 		t.Error("the operator token was printed")
 	}
 }

@@ -19,8 +19,8 @@ const consolePassword = "Correct-Horse-7"
 // "wall" (reader) and "anna" (no role). It returns the server and its URL for a browser.
 func startConsoleServer(t *testing.T) (m *member, base string) {
 	t.Helper()
-	m = newPlace(t).start(t)
-	m.place.run(t, 0, "", "journeys", "add", "login", "--server", m.base(), "--secret", m.place.secretFile)
+	m = newMemberEnv(t).start(t)
+	m.env.run(t, 0, "", "journeys", "add", "login", "--server", m.base(), "--secret", m.env.secretFile)
 	for _, user := range []wire.User{
 		{Name: "chief", Admin: new(true)},
 		{Name: "desk", Attributes: map[string][]string{"sojournRole": {"support"}}},

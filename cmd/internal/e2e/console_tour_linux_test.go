@@ -66,8 +66,8 @@ func TestEditorTour(t *testing.T) {
 // base URL.
 func startConsoleCluster(t *testing.T) (_ *testCluster, base string) {
 	t.Helper()
-	proxy := newFront(t)
-	cluster := startTestCluster(t, "", 3, "--set", "http.publicURL="+proxy.site, "--set", unhurried)
+	proxy := newLoadBalancer(t)
+	cluster := startTestCluster(t, "", 3, "--set", "http.publicURL="+proxy.site, "--set", longTimeoutFlag)
 	proxy.hosts = cluster.addresses
 	must(t, cluster.newOperatorClient(t).CreateUser(t.Context(), "/", wire.User{Name: "chief", Password: consolePassword, Admin: new(true)}))
 	return cluster, proxy.site + "/am"

@@ -23,7 +23,7 @@ func TestFullDisk(t *testing.T) {
 		t.Skip("needs root to mount a small file system")
 	}
 	disk := smallDisk(t, "320m")
-	p := newPlaceIn(t, disk)
+	p := newMemberEnvIn(t, disk)
 	m := p.start(t, "--set", "limits.requestTime=2s")
 	c := m.client(t)
 	importUsers(t, c, "user", 10)
@@ -34,23 +34,23 @@ func TestFullDisk(t *testing.T) {
 	begun := time.Now()
 
 	// The harness sets limits.minFreeDisk to 64 MiB. The member treats half of that as full.
-	leave(t, disk, 48<<20)
+	fillDiskLeaving(t, disk, 48<<20)
 	eventually(t, 30*time.Second, "logins are refused when space is low", func() bool { return loginRefused(t, c) })
 	for i, token := range low {
 		if ended, err := c.Logout(t.Context(), token); err != nil || !ended {
 			t.Fatalf("logout %d with little space: %v, %v", i, ended, err)
 		}
 	}
-	if bad := invalid(t, c, tokens[50:]); bad > 0 {
+	if bad := countInvalid(t, c, tokens[50:]); bad > 0 {
 		t.Fatalf("with low disk space, %d of %d sessions are not valid", bad, len(tokens[50:]))
 	}
 
-	leave(t, disk, 0)
+	fillDiskLeaving(t, disk, 0)
 	eventually(t, 30*time.Second, "logouts are refused when there is no space", func() bool {
 		_, err := c.Logout(t.Context(), full[0])
 		return isUnavailable(t, err)
 	})
-	leave(t, disk, 0) // the member has deleted its ballast file in the meantime
+	fillDiskLeaving(t, disk, 0) // the member has deleted its ballast file in the meantime
 	if !loginRefused(t, c) {
 		t.Error("a login on a full disk was not refused")
 	}
@@ -58,13 +58,13 @@ func TestFullDisk(t *testing.T) {
 		t.Error("the readiness check did not return 503 on a full disk")
 	}
 	must(t, c.Live(t.Context()))
-	if bad := invalid(t, c, alive); bad > 0 {
+	if bad := countInvalid(t, c, alive); bad > 0 {
 		t.Fatalf("on a full disk %d of %d sessions are not valid", bad, len(alive))
 	}
-	if back := len(low) - invalid(t, c, low); back > 0 {
+	if back := len(low) - countInvalid(t, c, low); back > 0 {
 		t.Fatalf("on a full disk %d ended sessions are valid", back)
 	}
-	if m.ended() {
+	if m.hasExited() {
 		t.Fatalf("the process exited on a full disk\n%s", m.log)
 	}
 	// Rejected requests are logged at a limited rate, because the log may be on the same disk.
@@ -85,10 +85,10 @@ func TestFullDisk(t *testing.T) {
 		stop(m, t)
 		m = p.start(t)
 		c = m.client(t)
-		if bad := invalid(t, c, alive) + invalid(t, c, more); bad > 0 {
+		if bad := countInvalid(t, c, alive) + countInvalid(t, c, more); bad > 0 {
 			t.Fatalf("after a restart %d of %d sessions are lost", bad, len(alive)+len(more))
 		}
-		if back := len(low) + len(full) - invalid(t, c, low) - invalid(t, c, full); back > 0 {
+		if back := len(low) + len(full) - countInvalid(t, c, low) - countInvalid(t, c, full); back > 0 {
 			t.Fatalf("after a restart %d ended sessions are valid", back)
 		}
 	}
@@ -102,7 +102,7 @@ func TestDiskFillsUnderLoad(t *testing.T) {
 		t.Skip("needs root to mount a small file system")
 	}
 	disk := smallDisk(t, "320m")
-	p := newPlaceIn(t, disk)
+	p := newMemberEnvIn(t, disk)
 	m := p.start(t, "--set", "limits.requestTime=2s")
 	c := m.client(t)
 	importUsers(t, c, "user", 8)
@@ -126,20 +126,20 @@ func TestDiskFillsUnderLoad(t *testing.T) {
 		select {
 		case token := <-acknowledged:
 			if tokens = append(tokens, token); len(tokens) == 200 {
-				leave(t, disk, 0)
+				fillDiskLeaving(t, disk, 0)
 			}
 		case <-refusals:
 			ended++
 		}
 	}
-	if bad := invalid(t, c, tokens); bad > 0 {
+	if bad := countInvalid(t, c, tokens); bad > 0 {
 		t.Fatalf("on a full disk %d of %d sessions are not valid", bad, len(tokens))
 	}
 	m.kill(t)
 	must(t, os.Remove(filepath.Join(disk, "filler")))
 	m = p.start(t)
 	c = m.client(t)
-	if bad := invalid(t, c, tokens); bad > 0 {
+	if bad := countInvalid(t, c, tokens); bad > 0 {
 		t.Fatalf("after a restart %d of %d sessions are lost", bad, len(tokens))
 	}
 	login(t, c, "user0", cheapPassword)

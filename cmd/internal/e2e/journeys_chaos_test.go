@@ -10,8 +10,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// runTrips runs a scenario under a load of multi-step logins. Each request goes to a different member.
-func runTrips(t *testing.T, s chaos.Scenario) *chaos.Report {
+// runMultiStepLoad runs a scenario under a load of multi-step logins. Each request goes to a different member.
+func runMultiStepLoad(t *testing.T, s chaos.Scenario) *chaos.Report {
 	t.Helper()
 	report := chaosReport(t, s, load.Config{
 		Writers: 4, Readers: 4, Watchers: 1, Journeys: 8, IdleJourneys: 40, IdlePause: 3 * time.Second, MaxOps: 3_000_000,
@@ -22,9 +22,9 @@ func runTrips(t *testing.T, s chaos.Scenario) *chaos.Report {
 	return report
 }
 
-// kills returns a scenario of the given length that repeatedly kills one of three members with SIGKILL. It sets no
+// killScenario returns a scenario of the given length that repeatedly kills one of three members with SIGKILL. It sets no
 // time limits, because CI machines may be short of CPU.
-func kills(t *testing.T, length time.Duration) chaos.Scenario {
+func killScenario(t *testing.T, length time.Duration) chaos.Scenario {
 	t.Helper()
 	scenarios, err := chaos.Plan{Members: 3, Duration: length, FaultInterval: 8 * time.Second}.Scenarios("kill")
 	must(t, err)
@@ -35,7 +35,7 @@ func kills(t *testing.T, length time.Duration) chaos.Scenario {
 // TestJourneysOutliveKills checks that killing a member neither loses nor duplicates a login in progress.
 func TestJourneysOutliveKills(t *testing.T) {
 	testenv.SkipUnlessLong(t, "takes half a minute")
-	judge(t, runTrips(t, kills(t, 24*time.Second)))
+	checkReport(t, runMultiStepLoad(t, killScenario(t, 24*time.Second)))
 }
 
 // TestOneReplicaLosesJourneys shows that TestJourneysOutliveKills can fail. With only one replica of each login,
@@ -44,9 +44,9 @@ func TestOneReplicaLosesJourneys(t *testing.T) {
 	if !*full {
 		t.Skip("takes half a minute; -full runs it")
 	}
-	s := kills(t, 16*time.Second)
+	s := killScenario(t, 16*time.Second)
 	s.Replicas = 1
-	report := runTrips(t, s)
+	report := runMultiStepLoad(t, s)
 	if report.Journeys.Count(history.Lost) == 0 {
 		t.Error("no login was reported lost, want some with only one replica")
 	}
@@ -67,6 +67,6 @@ func TestJourneysOutliveFaults(t *testing.T) {
 	must(t, err)
 	for _, s := range scenarios {
 		s.MeasuresOutage = false // an outage measurement runs no journeys, and TestClusterLeaderKills has one
-		t.Run(s.Name, func(t *testing.T) { judge(t, runTrips(t, s)) })
+		t.Run(s.Name, func(t *testing.T) { checkReport(t, runMultiStepLoad(t, s)) })
 	}
 }

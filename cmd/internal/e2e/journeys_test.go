@@ -10,7 +10,7 @@ import (
 
 // TestJourneys runs each journey of --dev with the Go client, which other tests check only against test doubles.
 func TestJourneys(t *testing.T) {
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	c := m.client(t)
 	for _, realm := range []string{"/", "/alpha"} {

@@ -43,29 +43,29 @@ func realmWith(t *testing.T, m *member, name string, changes map[string]any) str
 	return path
 }
 
-// rotating runs logins and validates sessions in one realm while keys are rotated.
-type rotating struct {
-	realm string
-	turn  int
-	all   []*client.Client
+// rotationLoad runs logins and validates sessions in one realm while keys are rotated.
+type rotationLoad struct {
+	realm   string
+	turn    int
+	clients []*client.Client
 
 	// old is a login that started before the first rotation. tokens lists all sessions, oldest first.
 	old    wire.Step
 	tokens []wire.TokenID
 	logins int
-	// through signals that a login has completed. It buffers one signal.
-	through chan struct{}
+	// completed signals that a login has completed. It buffers one signal.
+	completed chan struct{}
 }
 
-// fresh waits for a login that began after now.
-func (r *rotating) fresh(ctx context.Context) error {
+// waitForNewLogin waits for a login that began after now.
+func (r *rotationLoad) waitForNewLogin(ctx context.Context) error {
 	select {
-	case <-r.through: // discard an earlier signal
+	case <-r.completed: // discard an earlier signal
 	default:
 	}
 	for range 2 { // the first login may have started before this call
 		select {
-		case <-r.through:
+		case <-r.completed:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -74,12 +74,12 @@ func (r *rotating) fresh(ctx context.Context) error {
 }
 
 // next returns the client of the next member in turn.
-func (r *rotating) next() *client.Client {
+func (r *rotationLoad) next() *client.Client {
 	r.turn++
-	return r.all[r.turn%len(r.all)]
+	return r.clients[r.turn%len(r.clients)]
 }
 
-func (r *rotating) begin(ctx context.Context) (wire.Step, error) {
+func (r *rotationLoad) begin(ctx context.Context) (wire.Step, error) {
 	reply, err := r.next().Start(ctx, client.Journey{Realm: r.realm, Tree: "Steps"})
 	if err != nil || reply.Step == nil {
 		return wire.Step{}, fmt.Errorf("begin a journey in %s: %+v, %w", r.realm, reply, err)
@@ -87,7 +87,7 @@ func (r *rotating) begin(ctx context.Context) (wire.Step, error) {
 	return r.step(ctx, *reply.Step, "user0")
 }
 
-func (r *rotating) step(ctx context.Context, step wire.Step, value string) (wire.Step, error) {
+func (r *rotationLoad) step(ctx context.Context, step wire.Step, value string) (wire.Step, error) {
 	step.Callbacks[0].Input[0].Value = value
 	reply, err := r.next().Next(ctx, r.realm, step)
 	if err != nil || reply.Step == nil {
@@ -96,7 +96,7 @@ func (r *rotating) step(ctx context.Context, step wire.Step, value string) (wire
 	return *reply.Step, nil
 }
 
-func (r *rotating) end(ctx context.Context, step wire.Step) error {
+func (r *rotationLoad) end(ctx context.Context, step wire.Step) error {
 	step.Callbacks[0].Input[0].Value = cheapPassword
 	reply, err := r.next().Next(ctx, r.realm, step)
 	if err != nil || reply.Success == nil || reply.Success.TokenID == "" {
@@ -105,14 +105,14 @@ func (r *rotating) end(ctx context.Context, step wire.Step) error {
 	r.tokens = append(r.tokens, reply.Success.TokenID)
 	r.logins++
 	select {
-	case r.through <- struct{}{}:
+	case r.completed <- struct{}{}:
 	default:
 	}
 	return nil
 }
 
-// valid checks that the three oldest and three newest sessions are valid, each at the next member in turn.
-func (r *rotating) valid(ctx context.Context) error {
+// checkSessions checks that the three oldest and three newest sessions are valid, each at the next member in turn.
+func (r *rotationLoad) checkSessions(ctx context.Context) error {
 	for i, token := range r.tokens {
 		if i >= 3 && i < len(r.tokens)-3 {
 			continue
@@ -130,7 +130,7 @@ func (r *rotating) valid(ctx context.Context) error {
 // started before the rotations must finish after them, and sessions must also survive a restart of all members.
 func TestKeyRotationFailsNoRequests(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members, twice")
-	members := founded(t, 3)
+	members := bootstrapCluster(t, 3)
 	clients := make([]*client.Client, len(members))
 	for i, m := range members {
 		clients[i] = m.client(t)
@@ -139,9 +139,9 @@ func TestKeyRotationFailsNoRequests(t *testing.T) {
 		"trees.authenticationSessionsStateManagement": "JWT", "general.statelessSessionsEnabled": true,
 	})
 	kept := realmWith(t, members[0], "kept", map[string]any{"trees.authenticationSessionsStateManagement": "CTS"})
-	realms := []*rotating{{realm: "/", all: clients}, {realm: kept, all: clients}, {realm: held, all: clients}}
+	realms := []*rotationLoad{{realm: "/", clients: clients}, {realm: kept, clients: clients}, {realm: held, clients: clients}}
 	for _, r := range realms {
-		r.through = make(chan struct{}, 1)
+		r.completed = make(chan struct{}, 1)
 		step, err := r.begin(t.Context())
 		must(t, err)
 		must(t, r.end(t.Context(), step))
@@ -160,7 +160,7 @@ func TestKeyRotationFailsNoRequests(t *testing.T) {
 					err = r.end(t.Context(), step)
 				}
 				if err == nil {
-					err = r.valid(t.Context())
+					err = r.checkSessions(t.Context())
 				}
 				if err != nil {
 					return err
@@ -183,7 +183,7 @@ func TestKeyRotationFailsNoRequests(t *testing.T) {
 			}
 			operators.Wait()
 			for _, r := range realms {
-				if err := r.fresh(alive); err != nil {
+				if err := r.waitForNewLogin(alive); err != nil {
 					t.Fatal(errors.Join(err, traffic.Wait()))
 				}
 			}
@@ -194,7 +194,7 @@ func TestKeyRotationFailsNoRequests(t *testing.T) {
 	after := func() {
 		t.Helper()
 		for _, r := range realms {
-			must(t, r.valid(t.Context()))
+			must(t, r.checkSessions(t.Context()))
 		}
 	}
 	after()
@@ -220,7 +220,7 @@ func TestKeyRotationFailsNoRequests(t *testing.T) {
 	}
 	var starts sync.WaitGroup
 	for i, m := range members {
-		starts.Go(func() { members[i] = m.again(t, "", members[(i+1)%3], members[(i+2)%3]) })
+		starts.Go(func() { members[i] = m.restartWith(t, "", members[(i+1)%3], members[(i+2)%3]) })
 	}
 	starts.Wait()
 	for i, m := range members {
@@ -240,14 +240,14 @@ func TestKeyRotationFailsNoRequests(t *testing.T) {
 // TestRotationAfterKeyCompromise checks the response to a key compromise. As soon as a rotation that retains no old
 // keys returns, every session and authId that was issued earlier is invalid.
 func TestRotationAfterKeyCompromise(t *testing.T) {
-	m := newPlace(t).start(t)
+	m := newMemberEnv(t).start(t)
 	m.importJourneys(t, "steps.json")
 	c := m.client(t)
 	importUsers(t, c, "user", 1)
 	held := realmWith(t, m, "held", map[string]any{"general.statelessSessionsEnabled": true})
 	at := []*client.Client{c}
-	stored, kept := &rotating{realm: "/", all: at}, &rotating{realm: held, all: at}
-	for _, r := range []*rotating{stored, kept} {
+	stored, kept := &rotationLoad{realm: "/", clients: at}, &rotationLoad{realm: held, clients: at}
+	for _, r := range []*rotationLoad{stored, kept} {
 		step, err := r.begin(t.Context())
 		must(t, err)
 		must(t, r.end(t.Context(), step))
@@ -257,7 +257,7 @@ func TestRotationAfterKeyCompromise(t *testing.T) {
 	none := time.Duration(0)
 	_, err = c.RotateKeys(t.Context(), wire.KeyRotation{Keep: &none})
 	must(t, err)
-	for _, r := range []*rotating{stored, kept} {
+	for _, r := range []*rotationLoad{stored, kept} {
 		if v, err := c.Peek(t.Context(), r.tokens[0]); err != nil || v.Valid {
 			t.Errorf("a session of %s after all keys were revoked: %+v, %v; want it invalid", r.realm, v, err)
 		}
@@ -265,11 +265,11 @@ func TestRotationAfterKeyCompromise(t *testing.T) {
 	if err := stored.end(t.Context(), step); err == nil || !strings.Contains(err.Error(), "Signature not valid") {
 		t.Errorf("continuing a login after all keys were revoked: got %v, want a signature error", err)
 	}
-	for _, r := range []*rotating{stored, kept} {
+	for _, r := range []*rotationLoad{stored, kept} {
 		step, err := r.begin(t.Context())
 		must(t, err)
 		must(t, r.end(t.Context(), step))
-		must(t, func() error { r.tokens = r.tokens[1:]; return r.valid(t.Context()) }())
+		must(t, func() error { r.tokens = r.tokens[1:]; return r.checkSessions(t.Context()) }())
 	}
 	if strings.Contains(m.log.String(), string(stored.tokens[0])) {
 		t.Error("a token is in the log")
@@ -279,7 +279,7 @@ func TestRotationAfterKeyCompromise(t *testing.T) {
 // TestAMSessionsStayValidDuringMigration checks that sessions issued by PingAM are valid until the date in migration.until. A logout
 // is final: it applies to every token of the session, and survives a restart.
 func TestAMSessionsStayValidDuringMigration(t *testing.T) {
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	am, settings := newAMKeys(t, p.dir)
 	m := p.start(t, settings...)
 	realmWith(t, m, "held", map[string]any{"general.statelessSessionsEnabled": true})

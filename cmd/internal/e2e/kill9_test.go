@@ -23,16 +23,16 @@ func TestKill9(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "kills real members")
 	const workers = 8
 	rounds := pick(100, 20, 4)
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	importUsers(t, m.client(t), "user", workers)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 
-	books := make([]*ledger, workers)
+	books := make([]*clientHistory, workers)
 	for i := range books {
-		books[i] = &ledger{user: fmt.Sprint("user", i), random: rand.New(rand.NewPCG(seed, uint64(i)+1))}
+		books[i] = &clientHistory{user: fmt.Sprint("user", i), random: rand.New(rand.NewPCG(seed, uint64(i)+1))}
 	}
 	var restarts []time.Duration
 	for round := range rounds {
@@ -40,7 +40,7 @@ func TestKill9(t *testing.T) {
 		var logins atomic.Int64
 		var group sync.WaitGroup
 		for _, b := range books {
-			group.Go(func() { b.work(t, c, &logins) })
+			group.Go(func() { b.runLoad(t, c, &logins) })
 		}
 		enough := int64(30 + random.IntN(100))
 		eventually(t, time.Minute, fmt.Sprint(enough, " logins"), func() bool { return logins.Load() >= enough || t.Failed() })
@@ -48,7 +48,7 @@ func TestKill9(t *testing.T) {
 		group.Wait()
 		c.Close()
 		m = p.start(t)
-		restarts = append(restarts, m.took)
+		restarts = append(restarts, m.startupTime)
 		c = m.client(t)
 		for _, b := range books {
 			group.Go(func() { b.check(t, c) })
@@ -81,17 +81,17 @@ func TestKill9(t *testing.T) {
 // maxAlive limits each user's sessions, because a session query returns at most 120.
 const maxAlive = 80
 
-// ledger records the responses that one user's clients received. Only one goroutine uses it at a time, so nothing
+// clientHistory records the responses that one user's clients received. Only one goroutine uses it at a time, so nothing
 // else ends the user's sessions.
-type ledger struct {
+type clientHistory struct {
 	user    string
 	random  *rand.Rand
-	entries []*entry
+	entries []*loginRecord
 	figures figures
 }
 
-// entry is a login whose last step was sent, and its session.
-type entry struct {
+// loginRecord is a login whose last step was sent, and its session.
+type loginRecord struct {
 	last  wire.Step // the last request: authId and answers
 	token wire.TokenID
 	state state
@@ -100,10 +100,10 @@ type entry struct {
 type state int
 
 const (
-	asked  state = iota // the last step was sent, but got no response
-	alive               // the session was acknowledged
-	ending              // the logout was sent, but got no response
-	gone                // its logout was acknowledged
+	stateLoginPending  state = iota // the last step was sent, but got no response
+	stateValid                      // the session was acknowledged
+	stateLogoutPending              // the logout was sent, but got no response
+	stateLoggedOut                  // its logout was acknowledged
 )
 
 type figures struct {
@@ -123,58 +123,58 @@ func (f *figures) add(g figures) {
 	f.madeLogouts += g.madeLogouts
 }
 
-// work logs in, validates and logs out until the member is gone.
-func (b *ledger) work(t *testing.T, c *client.Client, logins *atomic.Int64) {
+// runLoad logs in, validates and logs out until the member is gone.
+func (h *clientHistory) runLoad(t *testing.T, c *client.Client, logins *atomic.Int64) {
 	for !t.Failed() {
-		if err := b.login(t, c); err != nil {
-			refused(t, "login", err)
+		if err := h.login(t, c); err != nil {
+			failOnErrorResponse(t, "login", err)
 			return
 		}
 		logins.Add(1)
 		for range 2 {
-			e := b.pick(alive)
+			e := h.pick(stateValid)
 			v, err := c.Validate(t.Context(), e.token)
 			if err != nil {
-				refused(t, "validate", err)
+				failOnErrorResponse(t, "validate", err)
 				return
 			}
-			b.figures.validations++
+			h.figures.validations++
 			if !v.Valid {
-				t.Errorf("%s: an acknowledged session is not valid", b.user)
+				t.Errorf("%s: an acknowledged session is not valid", h.user)
 			}
 		}
-		ends := min(b.random.IntN(3), 1) // two of three logins
-		if b.count(alive) > maxAlive {
+		ends := min(h.random.IntN(3), 1) // two of three logins
+		if h.count(stateValid) > maxAlive {
 			ends = 2
 		}
 		for range ends {
-			if err := b.logout(t, c, b.pick(alive)); err != nil {
-				refused(t, "logout", err)
+			if err := h.logout(t, c, h.pick(stateValid)); err != nil {
+				failOnErrorResponse(t, "logout", err)
 				return
 			}
 		}
 	}
 }
 
-// refused fails the test if err is an error response from the server. A network error is expected when the member
+// failOnErrorResponse fails the test if err is an error response from the server. A network error is expected when the member
 // stops, but a client with valid credentials must never be rejected.
-func refused(t *testing.T, what string, err error) {
+func failOnErrorResponse(t *testing.T, what string, err error) {
 	t.Helper()
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		t.Errorf("%s: refused: %v", what, e)
 	}
 }
 
-func (b *ledger) login(t *testing.T, c *client.Client) error {
+func (h *clientHistory) login(t *testing.T, c *client.Client) error {
 	reply, err := c.Start(t.Context(), client.Journey{Tree: "Login"})
 	if err != nil {
 		return err
 	}
-	if err := client.Credentials(b.user, cheapPassword)(reply.Step); err != nil {
+	if err := client.Credentials(h.user, cheapPassword)(reply.Step); err != nil {
 		return err
 	}
-	e := &entry{last: *reply.Step}
-	b.entries = append(b.entries, e)
+	e := &loginRecord{last: *reply.Step}
+	h.entries = append(h.entries, e)
 	reply, err = c.Next(t.Context(), "/", e.last)
 	if err != nil {
 		return err
@@ -182,43 +182,43 @@ func (b *ledger) login(t *testing.T, c *client.Client) error {
 	if reply.Success == nil {
 		return errors.New("the journey asks again")
 	}
-	e.token, e.state = reply.Success.TokenID, alive
-	b.figures.logins++
+	e.token, e.state = reply.Success.TokenID, stateValid
+	h.figures.logins++
 	return nil
 }
 
-func (b *ledger) logout(t *testing.T, c *client.Client, e *entry) error {
-	e.state = ending
+func (h *clientHistory) logout(t *testing.T, c *client.Client, e *loginRecord) error {
+	e.state = stateLogoutPending
 	ended, err := c.Logout(t.Context(), e.token)
 	if err != nil {
 		return err
 	}
 	if !ended {
-		t.Errorf("%s: logging out a valid session reported that no session was ended", b.user)
+		t.Errorf("%s: logging out a valid session reported that no session was ended", h.user)
 	}
-	e.state = gone
-	b.figures.logouts++
+	e.state = stateLoggedOut
+	h.figures.logouts++
 	v, err := c.Peek(t.Context(), e.token)
 	if err == nil && v.Valid {
-		t.Errorf("%s: valid after an acknowledged logout", b.user)
+		t.Errorf("%s: valid after an acknowledged logout", h.user)
 	}
 	return err
 }
 
 // pick returns a random entry in state s. At least one must exist.
-func (b *ledger) pick(s state) *entry {
-	var found []*entry
-	for _, e := range b.entries {
+func (h *clientHistory) pick(s state) *loginRecord {
+	var found []*loginRecord
+	for _, e := range h.entries {
 		if e.state == s {
 			found = append(found, e)
 		}
 	}
-	return found[b.random.IntN(len(found))]
+	return found[h.random.IntN(len(found))]
 }
 
-func (b *ledger) count(s state) int {
+func (h *clientHistory) count(s state) int {
 	n := 0
-	for _, e := range b.entries {
+	for _, e := range h.entries {
 		if e.state == s {
 			n++
 		}
@@ -227,8 +227,8 @@ func (b *ledger) count(s state) int {
 }
 
 // newest returns the most recent entry in state s, or nil if there is none. Its authId has not expired yet.
-func (b *ledger) newest(s state) *entry {
-	for _, e := range slices.Backward(b.entries) {
+func (h *clientHistory) newest(s state) *loginRecord {
+	for _, e := range slices.Backward(h.entries) {
 		if e.state == s {
 			return e
 		}
@@ -236,90 +236,90 @@ func (b *ledger) newest(s state) *entry {
 	return nil
 }
 
-// check compares a restarted member with the ledger, and resolves the requests that got no response.
-func (b *ledger) check(t *testing.T, c *client.Client) {
-	before, err := c.SessionsOf(t.Context(), "/", b.user)
+// check compares a restarted member with the history, and resolves the requests that got no response.
+func (h *clientHistory) check(t *testing.T, c *client.Client) {
+	before, err := c.SessionsOf(t.Context(), "/", h.user)
 	if err != nil {
-		t.Errorf("sessions of %s: %v", b.user, err)
+		t.Errorf("sessions of %s: %v", h.user, err)
 		return
 	}
 	known := 0
-	for _, e := range b.entries {
-		if e.state == asked {
+	for _, e := range h.entries {
+		if e.state == stateLoginPending {
 			continue
 		}
 		is, err := c.Peek(t.Context(), e.token)
 		if err != nil {
-			t.Errorf("%s: validate after the restart: %v", b.user, err)
+			t.Errorf("%s: validate after the restart: %v", h.user, err)
 			return
 		}
-		b.figures.checks++
+		h.figures.checks++
 		switch {
-		case e.state == ending && is.Valid:
-			e.state = alive
-			b.figures.lostLogouts++
-		case e.state == ending:
-			e.state = gone
-			b.figures.lostLogouts++
-			b.figures.madeLogouts++
-		case e.state == alive && !is.Valid:
-			t.Errorf("%s: an acknowledged session is lost", b.user)
-		case e.state == gone && is.Valid:
-			t.Errorf("%s: a session is valid again after its acknowledged logout", b.user)
+		case e.state == stateLogoutPending && is.Valid:
+			e.state = stateValid
+			h.figures.lostLogouts++
+		case e.state == stateLogoutPending:
+			e.state = stateLoggedOut
+			h.figures.lostLogouts++
+			h.figures.madeLogouts++
+		case e.state == stateValid && !is.Valid:
+			t.Errorf("%s: an acknowledged session is lost", h.user)
+		case e.state == stateLoggedOut && is.Valid:
+			t.Errorf("%s: a session is valid again after its acknowledged logout", h.user)
 		}
-		if e.state == alive {
+		if e.state == stateValid {
 			known++
 		}
 	}
-	b.figures.madeLogins += len(before) - known
-	for _, e := range b.entries {
-		if e.state == asked {
-			b.repeat(t, c, e)
+	h.figures.madeLogins += len(before) - known
+	for _, e := range h.entries {
+		if e.state == stateLoginPending {
+			h.repeat(t, c, e)
 		}
 	}
-	for _, s := range []state{alive, gone} {
-		if e := b.newest(s); e != nil {
-			b.repeat(t, c, e)
+	for _, s := range []state{stateValid, stateLoggedOut} {
+		if e := h.newest(s); e != nil {
+			h.repeat(t, c, e)
 		}
 	}
-	after, err := c.SessionsOf(t.Context(), "/", b.user)
+	after, err := c.SessionsOf(t.Context(), "/", h.user)
 	if err != nil {
-		t.Errorf("sessions of %s: %v", b.user, err)
+		t.Errorf("sessions of %s: %v", h.user, err)
 		return
 	}
-	if want := b.count(alive); len(after) != want {
-		t.Errorf("%s has %d sessions, want %d: one for each login that was not logged out", b.user, len(after), want)
+	if want := h.count(stateValid); len(after) != want {
+		t.Errorf("%s has %d sessions, want %d: one for each login that was not logged out", h.user, len(after), want)
 	}
 }
 
 // repeat resends the last step of a login, as a client does when it gets no response.
-func (b *ledger) repeat(t *testing.T, c *client.Client, e *entry) {
+func (h *clientHistory) repeat(t *testing.T, c *client.Client, e *loginRecord) {
 	reply, err := c.Next(t.Context(), "/", e.last)
-	b.figures.repeats++
-	if e.state == gone {
+	h.figures.repeats++
+	if e.state == stateLoggedOut {
 		// After its session has ended, the login is over, and PingAM's error 110 is expected.
 		if !client.IsStatus(err, 401) {
-			t.Errorf("%s: repeating the last step after the logout: %+v, %v; want 401", b.user, reply, err)
+			t.Errorf("%s: repeating the last step after the logout: %+v, %v; want 401", h.user, reply, err)
 		}
 		if v, err := c.Peek(t.Context(), e.token); err != nil || v.Valid {
-			t.Errorf("%s: repeating the last step restored a logged-out session (error %v)", b.user, err)
+			t.Errorf("%s: repeating the last step restored a logged-out session (error %v)", h.user, err)
 		}
 		return
 	}
 	if err != nil || reply.Success == nil {
-		t.Errorf("%s: repeating the last step: %+v, %v; want success", b.user, reply, err)
+		t.Errorf("%s: repeating the last step: %+v, %v; want success", h.user, reply, err)
 		return
 	}
 	token := reply.Success.TokenID
 	switch {
-	case e.state == asked:
-		e.token, e.state = token, alive
-		b.figures.lostLogins++
-		b.repeat(t, c, e)
+	case e.state == stateLoginPending:
+		e.token, e.state = token, stateValid
+		h.figures.lostLogins++
+		h.repeat(t, c, e)
 	case token != e.token:
-		t.Errorf("%s: repeating the last step returned a different token", b.user)
+		t.Errorf("%s: repeating the last step returned a different token", h.user)
 	}
 	if v, err := c.Peek(t.Context(), token); err != nil || !v.Valid {
-		t.Errorf("%s: the token from a repeated step is not valid (error %v)", b.user, err)
+		t.Errorf("%s: the token from a repeated step is not valid (error %v)", h.user, err)
 	}
 }

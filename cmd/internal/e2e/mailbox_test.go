@@ -13,7 +13,7 @@ import (
 // mailbox collects the links that an SMTP server receives, by recipient. It ignores emails without a
 // link to a suspended journey, such as security notifications.
 type mailbox struct {
-	server *postbox
+	server *fakeSMTPServer
 
 	mu    sync.Mutex
 	links map[string][]string
@@ -26,12 +26,12 @@ func openMailbox(t *testing.T) *mailbox {
 	var reader sync.WaitGroup
 	m := &mailbox{links: map[string][]string{}}
 	t.Cleanup(func() { // runs after the server has stopped
-		close(m.server.mails)
+		close(m.server.emails)
 		reader.Wait()
 	})
-	m.server = openPostbox(t)
+	m.server = startFakeSMTPServer(t)
 	reader.Go(func() {
-		for raw := range m.server.mails {
+		for raw := range m.server.emails {
 			if err := m.storeLink(raw); err != nil {
 				t.Errorf("cannot parse an email: %v\n%s", err, raw)
 			}

@@ -55,18 +55,18 @@ func TestDocumentedCommands(t *testing.T) {
 		if len(blocks) == 0 {
 			continue
 		}
-		blocks, upgrade := apart(string(text), earlier, blocks)
+		blocks, upgrade := splitSection(string(text), earlierReleaseMarker, blocks)
 		if len(upgrade) > 0 && testenv.Long() { // it builds the previous release
 			t.Run(filepath.Base(page)+" upgrade", func(t *testing.T) {
 				t.Parallel()
-				upgrades(t, readClusterSetup(t)[0], upgrade)
+				runUpgradeSection(t, readClusterSetup(t)[0], upgrade)
 			})
 		}
-		blocks, clustered := apart(string(text), "\n<!-- with a cluster -->\n", blocks)
+		blocks, clustered := splitSection(string(text), "\n<!-- with a cluster -->\n", blocks)
 		if len(clustered) > 0 && testenv.Long() {
 			t.Run(filepath.Base(page)+" cluster", func(t *testing.T) {
 				t.Parallel()
-				reader := newReader(t)
+				reader := newManualShell(t)
 				for _, b := range slices.Concat(readClusterSetup(t), clustered) {
 					reader.do(t, b)
 				}
@@ -77,9 +77,9 @@ func TestDocumentedCommands(t *testing.T) {
 				testenv.SkipUnlessSlow(t, "starts a server for each page")
 			}
 			t.Parallel()
-			reader := newReader(t)
+			reader := newManualShell(t)
 			if strings.Contains(string(text), "\n<!-- with its own addresses -->\n") {
-				reader.types(t, "unset SOJOURN_HTTP_ADDR SOJOURN_SERVER\n")
+				reader.typeText(t, "unset SOJOURN_HTTP_ADDR SOJOURN_SERVER\n")
 			}
 			if strings.Contains(string(text), "\n<!-- with a member -->\n") {
 				for _, b := range readGuideSection(t, "install.md", "Start a server") {
@@ -201,8 +201,8 @@ func isInstalled(t *testing.T, name string) (found bool) {
 	return found
 }
 
-// reader simulates a reader who types a page's commands into a shell.
-type reader struct {
+// manualShell simulates a reader who types a page's commands into a shell.
+type manualShell struct {
 	dir, address string
 	shell        io.Writer
 	done         <-chan string // receives a line for each successful block; closed when the shell exits
@@ -210,11 +210,11 @@ type reader struct {
 	typed        int           // blocks so far
 }
 
-// newReader starts a shell. Each reader uses its own loopback address instead of 127.0.0.1, so that the ports in
+// newManualShell starts a shell. Each reader uses its own loopback address instead of 127.0.0.1, so that the ports in
 // the docs are free. A shell function replaces "go", so that the prebuilt binary is used.
-func newReader(t *testing.T) *reader {
+func newManualShell(t *testing.T) *manualShell {
 	t.Helper()
-	r := &reader{dir: t.TempDir(), address: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))}
+	r := &manualShell{dir: t.TempDir(), address: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))}
 	program, err := build()
 	must(t, err)
 	clone, err := filepath.Abs("../../..")
@@ -226,7 +226,7 @@ func newReader(t *testing.T) *reader {
 	must(t, os.Mkdir(temp, 0o700))
 
 	cmd := exec.Command("bash", "-e")
-	cmd.Dir, cmd.SysProcAttr = r.dir, attributes()
+	cmd.Dir, cmd.SysProcAttr = r.dir, processAttributes()
 	cmd.Env = append(environment(), "PROGRAM="+program, "TMPDIR="+temp, "SOJOURN_LIMITS_MIN_FREE_DISK=64MiB",
 		"SOJOURN_CLUSTER_SLOW=2", "SOJOURN_LIMITS_REQUEST_TIME=25s", // tolerate a busy machine
 		"SOJOURN_HTTP_ADDR="+r.address+":8080", "SOJOURN_SERVER=http://"+r.address+":8080/am")
@@ -255,36 +255,36 @@ func newReader(t *testing.T) *reader {
 	})
 	r.shell, r.done = shell, done
 	must(t, os.Symlink(program, filepath.Join(r.dir, "sojourn")))
-	r.types(t, `go() { case "$1 $2 $3" in "build -o hello") command go "$@"; return ;; esac
+	r.typeText(t, `go() { case "$1 $2 $3" in "build -o hello") command go "$@"; return ;; esac
 case "$1 $2" in "build "*) ln -sf "$PROGRAM" "$3" ;; "run ."|"get "*) command go "$@" ;; "run "*) shift 2; "$PROGRAM" "$@" ;; "mod "*) command go "$@" ;; *) return 1 ;; esac; }
 `)
 	return r
 }
 
-func (r *reader) types(t *testing.T, text string) {
+func (s *manualShell) typeText(t *testing.T, text string) {
 	t.Helper()
-	_, err := io.WriteString(r.shell, text)
+	_, err := io.WriteString(s.shell, text)
 	must(t, err)
 }
 
 // do runs a block, waits for it, and compares its output with the page.
-func (r *reader) do(t *testing.T, b block) {
+func (s *manualShell) do(t *testing.T, b block) {
 	t.Helper()
 	if b.needs != "" && !isInstalled(t, b.needs) {
 		return
 	}
-	r.typed++
+	s.typed++
 	if b.opens != "" {
-		r.open(t, b)
+		s.open(t, b)
 		return
 	}
-	said := filepath.Join(r.dir, fmt.Sprint("said-", r.typed))
-	here := strings.NewReplacer("127.0.0.1", r.address, "PASSWORD", r.password).Replace
+	said := filepath.Join(s.dir, fmt.Sprint("said-", s.typed))
+	here := strings.NewReplacer("127.0.0.1", s.address, "PASSWORD", s.password).Replace
 	background := ""
 	if b.serves {
 		background = " &"
 	}
-	r.types(t, fmt.Sprintf("{\n%s} >%s 2>&1 </dev/null 3>&-%s\necho >&3\n", here(b.commands), said, background))
+	s.typeText(t, fmt.Sprintf("{\n%s} >%s 2>&1 </dev/null 3>&-%s\necho >&3\n", here(b.commands), said, background))
 	text := func() string {
 		raw, err := os.ReadFile(said)
 		if !errors.Is(err, fs.ErrNotExist) { // the shell may not have created the file yet
@@ -293,7 +293,7 @@ func (r *reader) do(t *testing.T, b block) {
 		return string(raw)
 	}
 	select {
-	case _, ok := <-r.done:
+	case _, ok := <-s.done:
 		if !ok {
 			t.Fatalf("line %d: a command failed:\n%s\n%s", b.line, b.commands, text())
 		}
@@ -310,7 +310,7 @@ func (r *reader) do(t *testing.T, b block) {
 		})
 	}
 	if found := demoPassword.FindStringSubmatch(text()); b.serves && found != nil {
-		r.password = found[1]
+		s.password = found[1]
 	}
 	if missing := firstMissing(text(), here(b.prints)); missing != "" {
 		t.Errorf("line %d: the output does not contain %q:\n%s", b.line, missing, text())
@@ -321,15 +321,15 @@ func (r *reader) do(t *testing.T, b block) {
 const installLimit = 5 * time.Minute
 
 // open runs a block that serves a web page, signs in on that page, and then kills the block's processes.
-func (r *reader) open(t *testing.T, b block) {
+func (s *manualShell) open(t *testing.T, b block) {
 	t.Helper()
-	here := strings.NewReplacer("127.0.0.1", r.address).Replace
-	said := filepath.Join(r.dir, fmt.Sprint("said-", r.typed))
-	keyboard := filepath.Join(r.dir, fmt.Sprint("keyboard-", r.typed)) // a standard input that stays open and empty
+	here := strings.NewReplacer("127.0.0.1", s.address).Replace
+	said := filepath.Join(s.dir, fmt.Sprint("said-", s.typed))
+	keyboard := filepath.Join(s.dir, fmt.Sprint("keyboard-", s.typed)) // a standard input that stays open and empty
 	must(t, syscall.Mkfifo(keyboard, 0o600))
 	// Run the block in its own process group, so that all its processes can be killed.
-	r.types(t, fmt.Sprintf("set -m\n{\n%s} >%s 2>&1 <>%s 3>&- &\nset +m\necho $! >&3\n", here(b.commands), said, keyboard))
-	group, err := strconv.Atoi(<-r.done)
+	s.typeText(t, fmt.Sprintf("set -m\n{\n%s} >%s 2>&1 <>%s 3>&- &\nset +m\necho $! >&3\n", here(b.commands), said, keyboard))
+	group, err := strconv.Atoi(<-s.done)
 	must(t, err)
 	runs := func() bool { return syscall.Kill(-group, 0) == nil }
 	defer func() {

@@ -11,12 +11,12 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// earlier marks, on a line by itself, a section that starts with the test cluster of cluster.md
+// earlierReleaseMarker marks, on a line by itself, a section that starts with the test cluster of cluster.md
 // running the previous release.
-const earlier = "\n<!-- with the release before -->\n"
+const earlierReleaseMarker = "\n<!-- with the release before -->\n"
 
-// apart separates the blocks between marker and the end of its section from the page's other blocks.
-func apart(page, marker string, all []block) (rest, section []block) {
+// splitSection separates the blocks between marker and the end of its section from the page's other blocks.
+func splitSection(page, marker string, all []block) (rest, section []block) {
 	before, after, found := strings.Cut(page, marker)
 	if !found {
 		return all, nil
@@ -45,20 +45,20 @@ until TOKEN=$(curl -s -X POST -H 'X-OpenAM-Username: alice' -H 'X-OpenAM-Passwor
 TOKEN=${TOKEN##*\"}
 `
 
-// upgrades runs a section that upgrades a cluster from the previous release. Logins that submitted a username
+// runUpgradeSection runs a section that upgrades a cluster from the previous release. Logins that submitted a username
 // before the upgrade must accept the password after it, at another member.
-func upgrades(t *testing.T, start block, section []block) {
+func runUpgradeSection(t *testing.T, start block, section []block) {
 	t.Helper()
 	old, err := buildPrevious()
 	if errors.Is(err, errNoHistory) {
 		testenv.Missing(t, "git and the repository's history")
 	}
 	must(t, err)
-	r := newReader(t)
-	r.types(t, fmt.Sprintf("NEXT=$PROGRAM PROGRAM='%s'\n", old))
+	r := newManualShell(t)
+	r.typeText(t, fmt.Sprintf("NEXT=$PROGRAM PROGRAM='%s'\n", old))
 	r.do(t, start)
 	r.do(t, block{commands: atTheReleaseBefore})
-	r.types(t, "PROGRAM=$NEXT\n")
+	r.typeText(t, "PROGRAM=$NEXT\n")
 
 	members := make([]*client.Client, 3)
 	waiting := make([]*wire.Step, len(members))
@@ -70,7 +70,7 @@ func upgrades(t *testing.T, start block, section []block) {
 			_, err := members[i].Start(t.Context(), client.Journey{Tree: "Steps"})
 			return err == nil
 		})
-		waiting[i] = begin(t, members[i], "Steps", "alice")
+		waiting[i] = startWithUsername(t, members[i], "Steps", "alice")
 	}
 	for _, b := range section {
 		r.do(t, b)

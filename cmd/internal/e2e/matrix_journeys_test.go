@@ -24,7 +24,7 @@ func journeyCases() []storeCase {
 	}
 }
 
-func severalPages(t *testing.T, c *cell) {
+func severalPages(t *testing.T, c *matrixCell) {
 	step := c.start(t, treePages)
 	want := map[string]string{"In-Memory": "IN_MEMORY_AUTH", "CTS": "CTS_AUTH", "JWT": "JWT_AUTH"}[c.journeys]
 	asks := []string{"NameCallback", "ChoiceCallback", "TextOutputCallback", "PasswordCallback"}
@@ -48,34 +48,34 @@ func severalPages(t *testing.T, c *cell) {
 	if got := typeOf(t, string(token)); got != kind {
 		t.Errorf("the session type is %q, want %q", got, kind)
 	}
-	c.everywhere(t, token, true)
+	c.requireOnAllMembers(t, token, true)
 }
 
-func wrongAnswers(t *testing.T, c *cell) {
+func wrongAnswers(t *testing.T, c *matrixCell) {
 	step := c.start(t, treePages)
 	for _, value := range answersOfPages()[:3] {
 		step = c.must(t, step, value)
 	}
 	reply, err := c.next(t, step, "a wrong password")
-	if !refusedLogin(err) {
+	if !isLoginFailure(err) {
 		t.Fatalf("a wrong password: %+v, %v; want a login failure", reply, err)
 	}
 	// The login has ended, so the correct password counts as a different answer to an old step.
 	if reply, err = c.next(t, step, cheapPassword); !isTimeout(err) {
 		t.Errorf("the correct password after the login failed: %+v, %v; want error 110", reply, err)
 	}
-	if reply, err = c.next(t, step, "a wrong password"); !refusedLogin(err) && !isTimeout(err) {
+	if reply, err = c.next(t, step, "a wrong password"); !isLoginFailure(err) && !isTimeout(err) {
 		t.Errorf("repeating the wrong password: %+v, %v; want a login failure or error 110", reply, err)
 	}
 	refused := c.start(t, treePages)
-	refused = c.must(t, refused, matrixWho)
+	refused = c.must(t, refused, matrixUser)
 	refused = c.must(t, refused, 0)
-	if reply, err = c.next(t, refused, 1); !refusedLogin(err) { // the button "No"
+	if reply, err = c.next(t, refused, 1); !isLoginFailure(err) { // the button "No"
 		t.Errorf("answering the confirmation with No: %+v, %v; want a login failure", reply, err)
 	}
 }
 
-func sameAgain(t *testing.T, c *cell) {
+func sameAgain(t *testing.T, c *matrixCell) {
 	step := c.start(t, treePages)
 	answers := answersOfPages()
 	for i, value := range answers[:3] {
@@ -86,10 +86,10 @@ func sameAgain(t *testing.T, c *cell) {
 		}
 		step = again
 	}
-	c.everywhere(t, c.finish(t, step, answers[3]), true)
+	c.requireOnAllMembers(t, c.finish(t, step, answers[3]), true)
 }
 
-func lastAgain(t *testing.T, c *cell) {
+func lastAgain(t *testing.T, c *matrixCell) {
 	step := c.start(t, treePages)
 	answers := answersOfPages()
 	for _, value := range answers[:3] {
@@ -99,7 +99,7 @@ func lastAgain(t *testing.T, c *cell) {
 	uids := map[string]bool{}
 	for range 3 {
 		token := c.finish(t, step, answers[3])
-		v, err := c.at().Peek(t.Context(), token)
+		v, err := c.nextClient().Peek(t.Context(), token)
 		if err != nil || !v.Valid {
 			t.Fatalf("validating the token from a repeated step: %+v, %v; want it valid", v, err)
 		}
@@ -114,21 +114,21 @@ func lastAgain(t *testing.T, c *cell) {
 			t.Error("repeating the last step returned a different token")
 		}
 	}
-	if ended, err := c.at().Logout(t.Context(), tokens[0]); err != nil || !ended {
+	if ended, err := c.nextClient().Logout(t.Context(), tokens[0]); err != nil || !ended {
 		t.Fatalf("logout: %t, %v", ended, err)
 	}
 	for _, token := range tokens {
-		c.everywhere(t, token, false)
+		c.requireOnAllMembers(t, token, false)
 	}
 	// Repeating the last step must not recreate a logged-out session.
 	if reply, err := c.next(t, step, answers[3]); err == nil && reply.Success != nil {
-		c.everywhere(t, reply.Success.TokenID, false)
+		c.requireOnAllMembers(t, reply.Success.TokenID, false)
 	}
 }
 
-func otherAnswers(t *testing.T, c *cell) {
+func otherAnswers(t *testing.T, c *matrixCell) {
 	first := c.start(t, treePages)
-	second := c.must(t, first, matrixWho)
+	second := c.must(t, first, matrixUser)
 	if reply, err := c.next(t, first, "user1"); !isTimeout(err) {
 		t.Errorf("other answers to the first page: %+v, %v; want error 110", reply, err)
 	}
@@ -137,26 +137,26 @@ func otherAnswers(t *testing.T, c *cell) {
 		t.Errorf("other answers to the second page: %+v, %v; want error 110", reply, err)
 	}
 	// The rejected answers do not disturb the login.
-	c.everywhere(t, c.walk(t, third, 2), true)
+	c.requireOnAllMembers(t, c.answerPages(t, third, 2), true)
 	if reply, err := c.next(t, third, 1); !isTimeout(err) {
 		t.Errorf("other answers after the end: %+v, %v; want error 110", reply, err)
 	}
 }
 
-func zeroPage(t *testing.T, c *cell) {
-	j := client.Journey{Realm: c.realm, Tree: treeLogin, Username: matrixWho, Password: cheapPassword}
-	reply, err := c.at().Start(t.Context(), j)
+func zeroPage(t *testing.T, c *matrixCell) {
+	j := client.Journey{Realm: c.realm, Tree: treeLogin, Username: matrixUser, Password: cheapPassword}
+	reply, err := c.nextClient().Start(t.Context(), j)
 	if err != nil || reply.Success == nil {
 		t.Fatalf("username and password in headers: %+v, %v; want success", reply, err)
 	}
-	c.everywhere(t, reply.Success.TokenID, true)
+	c.requireOnAllMembers(t, reply.Success.TokenID, true)
 	j.Password = "a wrong one"
-	if reply, err := c.at().Start(t.Context(), j); !refusedLogin(err) {
+	if reply, err := c.nextClient().Start(t.Context(), j); !isLoginFailure(err) {
 		t.Errorf("a wrong password in a header: %+v, %v; want a login failure", reply, err)
 	}
 }
 
-func noSession(t *testing.T, c *cell) {
+func noSession(t *testing.T, c *matrixCell) {
 	step := c.startWith(t, client.Journey{Tree: treePages, NoSession: true})
 	for _, value := range answersOfPages()[:3] {
 		step = c.must(t, step, value)
@@ -180,9 +180,9 @@ func allowlistState(t *testing.T, id wire.SignedAuthID) string {
 	return state
 }
 
-func allowlisting(t *testing.T, c *cell) {
-	defer c.keep(t, c.stores, "")
-	c.keep(t, c.stores, `,"authenticationSessionsWhitelist":true`)
+func allowlisting(t *testing.T, c *matrixCell) {
+	defer c.setStores(t, c.stores, "")
+	c.setStores(t, c.stores, `,"authenticationSessionsWhitelist":true`)
 	step := c.start(t, treePages)
 	seen := map[string]bool{}
 	answers := answersOfPages()
@@ -201,9 +201,9 @@ func allowlisting(t *testing.T, c *cell) {
 		}
 		step = after
 	}
-	c.keep(t, c.stores, "")
+	c.setStores(t, c.stores, "")
 	// A login that started with allowlisting still finishes, and a new login has no allowlist claim.
-	c.everywhere(t, c.finish(t, step, answers[len(answers)-1]), true)
+	c.requireOnAllMembers(t, c.finish(t, step, answers[len(answers)-1]), true)
 	if state := allowlistState(t, c.start(t, treePages).AuthID); state != "" {
 		t.Errorf("without allowlisting, whitelist-state is %q, want none", state)
 	}
@@ -211,9 +211,9 @@ func allowlisting(t *testing.T, c *cell) {
 
 // switching changes the realm's stores while logins and sessions exist. Existing ones stay in their store, and new
 // ones use the new settings.
-func switching(t *testing.T, c *cell) {
-	defer c.keep(t, c.stores, "")
-	first := c.must(t, c.start(t, treePages), matrixWho)
+func switching(t *testing.T, c *matrixCell) {
+	defer c.setStores(t, c.stores, "")
+	first := c.must(t, c.start(t, treePages), matrixUser)
 	kept := storeOf(t, first.AuthID)
 	sessions := []wire.TokenID{c.login(t)}
 	begun := []wire.Step{}
@@ -221,29 +221,29 @@ func switching(t *testing.T, c *cell) {
 		if other == c.stores {
 			continue
 		}
-		c.keep(t, other, "")
+		c.setStores(t, other, "")
 		sessions = append(sessions, c.login(t))
-		begun = append(begun, c.must(t, c.start(t, treePages), matrixWho))
+		begun = append(begun, c.must(t, c.start(t, treePages), matrixUser))
 		for _, token := range sessions {
-			c.everywhere(t, token, true)
+			c.requireOnAllMembers(t, token, true)
 		}
 	}
-	c.keep(t, c.stores, "")
+	c.setStores(t, c.stores, "")
 	first = c.must(t, first, 1)
 	if now := storeOf(t, first.AuthID); now != kept {
 		t.Errorf("a login in progress moved from store %q to %q", kept, now)
 	}
-	sessions = append(sessions, c.walk(t, first, 2))
+	sessions = append(sessions, c.answerPages(t, first, 2))
 	for _, step := range begun {
-		sessions = append(sessions, c.walk(t, step, 1))
+		sessions = append(sessions, c.answerPages(t, step, 1))
 	}
 	for i, token := range sessions {
-		c.everywhere(t, token, true)
+		c.requireOnAllMembers(t, token, true)
 		if i%2 == 0 {
-			if ended, err := c.at().Logout(t.Context(), token); err != nil || !ended {
+			if ended, err := c.nextClient().Logout(t.Context(), token); err != nil || !ended {
 				t.Errorf("logout of session %d: %t, %v", i, ended, err)
 			}
-			c.everywhere(t, token, false)
+			c.requireOnAllMembers(t, token, false)
 		}
 	}
 }

@@ -11,15 +11,15 @@ import (
 
 // remains holds the logins and sessions that exist in a cell when members are killed.
 type remains struct {
-	*cell
+	*matrixCell
 	middle      []wire.Step // with two pages answered
 	alive, gone []wire.TokenID
 }
 
-// leave creates n logins in progress, n valid sessions and n logged-out sessions.
-func (c *cell) leave(t *testing.T, n int) *remains {
+// createState creates n logins in progress, n valid sessions and n logged-out sessions.
+func (c *matrixCell) createState(t *testing.T, n int) *remains {
 	t.Helper()
-	r := &remains{cell: c}
+	r := &remains{matrixCell: c}
 	for range n {
 		step := c.start(t, treePages)
 		for _, value := range answersOfPages()[:2] {
@@ -28,7 +28,7 @@ func (c *cell) leave(t *testing.T, n int) *remains {
 		r.middle = append(r.middle, step)
 		r.alive = append(r.alive, c.login(t))
 		token := c.login(t)
-		if ended, err := c.at().Logout(t.Context(), token); err != nil || !ended {
+		if ended, err := c.nextClient().Logout(t.Context(), token); err != nil || !ended {
 			t.Fatalf("logout: %t, %v", ended, err)
 		}
 		r.gone = append(r.gone, token)
@@ -37,13 +37,13 @@ func (c *cell) leave(t *testing.T, n int) *remains {
 }
 
 // look validates all sessions at each member of a.
-func (r *remains) look(t *testing.T, a *anywhere) {
+func (r *remains) look(t *testing.T, a *roundRobin) {
 	t.Helper()
 	for want, tokens := range map[bool][]wire.TokenID{true: r.alive, false: r.gone} {
 		for _, token := range tokens {
 			for range a.clients {
 				var v wire.Validation
-				err := a.ask(t.Context(), func(ctx context.Context, c *client.Client) (err error) {
+				err := a.tryMembers(t.Context(), func(ctx context.Context, c *client.Client) (err error) {
 					v, err = c.Peek(ctx, token)
 					return err
 				})
@@ -56,13 +56,13 @@ func (r *remains) look(t *testing.T, a *anywhere) {
 }
 
 // goOn continues each login to its end. It returns how many created a session, and how many got error 110.
-func (r *remains) goOn(t *testing.T, a *anywhere) (ended, unknown int) {
+func (r *remains) goOn(t *testing.T, a *roundRobin) (ended, unknown int) {
 	t.Helper()
 	for _, step := range r.middle {
 		for _, value := range answersOfPages()[2:] {
 			var reply wire.Reply
-			err := a.ask(t.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				reply, err = c.Next(ctx, r.realm, answered(step, value))
+			err := a.tryMembers(t.Context(), func(ctx context.Context, c *client.Client) (err error) {
+				reply, err = c.Next(ctx, r.realm, withAnswer(step, value))
 				return err
 			})
 			switch {
@@ -86,19 +86,19 @@ func (r *remains) goOn(t *testing.T, a *anywhere) (ended, unknown int) {
 // perCell is the number of logins in progress, and of sessions, in each cell.
 const perCell = 3
 
-// leaveAll calls leave for every cell.
-func (s *stage) leaveAll(t *testing.T) []*remains {
+// createAllState calls createState for every cell.
+func (s *matrixCluster) createAllState(t *testing.T) []*remains {
 	t.Helper()
 	var all []*remains
 	for _, of := range storeMatrix() {
-		all = append(all, s.cell(of).leave(t, perCell))
+		all = append(all, s.cell(of).createState(t, perCell))
 	}
 	return all
 }
 
-// losses kills members while logins and sessions exist: first one member if there are several, and then all
+// checkMemberLosses kills members while logins and sessions exist: first one member if there are several, and then all
 // members at once.
-func (s *stage) losses(t *testing.T) {
+func (s *matrixCluster) checkMemberLosses(t *testing.T) {
 	if len(s.members) > 1 {
 		t.Run("kill -9 of one", func(sub *testing.T) { s.loseOne(sub, t) })
 	}
@@ -107,28 +107,28 @@ func (s *stage) losses(t *testing.T) {
 
 // loseOne kills one member. Every login must continue, in any store, no session may be lost, and no logout undone.
 // The restarted member runs until the parent test, whole, ends.
-func (s *stage) loseOne(t, whole *testing.T) {
-	all := s.leaveAll(t)
+func (s *matrixCluster) loseOne(t, whole *testing.T) {
+	all := s.createAllState(t)
 	lost := s.members[1]
 	lost.kill(t)
 	others := []*member{s.members[0], s.members[2]}
-	a := balance(t, others)
+	a := newRoundRobin(t, others)
 	for _, r := range all {
 		if ended, _ := r.goOn(t, a); ended != perCell {
 			t.Errorf("%s: only %d of %d logins finished after a member was killed", r.realm, ended, perCell)
 		}
 		r.look(t, a)
 	}
-	s.members[1] = lost.again(whole, "", others...)
-	s.members[0].whole(t, len(s.members))
-	s.meet(whole)
+	s.members[1] = lost.restartWith(whole, "", others...)
+	s.members[0].waitHealthy(t, len(s.members))
+	s.createClients(whole)
 	for _, r := range all {
-		r.look(t, balance(t, s.members[1:2]))
+		r.look(t, newRoundRobin(t, s.members[1:2]))
 	}
 }
 
-// meet creates clients for the current members.
-func (s *stage) meet(t *testing.T) {
+// createClients creates clients for the current members.
+func (s *matrixCluster) createClients(t *testing.T) {
 	t.Helper()
 	s.clients = nil
 	for _, m := range s.members {
@@ -138,13 +138,13 @@ func (s *stage) meet(t *testing.T) {
 
 // loseAll kills and restarts all members. In-memory logins are lost, and get error 110, which makes clients start
 // over. Logins in the CTS or in a JWT continue, all sessions stay valid, and all logouts stay in effect.
-func (s *stage) loseAll(t, whole *testing.T) {
-	all := s.leaveAll(t)
+func (s *matrixCluster) loseAll(t, whole *testing.T) {
+	all := s.createAllState(t)
 	for _, m := range s.members {
 		m.kill(t)
 	}
 	s.restart(whole)
-	a := balance(t, s.members)
+	a := newRoundRobin(t, s.members)
 	for _, r := range all {
 		r.look(t, a)
 		ended, unknown := r.goOn(t, a)
@@ -162,7 +162,7 @@ func (s *stage) loseAll(t, whole *testing.T) {
 }
 
 // restart restarts all members at their previous addresses.
-func (s *stage) restart(t *testing.T) {
+func (s *matrixCluster) restart(t *testing.T) {
 	t.Helper()
 	said := make([]<-chan error, len(s.members))
 	next := make([]*member, len(s.members))
@@ -177,11 +177,11 @@ func (s *stage) restart(t *testing.T) {
 			}
 			args = append(args, "--cluster", m.Cluster, "--join", strings.Join(join, ","))
 		}
-		next[i], said[i] = m.place.launch(t, args...)
+		next[i], said[i] = m.env.launch(t, args...)
 	}
 	for i := range said {
 		must(t, <-said[i])
 	}
 	s.members = next
-	s.meet(t)
+	s.createClients(t)
 }

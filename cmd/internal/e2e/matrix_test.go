@@ -44,46 +44,46 @@ func (s stores) String() string {
 	return strings.ToLower(s.journeys) + "-" + kept
 }
 
-// stage is a cluster with a realm for each cell.
-type stage struct {
+// matrixCluster is a cluster with a realm for each cell.
+type matrixCluster struct {
 	members []*member
 	clients []*client.Client
 	turn    atomic.Uint32
 }
 
-// cell is one realm of a stage.
-type cell struct {
-	*stage
+// matrixCell is one realm of a matrixCluster.
+type matrixCell struct {
+	*matrixCluster
 	stores
 	realm   string
 	session wire.TokenID // sent with each login request; empty for none
 }
 
-// with returns a copy of the cell whose login requests carry a session token.
-func (c *cell) with(token wire.TokenID) *cell {
-	return &cell{stage: c.stage, stores: c.stores, realm: c.realm, session: token}
+// withSession returns a copy of the cell whose login requests carry a session token.
+func (c *matrixCell) withSession(token wire.TokenID) *matrixCell {
+	return &matrixCell{matrixCluster: c.matrixCluster, stores: c.stores, realm: c.realm, session: token}
 }
 
 // The journeys of testdata/stores.json. Login has one page, Pages has four, and Level has one page that raises the
 // authentication level.
 const (
-	treeLogin = "Login"
-	treePages = "Pages"
-	treeLevel = "Level"
-	matrixWho = "user0"
+	treeLogin  = "Login"
+	treePages  = "Pages"
+	treeLevel  = "Level"
+	matrixUser = "user0"
 )
 
 // answersOfPages returns the answer to each page of treePages.
-func answersOfPages() []any { return []any{matrixWho, 1, 0, cheapPassword} }
+func answersOfPages() []any { return []any{matrixUser, 1, 0, cheapPassword} }
 
 // newStage starts members and makes the realms.
-func newStage(t *testing.T, members int) *stage {
+func newStage(t *testing.T, members int) *matrixCluster {
 	t.Helper()
-	s := &stage{}
+	s := &matrixCluster{}
 	if members == 1 {
-		s.members = []*member{newPlace(t).start(t)}
+		s.members = []*member{newMemberEnv(t).start(t)}
 	} else {
-		s.members = founded(t, members)
+		s.members = bootstrapCluster(t, members)
 	}
 	for _, m := range s.members {
 		s.clients = append(s.clients, m.client(t))
@@ -95,48 +95,52 @@ func newStage(t *testing.T, members int) *stage {
 }
 
 // build makes the realm of a cell.
-func (s *stage) build(t *testing.T, of stores) {
+func (s *matrixCluster) build(t *testing.T, of stores) {
 	t.Helper()
 	c := s.cell(of)
-	must(t, s.at().CreateRealm(t.Context(), "/", of.String()))
+	must(t, s.nextClient().CreateRealm(t.Context(), "/", of.String()))
 	s.members[0].importJourneys(t, "stores.json", "--realm", c.realm)
-	importUsersTo(t, s.at(), c.realm, "user", 2)
-	must(t, s.at().PutSettings(t.Context(), c.realm, "session", []byte(`{"sessionPropertyWhitelist":["AMCtxId","demo.place"]}`)))
-	c.keep(t, of, "")
+	importUsersTo(t, s.nextClient(), c.realm, "user", 2)
+	must(t, s.nextClient().PutSettings(t.Context(), c.realm, "session", []byte(`{"sessionPropertyWhitelist":["AMCtxId","demo.place"]}`)))
+	c.setStores(t, of, "")
 }
 
-func (s *stage) cell(of stores) *cell { return &cell{stage: s, stores: of, realm: "/" + of.String()} }
+func (s *matrixCluster) cell(of stores) *matrixCell {
+	return &matrixCell{matrixCluster: s, stores: of, realm: "/" + of.String()}
+}
 
-// at returns the client of the next member in turn.
-func (s *stage) at() *client.Client { return s.clients[int(s.turn.Add(1))%len(s.clients)] }
+// nextClient returns the client of the next member in turn.
+func (s *matrixCluster) nextClient() *client.Client {
+	return s.clients[int(s.turn.Add(1))%len(s.clients)]
+}
 
-// keep sets the stores that the realm uses for new logins and sessions. trees holds additional JSON fields for the
+// setStores sets the stores that the realm uses for new logins and sessions. trees holds additional JSON fields for the
 // settings group "trees", each preceded by a comma.
-func (c *cell) keep(t *testing.T, of stores, trees string) {
+func (c *matrixCell) setStores(t *testing.T, of stores, trees string) {
 	t.Helper()
-	must(t, c.at().PutSettings(t.Context(), c.realm, "authentication", fmt.Appendf(nil,
+	must(t, c.nextClient().PutSettings(t.Context(), c.realm, "authentication", fmt.Appendf(nil,
 		`{"trees":{"authenticationSessionsStateManagement":%q%s},"general":{"statelessSessionsEnabled":%t}}`, of.journeys, trees, of.client)))
 }
 
 // start starts a login, and requires that it returns a step.
-func (c *cell) start(t *testing.T, tree string) wire.Step {
+func (c *matrixCell) start(t *testing.T, tree string) wire.Step {
 	t.Helper()
 	return c.startWith(t, client.Journey{Tree: tree})
 }
 
-func (c *cell) startWith(t *testing.T, j client.Journey) wire.Step {
+func (c *matrixCell) startWith(t *testing.T, j client.Journey) wire.Step {
 	t.Helper()
 	j.Realm, j.Session = c.realm, c.session
-	reply, err := c.at().Start(t.Context(), j)
+	reply, err := c.nextClient().Start(t.Context(), j)
 	if err != nil || reply.Step == nil {
 		t.Fatalf("start %s: %+v, %v", j.Tree, reply, err)
 	}
 	return *reply.Step
 }
 
-// answered returns a copy of step with value in its first callback that has an input. A later PasswordCallback
+// withAnswer returns a copy of step with value in its first callback that has an input. A later PasswordCallback
 // gets cheapPassword.
-func answered(step wire.Step, value any) wire.Step {
+func withAnswer(step wire.Step, value any) wire.Step {
 	step.Callbacks = slices.Clone(step.Callbacks)
 	first := true
 	for i, asks := range step.Callbacks {
@@ -156,13 +160,13 @@ func answered(step wire.Step, value any) wire.Step {
 	return step
 }
 
-func (c *cell) next(t *testing.T, step wire.Step, value any) (wire.Reply, error) {
+func (c *matrixCell) next(t *testing.T, step wire.Step, value any) (wire.Reply, error) {
 	t.Helper()
-	return c.at().Answer(t.Context(), client.Journey{Realm: c.realm, Session: c.session}, answered(step, value))
+	return c.nextClient().Answer(t.Context(), client.Journey{Realm: c.realm, Session: c.session}, withAnswer(step, value))
 }
 
 // must answers a step, and requires another step in response.
-func (c *cell) must(t *testing.T, step wire.Step, value any) wire.Step {
+func (c *matrixCell) must(t *testing.T, step wire.Step, value any) wire.Step {
 	t.Helper()
 	reply, err := c.next(t, step, value)
 	if err != nil || reply.Step == nil {
@@ -172,7 +176,7 @@ func (c *cell) must(t *testing.T, step wire.Step, value any) wire.Step {
 }
 
 // finish answers a step, and requires a session in response.
-func (c *cell) finish(t *testing.T, step wire.Step, value any) wire.TokenID {
+func (c *matrixCell) finish(t *testing.T, step wire.Step, value any) wire.TokenID {
 	t.Helper()
 	reply, err := c.next(t, step, value)
 	if err != nil || reply.Success == nil || reply.Success.TokenID == "" {
@@ -184,8 +188,8 @@ func (c *cell) finish(t *testing.T, step wire.Step, value any) wire.TokenID {
 	return reply.Success.TokenID
 }
 
-// walk answers the pages of treePages, starting at index from, and returns the session token.
-func (c *cell) walk(t *testing.T, step wire.Step, from int) wire.TokenID {
+// answerPages answers the pages of treePages, starting at index from, and returns the session token.
+func (c *matrixCell) answerPages(t *testing.T, step wire.Step, from int) wire.TokenID {
 	t.Helper()
 	answers := answersOfPages()
 	for ; from < len(answers)-1; from++ {
@@ -195,21 +199,21 @@ func (c *cell) walk(t *testing.T, step wire.Step, from int) wire.TokenID {
 }
 
 // login runs treePages.
-func (c *cell) login(t *testing.T) wire.TokenID {
+func (c *matrixCell) login(t *testing.T) wire.TokenID {
 	t.Helper()
-	return c.walk(t, c.start(t, treePages), 0)
+	return c.answerPages(t, c.start(t, treePages), 0)
 }
 
-// everywhere requires that all members report a session as valid or invalid, according to want.
-func (c *cell) everywhere(t *testing.T, token wire.TokenID, want bool) {
+// requireOnAllMembers requires that all members report a session as valid or invalid, according to want.
+func (c *matrixCell) requireOnAllMembers(t *testing.T, token wire.TokenID, want bool) {
 	t.Helper()
 	for i, at := range c.clients {
 		v, err := at.Peek(t.Context(), token)
 		if err != nil || v.Valid != want {
 			t.Errorf("member %d: session valid=%t, error %v; want valid=%t", i+1, v.Valid, err, want)
 		}
-		if want && (v.UID != matrixWho || v.Realm != c.realm) {
-			t.Errorf("member %d: a session of %q in %q, want %s in %s", i+1, v.UID, v.Realm, matrixWho, c.realm)
+		if want && (v.UID != matrixUser || v.Realm != c.realm) {
+			t.Errorf("member %d: a session of %q in %q, want %s in %s", i+1, v.UID, v.Realm, matrixUser, c.realm)
 		}
 	}
 }
@@ -220,8 +224,8 @@ func isTimeout(err error) bool {
 	return errors.As(err, &e) && e.Status == 401 && slices.Contains(e.Detail, callback.Entry{Name: "errorCode", Value: "110"})
 }
 
-// refusedLogin reports whether err is PingAM's "Login failure" error.
-func refusedLogin(err error) bool {
+// isLoginFailure reports whether err is PingAM's "Login failure" error.
+func isLoginFailure(err error) bool {
 	var e *client.Error
 	return errors.As(err, &e) && e.Status == 401 && e.Message == "Login failure"
 }
@@ -287,7 +291,7 @@ func TestStoreMatrix(t *testing.T) {
 					}
 				})
 			}
-			s.losses(t)
+			s.checkMemberLosses(t)
 		})
 	}
 }
@@ -295,7 +299,7 @@ func TestStoreMatrix(t *testing.T) {
 // storeCase is a test that must pass in every cell.
 type storeCase struct {
 	name string
-	run  func(*testing.T, *cell)
+	run  func(*testing.T, *matrixCell)
 }
 
 func storeCases() []storeCase {

@@ -30,19 +30,19 @@ func TestMemoryOfStarts(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts a quarter of a million logins")
 	const limit = 32 * mib
 	n := pick(1_000_000, 250_000, 50_000)
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	c := m.client(t)
 	reply, err := c.Start(t.Context(), client.Journey{Tree: "Login"})
 	must(t, err)
-	before := m.settled(t)
+	before := m.settledMemory(t)
 	m.resetPeak(t)
 	low := m.memory(t, "VmHWM")
 	begun := time.Now()
-	m.starts(t, "Login", n)
+	m.startLogins(t, "Login", n)
 	took := time.Since(begun)
 	peak := m.memory(t, "VmHWM") - low
-	after := m.settled(t)
+	after := m.settledMemory(t)
 	t.Logf("%d starts in %v: RssAnon %s before, %s after: %s more; at the peak %s more resident pages",
 		n, took.Round(time.Millisecond), inMiB(before), inMiB(after), inMiB(after-before), inMiB(peak))
 	if after-before >= limit || peak >= limit {
@@ -61,16 +61,16 @@ func TestMemoryOfJourneys(t *testing.T) {
 	testenv.SkipUnlessLong(t, "stores thousands of logins in progress")
 	const limit = 4 << 10
 	n := pick(100_000, 20_000, 20_000)
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	c := m.client(t)
 	m.importJourneys(t, "steps.json")
 	importUsers(t, c, "user", 1)
-	before := m.settled(t)
+	before := m.settledMemory(t)
 	begun := time.Now()
-	steps := m.middles(t, "Steps", "user0", n)
+	steps := m.startPendingLogins(t, "Steps", "user0", n)
 	took := time.Since(begun)
-	after := m.settled(t)
+	after := m.settledMemory(t)
 	each := (after - before) / int64(n)
 	t.Logf("created %d logins in progress in %v: RssAnon %s before, %s after: %d bytes each",
 		n, took.Round(time.Millisecond), inMiB(before), inMiB(after), each)
@@ -109,8 +109,8 @@ func (m *member) resetPeak(t *testing.T) {
 	must(t, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", m.pid()), []byte("5"), 0))
 }
 
-// settled reads RssAnon when it has not fallen by a quarter MiB for a second.
-func (m *member) settled(t *testing.T) int64 {
+// settledMemory reads RssAnon when it has not fallen by a quarter MiB for a second.
+func (m *member) settledMemory(t *testing.T) int64 {
 	t.Helper()
 	low := m.memory(t, "RssAnon")
 	since := time.Now()
@@ -131,18 +131,18 @@ const (
 	floodBatch = 32
 )
 
-// starts starts n logins and discards the responses.
-func (m *member) starts(t *testing.T, tree string, n int) {
+// startLogins starts n logins and discards the responses.
+func (m *member) startLogins(t *testing.T, tree string, n int) {
 	t.Helper()
-	m.flood(t, n, func(p *pipe, batch []wire.Step) error {
+	m.flood(t, n, func(p *pipelinedConn, batch []wire.Step) error {
 		return p.round(batch, func(b []byte, _ int) []byte { return authenticate(b, tree, nil) }, nil)
 	})
 }
 
-// middles starts n logins and submits the username to each. It returns the next step of each login.
-func (m *member) middles(t *testing.T, tree, user string, n int) []wire.Step {
+// startPendingLogins starts n logins and submits the username to each. It returns the next step of each login.
+func (m *member) startPendingLogins(t *testing.T, tree, user string, n int) []wire.Step {
 	t.Helper()
-	return m.flood(t, n, func(p *pipe, batch []wire.Step) error {
+	return m.flood(t, n, func(p *pipelinedConn, batch []wire.Step) error {
 		keep := func(i int, body []byte) error {
 			reply, err := wire.DecodeReply(body)
 			if err != nil || reply.Step == nil {
@@ -163,13 +163,13 @@ func (m *member) middles(t *testing.T, tree, user string, n int) []wire.Step {
 }
 
 // flood splits n steps into batches, calls f for each batch, and returns the steps.
-func (m *member) flood(t *testing.T, n int, f func(p *pipe, batch []wire.Step) error) []wire.Step {
+func (m *member) flood(t *testing.T, n int, f func(p *pipelinedConn, batch []wire.Step) error) []wire.Step {
 	t.Helper()
 	steps := make([]wire.Step, n)
 	var group errgroup.Group
 	for i := range floodPipes {
 		share := steps[i*n/floodPipes : (i+1)*n/floodPipes]
-		p := m.pipe(t)
+		p := m.dialPipelined(t)
 		group.Go(func() error {
 			for len(share) > 0 {
 				batch := share[:min(floodBatch, len(share))]
@@ -186,7 +186,7 @@ func (m *member) flood(t *testing.T, n int, f func(p *pipe, batch []wire.Step) e
 }
 
 // round sends one request for each step of a batch and reads the responses, which must all have status 200.
-func (p *pipe) round(batch []wire.Step, request func(b []byte, i int) []byte, keep func(i int, body []byte) error) error {
+func (p *pipelinedConn) round(batch []wire.Step, request func(b []byte, i int) []byte, keep func(i int, body []byte) error) error {
 	var requests []byte
 	for i := range batch {
 		requests = request(requests, i)

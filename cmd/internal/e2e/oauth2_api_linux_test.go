@@ -48,7 +48,7 @@ func testJWTBearerAPI(t *testing.T, members []*member, site, programs string) {
 	const audience, root, alpha = "https://orders.example.com", "/am/oauth2", "/am/oauth2/alpha"
 	secrets := map[string]string{}
 	for path, realm := range map[string]string{root: "/", alpha: "/alpha"} {
-		secrets[path] = register(t, members[0], "reports", "--realm", realm, "--service", "--jwt", "--audience", audience, "--scope", "orders:read,other")
+		secrets[path] = registerClient(t, members[0], "reports", "--realm", realm, "--service", "--jwt", "--audience", audience, "--scope", "orders:read,other")
 	}
 	issue := func(path, resource, scope string) string {
 		response, err := http.PostForm(site+path+"/access_token", url.Values{
@@ -71,7 +71,7 @@ func testJWTBearerAPI(t *testing.T, members []*member, site, programs string) {
 	}
 	rotate := func(more ...string) {
 		m := members[1]
-		m.place.run(t, 0, "", append([]string{"keys", "rotate", "oauth2-signing", "--server", m.base(), "--secret", m.place.secretFile}, more...)...)
+		m.env.run(t, 0, "", append([]string{"keys", "rotate", "oauth2-signing", "--server", m.base(), "--secret", m.env.secretFile}, more...)...)
 	}
 	call, old := startGuideAPI(t, programs, site+alpha), issue(alpha, audience, "orders:read")
 	expect("valid token", call(old), http.StatusOK)

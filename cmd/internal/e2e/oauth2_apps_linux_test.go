@@ -23,9 +23,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// crowds requests a page concurrently and repeatedly, as browsers do, until the application has refreshed its
+// requestConcurrently requests a page concurrently and repeatedly, as browsers do, until the application has refreshed its
 // tokens ten times. Concurrent requests share one refresh token.
-func (b *browser) crowds(address string) (renewed int, err error) {
+func (b *browser) requestConcurrently(address string) (renewed int, err error) {
 	var group errgroup.Group
 	var count atomic.Int32
 	for range 8 {
@@ -46,10 +46,10 @@ func (b *browser) crowds(address string) (renewed int, err error) {
 	return int(count.Load()), err
 }
 
-// uses runs an application and acts as its user's browser. When the application prints "visit URL", uses visits
+// runApp runs an application and acts as its user's browser. When the application prints "visit URL", uses visits
 // the URL and writes the final redirect URL to the application's input. When it prints "again?", uses calls next,
 // and closes the input if next returns false.
-func (b *browser) uses(t *testing.T, back string, next func() bool, command ...string) {
+func (b *browser) runApp(t *testing.T, back string, next func() bool, command ...string) {
 	t.Helper()
 	app := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	app.Stderr = t.Output()
@@ -82,8 +82,8 @@ func (b *browser) uses(t *testing.T, back string, next func() bool, command ...s
 	}
 }
 
-// applications returns the directory with the programs of testdata/apps, or skips the test.
-func applications(t *testing.T) string {
+// appsDir returns the directory with the programs of testdata/apps, or skips the test.
+func appsDir(t *testing.T) string {
 	t.Helper()
 	dir := os.Getenv("APPS")
 	if dir == "" {
@@ -95,9 +95,9 @@ func applications(t *testing.T) string {
 // TestApplications logs users in through third-party OpenID Connect clients that know nothing about PingAM. Each
 // request goes to the next of three members.
 func TestApplications(t *testing.T) {
-	programs := applications(t)
-	front := newFront(t)
-	login, members := front.site, founded(t, 3, "--set", "http.publicURL="+front.site, "--set", "webhooks.hosts=127.0.0.1")
+	programs := appsDir(t)
+	front := newLoadBalancer(t)
+	login, members := front.site, bootstrapCluster(t, 3, "--set", "http.publicURL="+front.site, "--set", "webhooks.hosts=127.0.0.1")
 	for _, m := range members {
 		front.hosts = append(front.hosts, m.HTTP)
 	}
@@ -113,8 +113,8 @@ func TestApplications(t *testing.T) {
 	const back = "http://127.0.0.1:1/back"
 	secrets := map[string]string{"signer": addSigner(t, members[0], back)}
 	for _, realm := range []string{"/", "/alpha"} {
-		secrets["app"+realm] = register(t, members[0], "app", "--realm", realm, "--redirect", back, "--logout-redirect", back)
-		register(t, members[0], "page", "--realm", realm, "--redirect", back, "--logout-redirect", back, "--public")
+		secrets["app"+realm] = registerClient(t, members[0], "app", "--realm", realm, "--redirect", back, "--logout-redirect", back)
+		registerClient(t, members[0], "page", "--realm", realm, "--redirect", back, "--logout-redirect", back, "--public")
 	}
 	const long, short = "/am/oauth2/realms/root/realms/alpha", "/am/oauth2/alpha"
 	for _, tc := range []struct{ name, program, issuer, client, way, secret string }{
@@ -141,11 +141,11 @@ func TestApplications(t *testing.T) {
 					return false
 				}
 				m := members[rotations]
-				m.place.run(t, 0, "", "keys", "rotate", "oauth2-signing", "--server", m.base(), "--secret", m.place.secretFile)
+				m.env.run(t, 0, "", "keys", "rotate", "oauth2-signing", "--server", m.base(), "--secret", m.env.secretFile)
 				return true
 			}
 			user := newBrowser(t, "user0", cheapPassword)
-			user.uses(t, back, rotate, append(command, login+tc.issuer, tc.client, back, tc.way, tc.secret)...)
+			user.runApp(t, back, rotate, append(command, login+tc.issuer, tc.client, back, tc.way, tc.secret)...)
 			if user.logins == 0 {
 				t.Error("the user was never asked to sign in")
 			}
@@ -163,18 +163,18 @@ func addSigner(t *testing.T, m *member, back string) string {
 	must(t, err)
 	public, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: &key.PublicKey, Algorithm: "ES256"}}})
 	must(t, err)
-	register(t, m, "signer", "--redirect", back, "--logout-redirect", back)
+	registerClient(t, m, "signer", "--redirect", back, "--logout-redirect", back)
 	body, err := json.Marshal(map[string]any{"signEncOAuth2ClientConfig": map[string]string{"publicKeyLocation": "jwks", "jwkSet": string(public)}})
 	must(t, err)
-	m.operate(t, http.MethodPatch, "/json/realm-config/agents/OAuth2Client/signer", string(body))
+	m.operatorRequest(t, http.MethodPatch, "/json/realm-config/agents/OAuth2Client/signer", string(body))
 	return string(private)
 }
 
-// register adds an OAuth client with the command line, and returns its secret.
-func register(t *testing.T, m *member, id string, args ...string) string {
+// registerClient adds an OAuth client with the command line, and returns its secret.
+func registerClient(t *testing.T, m *member, id string, args ...string) string {
 	t.Helper()
-	args = append([]string{"clients", "add", id, "--json", "--server", m.base(), "--secret", m.place.secretFile}, args...)
-	out, _ := m.place.run(t, 0, "", args...)
+	args = append([]string{"clients", "add", id, "--json", "--server", m.base(), "--secret", m.env.secretFile}, args...)
+	out, _ := m.env.run(t, 0, "", args...)
 	var made struct{ Secret string }
 	must(t, json.Unmarshal([]byte(out), &made))
 	return made.Secret
@@ -202,7 +202,7 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 		},
 	}
 	kind := kinds[name]
-	secret := register(t, m, "site-"+name, "--redirect", site+kind.back, "--logout-redirect", site+"/bye")
+	secret := registerClient(t, m, "site-"+name, "--redirect", site+kind.back, "--logout-redirect", site+"/bye")
 	text, err := os.ReadFile(filepath.Join("../../../docs/proxies", kind.file))
 	must(t, err)
 	here := strings.NewReplacer("https://login.example.com", login, "https://app.example.org", site, "127.0.0.1:3000", newApplication(t), "127.0.0.1:4180", address,
@@ -236,7 +236,7 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 	var seen http.Header
 	must(t, errors.Join(json.NewDecoder(out.Body).Decode(&seen), out.Body.Close()))
 	for header, values := range seen {
-		if variable(header) == variable(kind.names) && !slices.Equal(values, []string{id}) {
+		if cgiName(header) == cgiName(kind.names) && !slices.Equal(values, []string{id}) {
 			t.Errorf("the application received %s: %q, want only the user's ID", header, values)
 		}
 	}
@@ -245,7 +245,7 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 			t.Errorf("/oauth2/auth returned %d %v, %v; want 202 with the user's ID", answer.status, answer.header, err)
 		}
 	}
-	renewed, err := user.crowds(site + "/x")
+	renewed, err := user.requestConcurrently(site + "/x")
 	if err != nil {
 		t.Errorf("after tokens were renewed %d times: %v", renewed, err)
 	}
@@ -264,7 +264,7 @@ func testGuard(t *testing.T, m *member, login, programs, name string) {
 // testZitadel runs the example client of Zitadel's OpenID Connect library.
 func testZitadel(t *testing.T, m *member, login, programs string) {
 	address, port := freeAddress(t)
-	secret := register(t, m, "zitadel", "--redirect", "http://"+address+"/auth/callback")
+	secret := registerClient(t, m, "zitadel", "--redirect", "http://"+address+"/auth/callback")
 	app := exec.CommandContext(t.Context(), filepath.Join(programs, "bin/app"))
 	app.Env = append(environment(), "CLIENT_ID=zitadel", "CLIENT_SECRET="+secret, "PKCE=true", "ISSUER="+login+"/am/oauth2", "SCOPES=openid profile", "PORT="+port)
 	app.Stdout, app.Stderr = t.Output(), t.Output()

@@ -18,10 +18,10 @@ import (
 // members. BROWSER_SCRIPTS names a directory with the packages of .ci/pages.
 func TestApplicationsInABrowser(t *testing.T) {
 	packages := testenv.BrowserScripts(t)
-	front := newFront(t)
+	front := newLoadBalancer(t)
 	react, reactFolder := webPage(t)
 	ping, pingFolder := webPage(t)
-	members := founded(t, 3, "--set", "http.publicURL="+front.site, "--set", "http.origins="+ping)
+	members := bootstrapCluster(t, 3, "--set", "http.publicURL="+front.site, "--set", "http.origins="+ping)
 	args := []string{filepath.Join(packages, "applications.mjs"), front.site + "/am", react + "/", ping + "/", "ann", "Correct-Horse-7"}
 	for _, m := range members {
 		front.hosts = append(front.hosts, m.HTTP)
@@ -39,7 +39,7 @@ func TestApplicationsInABrowser(t *testing.T) {
 	for _, client := range [][]string{
 		{"rota", "--consent", "--redirect", react + "/", "--logout-redirect", react + "/"}, {"ping", "--redirect", ping + "/"}, {"ping", "--realm", "/alpha", "--redirect", ping + "/"},
 	} {
-		first.place.run(t, 0, "", append([]string{"clients", "add", "--public", "--server", first.base(), "--secret", first.place.secretFile}, client...)...)
+		first.env.run(t, 0, "", append([]string{"clients", "add", "--public", "--server", first.base(), "--secret", first.env.secretFile}, client...)...)
 	}
 
 	visit := exec.CommandContext(t.Context(), "node", args...)

@@ -22,7 +22,7 @@ import (
 // TestScriptedClaims checks that a realm's claims script determines the claims in both the ID token and userinfo.
 // If the script fails, no tokens are issued, and the log gives the reason.
 func TestScriptedClaims(t *testing.T) {
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "http.publicURL=http://login.example.com")
 	const id = "7c2f1d0a-5b1e-4a53-9d1a-2f3b4c5d6e7f"
 	write := func(text string) {
@@ -36,10 +36,10 @@ func TestScriptedClaims(t *testing.T) {
 		claims.sent = Object.keys(requestProperties.requestParams).join(); ({values: claims})`)
 	must(t, m.client(t).PutSettings(t.Context(), "/", "oauth-oidc", []byte(`{
 		"consent": {"clientsCanSkipConsent": true}, "advancedOIDCConfig": {"alwaysAddClaimsToToken": true}, "pluginsConfig": {"oidcClaimsScript": "`+id+`"}}`)))
-	m.putApplication(t, "first", application("first"))
+	m.putApplication(t, "first", oauthClientConfig("first"))
 	m.fillProfile(t, p.seed.User)
 
-	v := newVisitor(t, m)
+	v := newRelyingParty(t, m)
 	v.subject = "7"
 	made := v.tokens(v.code(nil), nil)
 	if about, claims := v.userinfo(made, http.MethodGet, false), v.login(made); about["first"] != "Ann" || claims["first"] != "Ann" || claims["by"] != "Login" || claims["subname"] != p.seed.User {
@@ -90,7 +90,7 @@ func TestPrivateKeyJWTClientAuthentication(t *testing.T) {
 	}))
 	t.Cleanup(publisher.Close)
 
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "http.publicURL=http://login.example.com", "--set", "scripts.hosts="+strings.TrimPrefix(publisher.URL, "http://"))
 	must(t, m.client(t).PutSettings(t.Context(), "/", "oauth-oidc", []byte(`{"consent": {"clientsCanSkipConsent": true}}`)))
 	set, err := json.Marshal(string(keys))
@@ -99,9 +99,9 @@ func TestPrivateKeyJWTClientAuthentication(t *testing.T) {
 		"configured": `{"publicKeyLocation": "jwks", "jwkSet": ` + string(set) + `}`,
 		"published":  `{"publicKeyLocation": "jwks_uri", "jwksUri": "` + publisher.URL + `/keys"}`,
 	} {
-		m.putApplication(t, id, strings.Replace(application(id), `{`, `{"signEncOAuth2ClientConfig": `+signing+`,`, 1))
+		m.putApplication(t, id, strings.Replace(oauthClientConfig(id), `{`, `{"signEncOAuth2ClientConfig": `+signing+`,`, 1))
 		t.Run(id, func(t *testing.T) {
-			v := newVisitor(t, m)
+			v := newRelyingParty(t, m)
 			v.client, v.redirect = id, "https://"+id+".example.com/callback"
 			signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: jose.JSONWebKey{Key: key, KeyID: "one"}}, nil)
 			must(t, err)

@@ -36,8 +36,8 @@ func runGuideCLI(t *testing.T, programs, name, issuer string, logIn func(address
 // testCommandLineApps logs in to a sub-realm with openid-client, by the device flow and by a loopback
 // redirect.
 func testCommandLineApps(t *testing.T, m *member, site, programs string) {
-	register(t, m, "deploy-cli", "--realm", "/alpha", "--public", "--device", "--redirect", "http://127.0.0.1/callback", "--name", "Deploy CLI")
-	m.place.run(t, 0, "", "realms", "set", "/alpha", "oauth-oidc", "deviceCodeConfig.devicePollInterval=1", "--server", m.base(), "--secret", m.place.secretFile)
+	registerClient(t, m, "deploy-cli", "--realm", "/alpha", "--public", "--device", "--redirect", "http://127.0.0.1/callback", "--name", "Deploy CLI")
+	m.env.run(t, 0, "", "realms", "set", "/alpha", "oauth-oidc", "deviceCodeConfig.devicePollInterval=1", "--server", m.base(), "--secret", m.env.secretFile)
 	for _, issuer := range []string{site + "/am/oauth2/alpha", site + "/am/oauth2/realms/root/realms/alpha"} {
 		runGuideCLI(t, programs, "login-device.mjs", issuer, func(address string) {
 			user := newBrowser(t, "user0", cheapPassword)
@@ -48,7 +48,7 @@ func testCommandLineApps(t *testing.T, m *member, site, programs string) {
 			}
 			_, page, err := user.visit(loginURL, nil, "")
 			must(t, err)
-			form := url.Values{"user_code": {hidden(page.body, "user_code")}, "csrf": {hidden(page.body, "csrf")}, "decision": {"allow"}}
+			form := url.Values{"user_code": {hiddenField(page.body, "user_code")}, "csrf": {hiddenField(page.body, "csrf")}, "decision": {"allow"}}
 			if page, err = user.open(issuer+"/device/user", form); err != nil || !strings.Contains(page.body, "Device connected") {
 				t.Fatalf("the approval leads to %d %s, %v", page.status, afterBody(page.body), err)
 			}

@@ -21,11 +21,11 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// latest is the commit of the earlier release that TestTokenRequestsWithEarlierReleaseMember runs.
-const latest = "1d437749"
+// oauthReleaseCommit is the commit of the earlier release that TestTokenRequestsWithEarlierReleaseMember runs.
+const oauthReleaseCommit = "1d437749"
 
-// signers is a cluster of three members with one registered OAuth client.
-type signers struct {
+// oauthCluster is a cluster of three members with one registered OAuth client.
+type oauthCluster struct {
 	*fleet.Fleet
 	*load.App
 	*testing.T
@@ -34,8 +34,8 @@ type signers struct {
 	program  string // a symlink to the second member's binary
 }
 
-// newSigners starts three members. The second one runs the binary second, unless that is empty.
-func newSigners(t *testing.T, second string, flags ...string) *signers {
+// newOAuthCluster starts three members. The second one runs the binary second, unless that is empty.
+func newOAuthCluster(t *testing.T, second string, flags ...string) *oauthCluster {
 	t.Helper()
 	binary, err := build()
 	must(t, err)
@@ -46,8 +46,8 @@ func newSigners(t *testing.T, second string, flags ...string) *signers {
 	must(t, err)
 	secretFile := filepath.Join(dir, "secret")
 	must(t, os.WriteFile(secretFile, []byte(text), 0o600))
-	s := &signers{T: t, operator: client.OperatorToken(master.OperatorToken().Reveal()), program: filepath.Join(dir, "second")}
-	s.runs(second)
+	s := &oauthCluster{T: t, operator: client.OperatorToken(master.OperatorToken().Reveal()), program: filepath.Join(dir, "second")}
+	s.setSecondBinary(second)
 	s.Fleet, err = fleet.Start(t.Context(), fleet.Config{
 		Binary: binary, PreviousBinary: s.program, Dir: dir, SecretFile: secretFile, Members: 3, FirstMemberArgs: []string{"--dev"},
 		Args: append([]string{"--set", "limits.minFreeDisk=64MiB", "--set", "http.publicURL=http://login.example.com"}, flags...),
@@ -67,30 +67,30 @@ func newSigners(t *testing.T, second string, flags ...string) *signers {
 	return s
 }
 
-// runs selects the binary of the second member, which must be stopped. An empty program means the current source.
-func (s *signers) runs(program string) {
-	s.Helper()
+// setSecondBinary selects the binary of the second member, which must be stopped. An empty program means the current source.
+func (o *oauthCluster) setSecondBinary(program string) {
+	o.Helper()
 	if program == "" {
 		var err error
 		program, err = build()
-		must(s.T, err)
+		must(o.T, err)
 	}
-	if err := os.Remove(s.program); err != nil && !errors.Is(err, os.ErrNotExist) {
-		s.Fatal(err)
+	if err := os.Remove(o.program); err != nil && !errors.Is(err, os.ErrNotExist) {
+		o.Fatal(err)
 	}
-	must(s.T, os.Symlink(program, s.program))
+	must(o.T, os.Symlink(program, o.program))
 }
 
-func (s *signers) client(i int) *client.Client {
-	s.Helper()
-	c, err := client.New(client.Config{Base: s.BaseURL(i), Operator: s.operator})
-	must(s.T, err)
-	s.Cleanup(c.Close)
+func (o *oauthCluster) client(i int) *client.Client {
+	o.Helper()
+	c, err := client.New(client.Config{Base: o.BaseURL(i), Operator: o.operator})
+	must(o.T, err)
+	o.Cleanup(c.Close)
 	return c
 }
 
-func (s *signers) login(c *client.Client) (wire.TokenID, error) {
-	reply, err := c.Start(s.Context(), client.Journey{Username: "user0", Password: wire.Password(cheapPassword)})
+func (o *oauthCluster) login(c *client.Client) (wire.TokenID, error) {
+	reply, err := c.Start(o.Context(), client.Journey{Username: "user0", Password: wire.Password(cheapPassword)})
 	if err != nil {
 		return "", err
 	}
@@ -102,7 +102,7 @@ func (s *signers) login(c *client.Client) (wire.TokenID, error) {
 func TestSignInsOutliveTheLeader(t *testing.T) {
 	testenv.SkipUnlessLong(t, "kills the leader during 1,000 sign-ins; sim.TestAuthorizationCodeIsRedeemedOnce is the short form")
 	const workers, all = 16, 1000
-	s := newSigners(t, "")
+	s := newOAuthCluster(t, "")
 	session, err := s.login(s.client(0))
 	must(t, err)
 	var begun, done, again, gone atomic.Int64
@@ -145,33 +145,33 @@ func TestSignInsOutliveTheLeader(t *testing.T) {
 
 // signIn requests a code at one member and redeems it at another. If that fails, it tries the code once more at a
 // third member, which may issue tokens only if the first request did not use up the code.
-func (s *signers) signIn(at int, session wire.TokenID, gone *atomic.Int64) bool {
-	ctx, cancel := context.WithTimeout(s.Context(), 10*time.Second)
+func (o *oauthCluster) signIn(at int, session wire.TokenID, gone *atomic.Int64) bool {
+	ctx, cancel := context.WithTimeout(o.Context(), 10*time.Second)
 	defer cancel()
-	code, err := s.RequestCode(ctx, s.BaseURL(at%3), session)
+	code, err := o.RequestCode(ctx, o.BaseURL(at%3), session)
 	if err != nil {
-		s.mayFail(err)
+		o.mayFail(err)
 		return false
 	}
-	tokens, err := s.RedeemCode(ctx, s.BaseURL((at+1)%3), code)
+	tokens, err := o.RedeemCode(ctx, o.BaseURL((at+1)%3), code)
 	if err != nil {
-		s.mayFail(err)
-		if tokens, err = s.RedeemCode(ctx, s.BaseURL((at+2)%3), code); errors.Is(err, load.ErrInvalidGrant) {
+		o.mayFail(err)
+		if tokens, err = o.RedeemCode(ctx, o.BaseURL((at+2)%3), code); errors.Is(err, load.ErrInvalidGrant) {
 			gone.Add(1)
 			return false
 		}
 	}
 	if err != nil {
-		s.mayFail(err)
+		o.mayFail(err)
 		return false
 	}
 	return tokens.Access != ""
 }
 
 // mayFail fails the test unless err is expected while a member dies: a network error or a 503.
-func (s *signers) mayFail(err error) {
+func (o *oauthCluster) mayFail(err error) {
 	if said, ok := errors.AsType[*client.Error](err); ok && said.Status != http.StatusServiceUnavailable || errors.Is(err, load.ErrInvalidGrant) {
-		s.Errorf("the application got %v, want only network errors or 503", err)
+		o.Errorf("the application got %v, want only network errors or 503", err)
 	}
 }
 
@@ -180,12 +180,12 @@ func (s *signers) mayFail(err error) {
 // must survive a member's rollback and second upgrade.
 func TestTokenRequestsWithEarlierReleaseMember(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds another release")
-	old, err := buildRelease(latest)
+	old, err := buildRelease(oauthReleaseCommit)
 	if errors.Is(err, errNoHistory) {
 		testenv.Missing(t, "git and the repository's history")
 	}
 	must(t, err)
-	s := newSigners(t, old)
+	s := newOAuthCluster(t, old)
 	session, err := s.login(s.client(1))
 	must(t, err)
 	code, err := s.RequestCode(t.Context(), s.BaseURL(0), session)
@@ -196,7 +196,7 @@ func TestTokenRequestsWithEarlierReleaseMember(t *testing.T) {
 	second := func(program string) {
 		t.Helper()
 		must(t, s.Terminate(1))
-		s.runs(program)
+		s.setSecondBinary(program)
 		must(t, s.Restart(t.Context(), 1))
 		must(t, s.WaitReady(t.Context(), 1))
 	}

@@ -21,105 +21,109 @@ import (
 // suite's warnings count as failures, unless a module explains why not.
 func TestConformance(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "waits for the real clock")
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "http.publicURL=http://login.example.com")
 	must(t, m.client(t).PutSettings(t.Context(), "/", "oauth-oidc", []byte(`{
 		"consent": {"clientsCanSkipConsent": true},
 		"advancedOAuth2Config": {"supportedScopes": ["openid", "profile", "email", "address", "phone"]},
 		"advancedOIDCConfig": {"loaMapping": {"urn:by:password": "Login"}}}`)))
 	for _, id := range []string{"first", "second"} {
-		m.putApplication(t, id, application(id))
+		m.putApplication(t, id, oauthClientConfig(id))
 	}
 	m.fillProfile(t, p.seed.User)
 
-	modules := map[string]func(*visitor){
-		"oidcc-server": func(v *visitor) {
+	modules := map[string]func(*relyingParty){
+		"oidcc-server": func(v *relyingParty) {
 			code, _ := v.authorize(nil)
 			if len(code.Get("code")) < 16 || code.Get("iss") != v.discovery.Issuer {
 				v.t.Errorf("the authorization response is %v, want a code and iss", code)
 			}
 			v.login(v.tokens(code, nil))
 		},
-		"oidcc-response-type-missing": func(v *visitor) {
-			v.refused(map[string]string{"response_type": ""}, "invalid_request", "unsupported_response_type")
+		"oidcc-response-type-missing": func(v *relyingParty) {
+			v.requireError(map[string]string{"response_type": ""}, "invalid_request", "unsupported_response_type")
 		},
-		"oidcc-idtoken-signature": func(v *visitor) {
+		"oidcc-idtoken-signature": func(v *relyingParty) {
 			made := v.tokens(v.code(nil), nil)
 			signed, err := jose.ParseSignedCompact(made.ID, []jose.SignatureAlgorithm{jose.RS256})
 			if err != nil || signed.Signatures[0].Header.KeyID == "" {
 				v.t.Errorf("want an RS256 ID token with a key ID, got %+v, %v", signed, err)
 			}
 		},
-		"oidcc-idtoken-unsigned": func(v *visitor) { // the suite requests an unsigned token only if "none" is advertised
+		"oidcc-idtoken-unsigned": func(v *relyingParty) { // the suite requests an unsigned token only if "none" is advertised
 			if slices.Contains(v.discovery.Signing, "none") {
 				v.t.Errorf("discovery advertises the algorithms %v, want them without none", v.discovery.Signing)
 			}
 		},
-		"oidcc-userinfo-get":         func(v *visitor) { v.userinfo(v.tokens(v.code(nil), nil), http.MethodGet, false) },
-		"oidcc-userinfo-post-header": func(v *visitor) { v.userinfo(v.tokens(v.code(nil), nil), http.MethodPost, false) },
-		"oidcc-userinfo-post-body":   func(v *visitor) { v.userinfo(v.tokens(v.code(nil), nil), http.MethodPost, true) },
-		"oidcc-ensure-request-without-nonce-succeeds-for-code-flow": func(v *visitor) {
+		"oidcc-userinfo-get":         func(v *relyingParty) { v.userinfo(v.tokens(v.code(nil), nil), http.MethodGet, false) },
+		"oidcc-userinfo-post-header": func(v *relyingParty) { v.userinfo(v.tokens(v.code(nil), nil), http.MethodPost, false) },
+		"oidcc-userinfo-post-body":   func(v *relyingParty) { v.userinfo(v.tokens(v.code(nil), nil), http.MethodPost, true) },
+		"oidcc-ensure-request-without-nonce-succeeds-for-code-flow": func(v *relyingParty) {
 			if claims := v.login(v.tokens(v.code(map[string]string{"nonce": ""}), nil)); claims["nonce"] != nil {
 				v.t.Errorf("the ID token has the nonce %v, although the request had none", claims["nonce"])
 			}
 		},
-		"oidcc-scope-profile": func(v *visitor) { v.told("openid profile", "name", "given_name", "family_name", "preferred_username") },
-		"oidcc-scope-email":   func(v *visitor) { v.told("openid email", "email") },
-		"oidcc-scope-address": func(v *visitor) { v.told("openid address", "address") },
-		"oidcc-scope-phone":   func(v *visitor) { v.told("openid phone", "phone_number") },
-		"oidcc-scope-all": func(v *visitor) {
-			v.told("openid profile email address phone", "name", "given_name", "family_name", "preferred_username", "email", "address", "phone_number")
+		"oidcc-scope-profile": func(v *relyingParty) {
+			v.requireClaims("openid profile", "name", "given_name", "family_name", "preferred_username")
 		},
-		"oidcc-alternate-happy-flow": func(v *visitor) { v.told("email openid", "email") },
-		"oidcc-display-page":         func(v *visitor) { v.goesWith("display", "page") },
-		"oidcc-display-popup":        func(v *visitor) { v.goesWith("display", "popup") },
-		"oidcc-login-hint":           func(v *visitor) { v.goesWith("login_hint", p.seed.User) },
-		"oidcc-ui-locales":           func(v *visitor) { v.goesWith("ui_locales", "se") },
-		"oidcc-claims-locales":       func(v *visitor) { v.goesWith("claims_locales", "se") },
-		"oidcc-ensure-request-with-unknown-parameter-succeeds": func(v *visitor) { v.goesWith("extra", "foobar") },
-		"oidcc-ensure-request-with-acr-values-succeeds": func(v *visitor) {
-			if claims := v.goesWith("acr_values", "urn:not:known urn:by:password"); claims["acr"] != "urn:by:password" {
+		"oidcc-scope-email":   func(v *relyingParty) { v.requireClaims("openid email", "email") },
+		"oidcc-scope-address": func(v *relyingParty) { v.requireClaims("openid address", "address") },
+		"oidcc-scope-phone":   func(v *relyingParty) { v.requireClaims("openid phone", "phone_number") },
+		"oidcc-scope-all": func(v *relyingParty) {
+			v.requireClaims("openid profile email address phone", "name", "given_name", "family_name", "preferred_username", "email", "address", "phone_number")
+		},
+		"oidcc-alternate-happy-flow": func(v *relyingParty) { v.requireClaims("email openid", "email") },
+		"oidcc-display-page":         func(v *relyingParty) { v.loginWithParam("display", "page") },
+		"oidcc-display-popup":        func(v *relyingParty) { v.loginWithParam("display", "popup") },
+		"oidcc-login-hint":           func(v *relyingParty) { v.loginWithParam("login_hint", p.seed.User) },
+		"oidcc-ui-locales":           func(v *relyingParty) { v.loginWithParam("ui_locales", "se") },
+		"oidcc-claims-locales":       func(v *relyingParty) { v.loginWithParam("claims_locales", "se") },
+		"oidcc-ensure-request-with-unknown-parameter-succeeds": func(v *relyingParty) { v.loginWithParam("extra", "foobar") },
+		"oidcc-ensure-request-with-acr-values-succeeds": func(v *relyingParty) {
+			if claims := v.loginWithParam("acr_values", "urn:not:known urn:by:password"); claims["acr"] != "urn:by:password" {
 				v.t.Errorf("acr %v", claims["acr"])
 			}
 		},
-		"oidcc-claims-essential": func(v *visitor) { // the claims parameter is not supported, and is ignored
-			v.goesWith("claims", `{"userinfo":{"name":{"essential":true}}}`)
+		"oidcc-claims-essential": func(v *relyingParty) { // the claims parameter is not supported, and is ignored
+			v.loginWithParam("claims", `{"userinfo":{"name":{"essential":true}}}`)
 		},
-		"oidcc-prompt-login":          func(v *visitor) { v.again(map[string]string{"prompt": "login"}, 1) },
-		"oidcc-max-age-1":             func(v *visitor) { v.again(map[string]string{"max_age": "1"}, 1) },
-		"oidcc-max-age-10000":         func(v *visitor) { v.again(map[string]string{"max_age": "10000"}, 0) },
-		"oidcc-prompt-none-logged-in": func(v *visitor) { v.again(map[string]string{"prompt": "none"}, 0) },
-		"oidcc-id-token-hint":         func(v *visitor) { v.again(map[string]string{"prompt": "none", "id_token_hint": "the first"}, 0) },
-		"oidcc-prompt-none-not-logged-in": func(v *visitor) {
-			v.refused(map[string]string{"prompt": "none"}, "interaction_required", "login_required")
+		"oidcc-prompt-login":          func(v *relyingParty) { v.authorizeTwice(map[string]string{"prompt": "login"}, 1) },
+		"oidcc-max-age-1":             func(v *relyingParty) { v.authorizeTwice(map[string]string{"max_age": "1"}, 1) },
+		"oidcc-max-age-10000":         func(v *relyingParty) { v.authorizeTwice(map[string]string{"max_age": "10000"}, 0) },
+		"oidcc-prompt-none-logged-in": func(v *relyingParty) { v.authorizeTwice(map[string]string{"prompt": "none"}, 0) },
+		"oidcc-id-token-hint": func(v *relyingParty) {
+			v.authorizeTwice(map[string]string{"prompt": "none", "id_token_hint": "the first"}, 0)
 		},
-		"oidcc-codereuse":           func(v *visitor) { v.reuse(0) },
-		"oidcc-codereuse-30seconds": func(v *visitor) { v.reuse(time.Duration(pick(30, 3, 1)) * time.Second) },
-		"oidcc-ensure-registered-redirect-uri": func(v *visitor) {
-			page, err := v.open(v.discovery.Authorize+"?"+v.wants(map[string]string{"redirect_uri": v.redirect + "/more"}).Encode(), nil)
+		"oidcc-prompt-none-not-logged-in": func(v *relyingParty) {
+			v.requireError(map[string]string{"prompt": "none"}, "interaction_required", "login_required")
+		},
+		"oidcc-codereuse":           func(v *relyingParty) { v.redeemTwice(0) },
+		"oidcc-codereuse-30seconds": func(v *relyingParty) { v.redeemTwice(time.Duration(pick(30, 3, 1)) * time.Second) },
+		"oidcc-ensure-registered-redirect-uri": func(v *relyingParty) {
+			page, err := v.open(v.discovery.Authorize+"?"+v.authorizeParams(map[string]string{"redirect_uri": v.redirect + "/more"}).Encode(), nil)
 			if err != nil || page.status != http.StatusBadRequest || page.header.Get("Location") != "" || !strings.HasPrefix(page.header.Get("Content-Type"), "text/html") {
 				v.t.Errorf("status %d, headers %v, %v", page.status, page.header, err)
 			}
 		},
-		"oidcc-ensure-post-request-succeeds": func(v *visitor) {
-			code, _ := v.arrive(v.discovery.Authorize, v.wants(nil))
+		"oidcc-ensure-post-request-succeeds": func(v *relyingParty) {
+			code, _ := v.followToRedirectURI(v.discovery.Authorize, v.authorizeParams(nil))
 			v.login(v.tokens(code, nil))
 		},
-		"oidcc-server-client-secret-post": func(v *visitor) {
+		"oidcc-server-client-secret-post": func(v *relyingParty) {
 			code := v.code(nil)
 			v.inBody = true
 			v.login(v.tokens(code, nil))
 		},
-		"oidcc-request-uri-unsigned-supported-correctly-or-rejected-as-unsupported": func(v *visitor) {
-			v.refused(map[string]string{"request_uri": "https://first.example.com/request"}, "request_uri_not_supported")
+		"oidcc-request-uri-unsigned-supported-correctly-or-rejected-as-unsupported": func(v *relyingParty) {
+			v.requireError(map[string]string{"request_uri": "https://first.example.com/request"}, "request_uri_not_supported")
 		},
-		"oidcc-unsigned-request-object-supported-correctly-or-rejected-as-unsupported": func(v *visitor) {
-			v.refused(map[string]string{"request": requestObject}, "request_not_supported")
+		"oidcc-unsigned-request-object-supported-correctly-or-rejected-as-unsupported": func(v *relyingParty) {
+			v.requireError(map[string]string{"request": requestObject}, "request_not_supported")
 		},
-		"oidcc-ensure-request-object-with-redirect-uri": func(v *visitor) {
-			v.refused(map[string]string{"request": requestObject}, "request_not_supported")
+		"oidcc-ensure-request-object-with-redirect-uri": func(v *relyingParty) {
+			v.requireError(map[string]string{"request": requestObject}, "request_not_supported")
 		},
-		"oidcc-refresh-token": func(v *visitor) {
+		"oidcc-refresh-token": func(v *relyingParty) {
 			made := v.tokens(v.code(nil), nil)
 			claims := v.login(made)
 			time.Sleep(time.Second)
@@ -142,7 +146,7 @@ func TestConformance(t *testing.T) {
 				v.t.Error("the refreshed ID token has the same iat as the first")
 			}
 		},
-		"oidcc-ensure-request-with-valid-pkce-succeeds": func(v *visitor) {
+		"oidcc-ensure-request-with-valid-pkce-succeeds": func(v *relyingParty) {
 			verifier := rand.Text() + rand.Text()
 			sum := sha256.Sum256([]byte(verifier))
 			code := v.code(map[string]string{"code_challenge": base64.RawURLEncoding.EncodeToString(sum[:]), "code_challenge_method": "S256"})
@@ -155,7 +159,7 @@ func TestConformance(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(modules)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			modules[name](newVisitor(t, m))
+			modules[name](newRelyingParty(t, m))
 		})
 	}
 }

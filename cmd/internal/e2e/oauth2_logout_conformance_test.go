@@ -12,10 +12,10 @@ import (
 // TestLogoutConformance is like TestConformance, for RP-initiated logout
 // (oidcc-rp-initiated-logout-certification-test-plan).
 func TestLogoutConformance(t *testing.T) {
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "http.publicURL=http://login.example.com")
 	must(t, m.client(t).PutSettings(t.Context(), "/", "oauth-oidc", []byte(`{"consent": {"clientsCanSkipConsent": true}}`)))
-	m.putApplication(t, "first", application("first"))
+	m.putApplication(t, "first", oauthClientConfig("first"))
 
 	const home = "https://first.example.com/bye"
 	modules := map[string]struct {
@@ -38,7 +38,7 @@ func TestLogoutConformance(t *testing.T) {
 		module := modules[name]
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			v := newVisitor(t, m)
+			v := newRelyingParty(t, m)
 			own, other := v.tokens(v.code(nil), nil).ID, v.tokens(v.code(nil), nil).ID
 			tokens := map[string]string{"own": own, "modified": own[:strings.LastIndexByte(own, '.')] + other[strings.LastIndexByte(other, '.'):], "bad": "bad"}
 			query := url.Values{}
@@ -62,7 +62,7 @@ func TestLogoutConformance(t *testing.T) {
 		})
 	}
 	t.Run("oidcc-rp-initiated-logout-discovery-endpoint-verification", func(t *testing.T) {
-		if v := newVisitor(t, m); !strings.HasPrefix(v.discovery.EndSession, v.discovery.Issuer+"/") {
+		if v := newRelyingParty(t, m); !strings.HasPrefix(v.discovery.EndSession, v.discovery.Issuer+"/") {
 			t.Errorf("end_session_endpoint %q", v.discovery.EndSession)
 		}
 	})

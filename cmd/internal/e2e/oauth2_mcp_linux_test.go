@@ -23,10 +23,10 @@ const mcpRedirectURI = "http://127.0.0.1:1/callback"
 // TestMCP connects the MCP SDK's client to the server of docs/guides/mcp.md, which also uses the SDK.
 // The issuer is a sub-realm, and each request goes to another of three members.
 func TestMCP(t *testing.T) {
-	programs := applications(t)
+	programs := appsDir(t)
 	documentURL, documentHost, caFile := serveClientDocument(t)
-	front := newFront(t)
-	members := founded(t, 3, "--set", "http.publicURL="+front.site, "--set", "ca="+caFile, "--set", "webhooks.hosts="+documentHost)
+	front := newLoadBalancer(t)
+	members := bootstrapCluster(t, 3, "--set", "http.publicURL="+front.site, "--set", "ca="+caFile, "--set", "webhooks.hosts="+documentHost)
 	for _, m := range members {
 		front.hosts = append(front.hosts, m.HTTP)
 	}
@@ -34,8 +34,8 @@ func TestMCP(t *testing.T) {
 	importUsersTo(t, m.client(t), "/alpha", "user", 1)
 	address, _ := freeAddress(t)
 	serverURL := "http://" + address + "/mcp"
-	m.place.run(t, 0, "", "clients", "registration", "enable", "--realm", "/alpha", "--audience", serverURL, "--scope", "mcp:tools,offline_access",
-		"--server", m.base(), "--secret", m.place.secretFile)
+	m.env.run(t, 0, "", "clients", "registration", "enable", "--realm", "/alpha", "--audience", serverURL, "--scope", "mcp:tools,offline_access",
+		"--server", m.base(), "--secret", m.env.secretFile)
 	startGuideMCPServer(t, programs, front.site+"/am/oauth2/realms/root/realms/alpha", serverURL)
 
 	for _, tc := range []struct{ name, documentURL, wantClient string }{{"registration", "", "dcr-"}, {"metadata document", documentURL, documentURL}} {

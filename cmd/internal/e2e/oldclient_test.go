@@ -14,7 +14,7 @@ import (
 // with the commands that the first release had.
 func TestEarlierCLIsAdministerCurrentServer(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds other versions")
-	for commit, build := range map[string]func() (string, error){first: buildFirst, previous: buildPrevious, release030: buildRelease030} {
+	for commit, build := range map[string]func() (string, error){firstReleaseCommit: buildFirst, previousReleaseCommit: buildPrevious, release030: buildRelease030} {
 		t.Run(commit, func(t *testing.T) {
 			old, err := build()
 			if errors.Is(err, errNoHistory) {
@@ -28,7 +28,7 @@ func TestEarlierCLIsAdministerCurrentServer(t *testing.T) {
 
 func administers(t *testing.T, old string) {
 	t.Helper()
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	login(t, m.client(t), p.seed.User, p.seed.Password)
 	admin := *p

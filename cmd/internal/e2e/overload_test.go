@@ -48,15 +48,15 @@ func checkOverload(t *testing.T, lockout bool) {
 		connection = 96 << 10
 	)
 	flood := time.Duration(pick(60, 10, 0)) * time.Second
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "limits.requests=160", "--set", fmt.Sprint("limits.reserved=", reserved), "--set", "limits.hashQueue=256")
 	c := m.client(t)
 	must(t, c.ChangeSettings(t.Context(), "/", "authentication", fmt.Appendf(nil, `{"accountlockout":{"loginFailureLockoutMode":%t}}`, lockout)))
 	m.importJourneys(t, "steps.json")
 	importUsers(t, c, "user", 1)
 	guessed := importSlowUser(t, c)
-	steps := m.middles(t, "Steps", "user0", int(flood.Seconds())*pace)
-	before := m.settled(t)
+	steps := m.startPendingLogins(t, "Steps", "user0", int(flood.Seconds())*pace)
+	before := m.settledMemory(t)
 	bound := m.memory(t, "VmRSS") + arena*int64(runtime.NumCPU()) + connection*(clients+reserved) + growth
 
 	ctx, stop := context.WithCancel(t.Context())
@@ -113,7 +113,7 @@ func checkOverload(t *testing.T, lockout bool) {
 	stop()
 	crowd.Wait()
 	must(t, err)
-	after := m.settled(t)
+	after := m.settledMemory(t)
 
 	slices.Sort(took)
 	at := func(share float64) time.Duration {

@@ -81,7 +81,7 @@ func publishPasskeys(t *testing.T, c *client.Client) {
 // directory with the packages of .ci/pages.
 func TestPasskeys(t *testing.T) {
 	packages := testenv.BrowserScripts(t)
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	publishPasskeys(t, m.client(t))
 	_, port, err := net.SplitHostPort(m.HTTP)

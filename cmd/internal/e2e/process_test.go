@@ -41,8 +41,8 @@ func pick(most, gate, short int) int {
 	return gate
 }
 
-// workshop is a temporary directory for the binaries that are built once for all tests.
-var workshop string
+// buildDir is a temporary directory for the binaries that are built once for all tests.
+var buildDir string
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -50,12 +50,12 @@ func TestMain(m *testing.M) {
 		_ = os.Setenv("LONG", "1") // fails only for an invalid variable name
 	}
 	var err error
-	if workshop, err = os.MkdirTemp("", "sojourn-e2e-"); err != nil {
+	if buildDir, err = os.MkdirTemp("", "sojourn-e2e-"); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
-		if err := os.RemoveAll(workshop); err != nil {
+		if err := os.RemoveAll(buildDir); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
 		os.Exit(code)
@@ -65,7 +65,7 @@ func TestMain(m *testing.M) {
 // build builds the binary when the first test needs it. It inherits the tests' build flags and environment, so
 // that no package is compiled twice. Under .ci/run, those are the flags of the released binary.
 var build = sync.OnceValues(func() (string, error) {
-	binary := filepath.Join(workshop, "sojourn")
+	binary := filepath.Join(buildDir, "sojourn")
 	cmd := exec.Command("go", "build", "-o", binary, module+"/cmd/sojourn")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build: %w\n%s", err, out)
@@ -80,40 +80,40 @@ const (
 	tick       = 2 * time.Millisecond
 )
 
-// place is a member's data directory and cluster secret. It outlives the member's processes.
-type place struct {
+// memberEnv is a member's data directory and cluster secret. It outlives the member's processes.
+type memberEnv struct {
 	dir, data, secretFile string
 	operator              client.OperatorToken
 	seed                  readyLine // the ready line of the --dev process that seeded the data
 	binary                string    // empty for the binary that build returns
 }
 
-// program returns the path of the binary that the place's members run.
-func (p *place) program(t *testing.T) string {
+// binaryPath returns the path of the binary that the environment's members run.
+func (e *memberEnv) binaryPath(t *testing.T) string {
 	t.Helper()
-	if p.binary != "" {
-		return p.binary
+	if e.binary != "" {
+		return e.binary
 	}
 	binary, err := build()
 	must(t, err)
 	return binary
 }
 
-// newPlace creates a data directory with the journeys of --dev and the user demo.
-func newPlace(t *testing.T) *place {
+// newMemberEnv creates a data directory with the journeys of --dev and the user demo.
+func newMemberEnv(t *testing.T) *memberEnv {
 	t.Helper()
-	return newPlaceIn(t, t.TempDir())
+	return newMemberEnvIn(t, t.TempDir())
 }
 
-func newPlaceIn(t *testing.T, dir string) *place {
+func newMemberEnvIn(t *testing.T, dir string) *memberEnv {
 	t.Helper()
-	return newPlaceOf(t, dir, "")
+	return newMemberEnvFor(t, dir, "")
 }
 
-// newPlaceOf is like newPlace, with the given directory and binary.
-func newPlaceOf(t *testing.T, dir, binary string) *place {
+// newMemberEnvFor is like newMemberEnv, with the given directory and binary.
+func newMemberEnvFor(t *testing.T, dir, binary string) *memberEnv {
 	t.Helper()
-	p := &place{dir: dir, data: filepath.Join(dir, "data"), secretFile: filepath.Join(dir, "secret"), binary: binary}
+	p := &memberEnv{dir: dir, data: filepath.Join(dir, "data"), secretFile: filepath.Join(dir, "secret"), binary: binary}
 	text, err := secret.Generate(rand.Reader)
 	must(t, err)
 	must(t, os.WriteFile(p.secretFile, []byte(text), 0o600))
@@ -134,32 +134,32 @@ type readyLine struct {
 // member is one process.
 type member struct {
 	readyLine
-	place *place
-	cmd   *exec.Cmd
-	// took is the time from exec to the ready line.
-	took time.Duration
-	log  *transcript
-	// gone is closed when the process has exited and all its output has been read.
-	gone chan struct{}
-	err  error // the result of Wait, set before gone is closed
+	env *memberEnv
+	cmd *exec.Cmd
+	// startupTime is the time from exec to the ready line.
+	startupTime time.Duration
+	log         *outputRecorder
+	// exited is closed when the process has exited and all its output has been read.
+	exited chan struct{}
+	err    error // the result of Wait, set before exited is closed
 }
 
-// start runs a member on the place and waits until it is ready. It is killed at
+// start runs a member in the environment and waits until it is ready. It is killed at
 // the end of the test unless it ended before.
-func (p *place) start(t *testing.T, args ...string) *member {
+func (e *memberEnv) start(t *testing.T, args ...string) *member {
 	t.Helper()
-	m, err := p.try(t, args...)
+	m, err := e.tryStart(t, args...)
 	if err != nil {
 		t.Fatalf("start: %v", err)
 	}
 	return m
 }
 
-// try is like start, but returns an error if the member fails to start.
-func (p *place) try(t *testing.T, args ...string) (*member, error) {
+// tryStart is like start, but returns an error if the member fails to start.
+func (e *memberEnv) tryStart(t *testing.T, args ...string) (*member, error) {
 	t.Helper()
 	begun := time.Now()
-	m, said := p.launch(t, args...)
+	m, said := e.launch(t, args...)
 	var err error
 	select {
 	case err = <-said:
@@ -171,28 +171,28 @@ func (p *place) try(t *testing.T, args ...string) (*member, error) {
 		m.wait(t, stopLimit)
 		return m, fmt.Errorf("%w: %s", err, m.log)
 	}
-	m.took = time.Since(begun)
+	m.startupTime = time.Since(begun)
 	return m, nil
 }
 
 // launch starts a member without waiting for it. said receives nil when the member prints its ready line, or an
 // error if it fails to start.
-func (p *place) launch(t *testing.T, args ...string) (m *member, said <-chan error) {
+func (e *memberEnv) launch(t *testing.T, args ...string) (m *member, said <-chan error) {
 	t.Helper()
-	m = &member{place: p, log: &transcript{also: t.Output()}, gone: make(chan struct{})}
-	m.cmd = exec.Command(p.program(t), append([]string{
-		"serve", "--name", "one", "--data", p.data, "--secret", p.secretFile, "--http", "127.0.0.1:0",
+	m = &member{env: e, log: &outputRecorder{tee: t.Output()}, exited: make(chan struct{})}
+	m.cmd = exec.Command(e.binaryPath(t), append([]string{
+		"serve", "--name", "one", "--data", e.data, "--secret", e.secretFile, "--http", "127.0.0.1:0",
 		"--set", "limits.minFreeDisk=64MiB",
 	}, args...)...)
 	m.cmd.Env = environment()
-	m.cmd.Dir = p.dir
+	m.cmd.Dir = e.dir
 	m.cmd.Stderr = m.log
-	m.cmd.SysProcAttr = attributes()
+	m.cmd.SysProcAttr = processAttributes()
 	stdout, err := m.cmd.StdoutPipe()
 	must(t, err)
 	must(t, m.cmd.Start())
 	t.Cleanup(func() {
-		if !m.ended() {
+		if !m.hasExited() {
 			m.kill(t)
 		}
 	})
@@ -206,18 +206,18 @@ func (p *place) launch(t *testing.T, args ...string) (m *member, said <-chan err
 	}()
 	waited := make(chan error, 1)
 	go func() {
-		waited <- m.await(lines)
+		waited <- m.waitReady(lines)
 		for range lines { // there should be none; TestNoSecretInLogs reads them
 		}
 		m.err = m.cmd.Wait()
-		close(m.gone)
+		close(m.exited)
 	}()
 	return m, waited
 }
 
-// await reads up to the ready line. Nothing but the listening line may come
+// waitReady reads up to the ready line. Nothing but the listening line may come
 // before it.
-func (m *member) await(lines <-chan string) error {
+func (m *member) waitReady(lines <-chan string) error {
 	for line := range lines {
 		var said readyLine
 		err := json.Unmarshal([]byte(line), &said)
@@ -246,9 +246,9 @@ func environment() []string {
 func (m *member) pid() int     { return m.cmd.Process.Pid }
 func (m *member) base() string { return "http://" + m.HTTP + "/am" }
 
-func (m *member) ended() bool {
+func (m *member) hasExited() bool {
 	select {
-	case <-m.gone:
+	case <-m.exited:
 		return true
 	default:
 		return false
@@ -274,7 +274,7 @@ func (m *member) terminate(t *testing.T) {
 	t.Helper()
 	m.signal(t, syscall.SIGTERM)
 	m.wait(t, stopLimit)
-	if code := m.code(); code != 0 {
+	if code := m.exitCode(); code != 0 {
 		t.Fatalf("after SIGTERM: exit code %d\n%s", code, m.log)
 	}
 }
@@ -282,11 +282,11 @@ func (m *member) terminate(t *testing.T) {
 func (m *member) wait(t *testing.T, limit time.Duration) {
 	t.Helper()
 	select {
-	case <-m.gone:
+	case <-m.exited:
 	case <-time.After(limit):
 		_ = m.cmd.Process.Signal(syscall.SIGQUIT) // prints the goroutine stacks
 		select {
-		case <-m.gone:
+		case <-m.exited:
 		case <-time.After(limit):
 			_ = m.cmd.Process.Kill()
 		}
@@ -294,13 +294,13 @@ func (m *member) wait(t *testing.T, limit time.Duration) {
 	}
 }
 
-// code is the exit code of a process that ended; -1 if a signal ended it.
-func (m *member) code() int { return m.cmd.ProcessState.ExitCode() }
+// exitCode is the exit code of a process that ended; -1 if a signal ended it.
+func (m *member) exitCode() int { return m.cmd.ProcessState.ExitCode() }
 
 // client returns a client with connections of its own.
 func (m *member) client(t *testing.T) *client.Client {
 	t.Helper()
-	c, err := client.New(client.Config{Base: m.base(), Operator: m.place.operator})
+	c, err := client.New(client.Config{Base: m.base(), Operator: m.env.operator})
 	must(t, err)
 	t.Cleanup(c.Close)
 	return c
@@ -308,9 +308,9 @@ func (m *member) client(t *testing.T) *client.Client {
 
 // run runs a command of the binary, and returns its standard output and standard error. It fails the test unless
 // the command exits with code.
-func (p *place) run(t *testing.T, code int, stdin string, args ...string) (stdout, stderr string) {
+func (e *memberEnv) run(t *testing.T, code int, stdin string, args ...string) (stdout, stderr string) {
 	t.Helper()
-	got, stdout, stderr := p.command(t, stdin, args...)
+	got, stdout, stderr := e.command(t, stdin, args...)
 	if got != code {
 		t.Fatalf("sojourn %q: exit code %d, want %d\n%s%s", args, got, code, stdout, stderr)
 	}
@@ -318,12 +318,12 @@ func (p *place) run(t *testing.T, code int, stdin string, args ...string) (stdou
 }
 
 // command is like run, but accepts and returns any exit code.
-func (p *place) command(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
+func (e *memberEnv) command(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, p.program(t), args...)
-	cmd.Env, cmd.Dir = environment(), p.dir
+	cmd := exec.CommandContext(ctx, e.binaryPath(t), args...)
+	cmd.Env, cmd.Dir = environment(), e.dir
 	cmd.Stdin = strings.NewReader(stdin)
 	var out, errOut bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errOut
@@ -334,31 +334,31 @@ func (p *place) command(t *testing.T, stdin string, args ...string) (code int, s
 	return cmd.ProcessState.ExitCode(), out.String(), errOut.String()
 }
 
-// transcript records a process's output.
-type transcript struct {
+// outputRecorder records a process's output.
+type outputRecorder struct {
 	mu   sync.Mutex
 	text bytes.Buffer
-	also io.Writer
+	tee  io.Writer
 }
 
-func (w *transcript) Write(b []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.text.Write(b)
-	return w.also.Write(b)
+func (r *outputRecorder) Write(b []byte) (int, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.text.Write(b)
+	return r.tee.Write(b)
 }
 
-func (w *transcript) line(b []byte) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.text.Write(b)
-	w.text.WriteByte('\n')
+func (r *outputRecorder) line(b []byte) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.text.Write(b)
+	r.text.WriteByte('\n')
 }
 
-func (w *transcript) String() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.text.String()
+func (r *outputRecorder) String() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.text.String()
 }
 
 func must(t *testing.T, err error) {
@@ -390,6 +390,6 @@ func (m *member) importJourneys(t *testing.T, file string, flags ...string) {
 	t.Helper()
 	path, err := filepath.Abs(filepath.Join("testdata", file))
 	must(t, err)
-	args := append([]string{"journeys", "import", "--server", m.base(), "--secret", m.place.secretFile}, flags...)
-	m.place.run(t, 0, "", append(args, path)...)
+	args := append([]string{"journeys", "import", "--server", m.base(), "--secret", m.env.secretFile}, flags...)
+	m.env.run(t, 0, "", append(args, path)...)
 }

@@ -44,8 +44,8 @@ func classifyStep(t *testing.T, step *wire.Step) prompt {
 	has := func(kind callback.Type) bool {
 		return slices.ContainsFunc(step.Callbacks, func(c callback.Callback) bool { return c.Type == kind })
 	}
-	text, hidden := shown(step, callback.TextOutput, "message"), shown(step, callback.HiddenValue, "value")
-	label := shown(step, callback.Name, "prompt")
+	text, hidden := callbackOutput(step, callback.TextOutput, "message"), callbackOutput(step, callback.HiddenValue, "value")
+	label := callbackOutput(step, callback.Name, "prompt")
 	for _, candidate := range []struct {
 		prompt  prompt
 		matches bool
@@ -120,13 +120,13 @@ func (a *userAgent) fillStep(t *testing.T, asked prompt, step *wire.Step) {
 		u.passkey.ID, u.passkey.Origin, u.passkey.Domain = []byte(u.name), publicURL, publicHost
 		setInput(step, callback.HiddenValue, u.passkey.Register(parseWebAuthnOptions(t, step)))
 	case promptAddPhone:
-		phone, registration, err := phonetest.Scan(shown(step, callback.HiddenValue, "value"), u.name)
+		phone, registration, err := phonetest.Scan(callbackOutput(step, callback.HiddenValue, "value"), u.name)
 		must(t, err)
 		u.phone = phone
 		a.postFromPhone(t, registration)
 	case promptRecoveryCodes:
 		u.recoveryCodes = nil
-		for _, match := range recoveryCodePattern.FindAllStringSubmatch(shown(step, callback.TextOutput, "message"), -1) {
+		for _, match := range recoveryCodePattern.FindAllStringSubmatch(callbackOutput(step, callback.TextOutput, "message"), -1) {
 			u.recoveryCodes = append(u.recoveryCodes, match[1])
 		}
 	case promptOpenLink:
@@ -137,14 +137,14 @@ func (a *userAgent) fillStep(t *testing.T, asked prompt, step *wire.Step) {
 // parseWebAuthnOptions returns the JSON object with which the script of a WebAuthn step begins.
 func parseWebAuthnOptions(t *testing.T, step *wire.Step) (options map[string]any) {
 	t.Helper()
-	script := strings.TrimPrefix(shown(step, callback.TextOutput, "message"), "var scriptContext = ")
+	script := strings.TrimPrefix(callbackOutput(step, callback.TextOutput, "message"), "var scriptContext = ")
 	must(t, json.NewDecoder(strings.NewReader(script)).Decode(&options))
 	return options
 }
 
 func scanTOTPApp(t *testing.T, step *wire.Step) *totpApp {
 	t.Helper()
-	uri, err := url.Parse(shown(step, callback.HiddenValue, "value"))
+	uri, err := url.Parse(callbackOutput(step, callback.HiddenValue, "value"))
 	must(t, err)
 	secret, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(uri.Query().Get("secret"))
 	must(t, err)
@@ -157,8 +157,8 @@ func (a *userAgent) approvePush(t *testing.T, step *wire.Step) {
 	if !ok {
 		t.Fatalf("the phone of %s has received no push notification", a.user.name)
 	}
-	notification := latest.(pushed)
-	approval, err := a.user.phone.Respond(notification.ID, notification.Message, map[string]any{"challengeResponse": shown(step, callback.HiddenValue, "value")})
+	notification := latest.(pushNotification)
+	approval, err := a.user.phone.Respond(notification.ID, notification.Message, map[string]any{"challengeResponse": callbackOutput(step, callback.HiddenValue, "value")})
 	must(t, err)
 	a.postFromPhone(t, approval)
 }

@@ -15,19 +15,19 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// behind is a cluster of three behind a proxy.
-type behind struct {
-	*front
+// proxiedCluster is a cluster of three behind a proxy.
+type proxiedCluster struct {
+	*loadBalancer
 
 	members []*member
 	flags   []string
 }
 
-func newBehind(t *testing.T, flags ...string) *behind {
+func newProxiedCluster(t *testing.T, flags ...string) *proxiedCluster {
 	t.Helper()
-	b := &behind{front: newFront(t)}
+	b := &proxiedCluster{loadBalancer: newLoadBalancer(t)}
 	b.flags = append([]string{"--set", "http.publicURL=" + b.site, "--set", "scripts.hosts=127.0.0.1", "--set", "webhooks.hosts=127.0.0.1"}, flags...)
-	b.members = founded(t, 3, b.flags...)
+	b.members = bootstrapCluster(t, 3, b.flags...)
 	for _, m := range b.members {
 		b.hosts = append(b.hosts, m.HTTP)
 	}
@@ -35,22 +35,22 @@ func newBehind(t *testing.T, flags ...string) *behind {
 }
 
 // admin runs an administrative command against the first member, and returns its standard output.
-func (b *behind) admin(t *testing.T, stdin string, args ...string) string {
+func (c *proxiedCluster) admin(t *testing.T, stdin string, args ...string) string {
 	t.Helper()
-	m := b.members[0]
-	out, _ := m.place.run(t, 0, stdin, append(args, "--server", m.base(), "--secret", m.place.secretFile)...)
+	m := c.members[0]
+	out, _ := m.env.run(t, 0, stdin, append(args, "--server", m.base(), "--secret", m.env.secretFile)...)
 	return out
 }
 
-// without kills a member, runs do, and restarts the member. Each call kills the next member.
-func (b *behind) without(t *testing.T, do func()) {
+// withMemberDown kills a member, runs do, and restarts the member. Each call kills the next member.
+func (c *proxiedCluster) withMemberDown(t *testing.T, do func()) {
 	t.Helper()
-	m := b.members[0]
+	m := c.members[0]
 	m.kill(t)
 	do()
-	m = m.place.start(t, append([]string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", b.members[1].Cluster + "," + b.members[2].Cluster}, b.flags...)...)
-	m.whole(t, len(b.members))
-	b.members = append(b.members[1:], m)
+	m = m.env.start(t, append([]string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", c.members[1].Cluster + "," + c.members[2].Cluster}, c.flags...)...)
+	m.waitHealthy(t, len(c.members))
+	c.members = append(c.members[1:], m)
 }
 
 // hanging starts an identity provider whose token endpoint never responds. waiting counts the logins
@@ -81,7 +81,7 @@ func hanging(t *testing.T) (issuer string, waiting *atomic.Int32) {
 // TestRealmAsIdentityProvider uses one realm as the identity provider of another realm, while members are killed.
 func TestRealmAsIdentityProvider(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
-	b := newBehind(t)
+	b := newProxiedCluster(t)
 	const password = "Correct-Horse-1"
 	base := b.site + "/am"
 	b.admin(t, "", "realms", "create", "/office")
@@ -108,7 +108,7 @@ func TestRealmAsIdentityProvider(t *testing.T) {
 		}
 		return where
 	}
-	sees := func(who *browser, address string, form url.Values, want string) visited {
+	sees := func(who *browser, address string, form url.Values, want string) browserResponse {
 		t.Helper()
 		where, page, err := who.visit(address, form, "")
 		if err != nil || !strings.Contains(afterBody(page.body), want) {
@@ -123,17 +123,17 @@ func TestRealmAsIdentityProvider(t *testing.T) {
 	who := ann()
 	sees(who, leave(who, "Provider", "office"), nil, "That account is not linked")
 	where := leave(who, "ProviderRegistration", "office")
-	b.without(t, func() { sees(who, where, nil, "ann@example.com") })
+	b.withMemberDown(t, func() { sees(who, where, nil, "ann@example.com") })
 
 	t.Log("an account with the same email address is linked after the user enters its password")
 	who = newBrowser(t, "bob", password)
-	answers := func(asks visited, field, value, want string) visited {
-		return sees(who, base+"/XUI/?realm=/shop", url.Values{field: {value}, "authId": {hidden(asks.body, "authId")}, "t": {hidden(asks.body, "t")}}, want)
+	answers := func(asks browserResponse, field, value, want string) browserResponse {
+		return sees(who, base+"/XUI/?realm=/shop", url.Values{field: {value}, "authId": {hiddenField(asks.body, "authId")}, "t": {hiddenField(asks.body, "t")}}, want)
 	}
 	asks := answers(sees(who, leave(who, "Provider", "office"), nil, "Link them"), "IDToken2", "0", "Confirm your identity")
-	b.without(t, func() { answers(asks, "IDToken1", password, "robert") })
+	b.withMemberDown(t, func() { answers(asks, "IDToken1", password, "robert") })
 	who = newBrowser(t, "bob", password)
-	b.without(t, func() { sees(who, leave(who, "Provider", "office"), nil, "robert") })
+	b.withMemberDown(t, func() { sees(who, leave(who, "Provider", "office"), nil, "robert") })
 
 	t.Log("a state is valid only in its own browser, and a code only for its own login")
 	who, other := ann(), ann()

@@ -32,7 +32,7 @@ type proxy struct {
 	address string
 	http    *http.Client
 	cmd     *exec.Cmd
-	said    *transcript
+	output  *outputRecorder
 }
 
 // proxies maps each tested proxy to the command that runs its configuration from docs/proxies in a directory.
@@ -112,14 +112,14 @@ func freeAddress(t *testing.T) (address, port string) {
 // runProxy runs a proxy in dir, and waits until it listens.
 func runProxy(t *testing.T, dir, address string, args ...string) *proxy {
 	t.Helper()
-	p := &proxy{address: address, said: &transcript{also: t.Output()}, http: &http.Client{
+	p := &proxy{address: address, output: &outputRecorder{tee: t.Output()}, http: &http.Client{
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp", address)
 		}, MaxIdleConnsPerHost: 64},
 	}}
 	p.cmd = exec.Command(testenv.Program(t, args[0]), args[1:]...)
-	p.cmd.Dir, p.cmd.SysProcAttr, p.cmd.Stdout, p.cmd.Stderr = dir, attributes(), p.said, p.said
+	p.cmd.Dir, p.cmd.SysProcAttr, p.cmd.Stdout, p.cmd.Stderr = dir, processAttributes(), p.output, p.output
 	p.cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
 	must(t, p.cmd.Start())
 	t.Cleanup(func() {
@@ -137,21 +137,21 @@ func runProxy(t *testing.T, dir, address string, args ...string) *proxy {
 	return p
 }
 
-func (p *proxy) do(method, address, body string, headers ...string) (visited, error) {
+func (p *proxy) do(method, address, body string, headers ...string) (browserResponse, error) {
 	in, err := http.NewRequest(method, address, strings.NewReader(body)) //nolint:noctx // loopback
 	if err != nil {
-		return visited{}, err
+		return browserResponse{}, err
 	}
 	for i := 0; i < len(headers); i += 2 {
 		in.Header[headers[i]] = append(in.Header[headers[i]], headers[i+1]) // without canonicalizing the name
 	}
 	out, err := p.http.Do(in)
 	if err != nil {
-		return visited{}, err
+		return browserResponse{}, err
 	}
 	defer func() { _ = out.Body.Close() }()
 	text, err := io.ReadAll(out.Body)
-	a := visited{status: out.StatusCode, header: out.Header, body: string(text)}
+	a := browserResponse{status: out.StatusCode, header: out.Header, body: string(text)}
 	if out.Header.Get("X-Application") != "" {
 		err = errors.Join(err, json.Unmarshal(text, &a.seen))
 	}
@@ -175,11 +175,11 @@ func newApplication(t *testing.T) string {
 	return s.Listener.Addr().String()
 }
 
-// guarded starts three members whose session cookie is valid for all of example.com.
-func guarded(t *testing.T) []*member {
+// startForwardAuthCluster starts three members whose session cookie is valid for all of example.com.
+func startForwardAuthCluster(t *testing.T) []*member {
 	t.Helper()
-	members := founded(t, 3, "--set", "http.publicURL=http://"+loginSite)
-	shell := members[0].place
+	members := bootstrapCluster(t, 3, "--set", "http.publicURL=http://"+loginSite)
+	shell := members[0].env
 	set := func(document, text string) {
 		shell.run(t, 0, text, "realms", "set", "/", document, "-", "--server", members[0].base(), "--secret", shell.secretFile)
 	}
@@ -194,12 +194,12 @@ func guarded(t *testing.T) []*member {
 // redirect target. It retries while the server is busy, as the error page suggests.
 func (p *proxy) signIn(site, query, user string) (cookie, leads string, err error) {
 	page := "http://" + site + "/am/XUI/" + query
-	shown, err := p.patiently(http.MethodGet, page, "")
+	shown, err := p.getWithRetry(http.MethodGet, page, "")
 	if err != nil {
 		return "", "", err
 	}
-	form := url.Values{"IDToken1": {user}, "IDToken2": {cheapPassword}, "authId": {hidden(shown.body, "authId")}, "t": {hidden(shown.body, "t")}}
-	if shown, err = p.patiently(http.MethodPost, page, form.Encode()); err != nil {
+	form := url.Values{"IDToken1": {user}, "IDToken2": {cheapPassword}, "authId": {hiddenField(shown.body, "authId")}, "t": {hiddenField(shown.body, "t")}}
+	if shown, err = p.getWithRetry(http.MethodPost, page, form.Encode()); err != nil {
 		return "", "", err
 	}
 	for _, line := range shown.header["Set-Cookie"] {
@@ -220,8 +220,8 @@ func (p *proxy) signIn(site, query, user string) (cookie, leads string, err erro
 // presses is the maximum number of times that a user presses "Try again".
 const presses = 10
 
-// patiently requests a page. After a 503, it retries with the error page's "Try again" form.
-func (p *proxy) patiently(method, address, form string, headers ...string) (visited, error) {
+// getWithRetry requests a page. After a 503, it retries with the error page's "Try again" form.
+func (p *proxy) getWithRetry(method, address, form string, headers ...string) (browserResponse, error) {
 	headers = append(headers, "Content-Type", "application/x-www-form-urlencoded", "Accept", "text/html", "Sec-Fetch-Site", "same-origin")
 	for range presses {
 		shown, err := p.do(method, address, form, headers...)
@@ -231,12 +231,12 @@ func (p *proxy) patiently(method, address, form string, headers ...string) (visi
 		if !strings.Contains(shown.body, "<button") {
 			return shown, fmt.Errorf("a dead end: %d %s", shown.status, shown.body)
 		}
-		if again := hidden(shown.body, "again"); again != "" {
+		if again := hiddenField(shown.body, "again"); again != "" {
 			form = url.Values{"again": {again}}.Encode()
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
-	return visited{}, fmt.Errorf("still busy after %d tries", presses)
+	return browserResponse{}, fmt.Errorf("still busy after %d tries", presses)
 }
 
 // aliases are headers that many applications read as Remote-User.
@@ -253,15 +253,15 @@ func aliases() []string {
 func identity(seen http.Header) map[string]string {
 	said := map[string]string{}
 	for name, values := range seen {
-		if name = variable(name); strings.HasPrefix(name, "REMOTE_") {
+		if name = cgiName(name); strings.HasPrefix(name, "REMOTE_") {
 			said[name] += strings.Join(values, "+")
 		}
 	}
 	return said
 }
 
-// variable converts a header name to its CGI form.
-func variable(header string) string {
+// cgiName converts a header name to its CGI form.
+func cgiName(header string) string {
 	return regexp.MustCompile(`[^A-Z0-9]`).ReplaceAllString(strings.ToUpper(header), "_")
 }
 
@@ -269,7 +269,7 @@ func variable(header string) string {
 // pass the user's identity to the application, and remove spoofed identity headers.
 func TestProxies(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "starts four reverse proxies")
-	members := guarded(t)
+	members := startForwardAuthCluster(t)
 	application := newApplication(t)
 	for name := range proxies() {
 		t.Run(name, func(t *testing.T) {
@@ -279,7 +279,7 @@ func TestProxies(t *testing.T) {
 			site, login := "http://"+applicationSite+":"+port, loginSite+":"+port
 			cookie, leads, err := p.signIn(login, "?goto="+url.QueryEscape(site+"/x?a=1&b=%C3%BC"), "jürgen")
 			if err != nil || leads != site+"/x?a=1&b=%C3%BC" {
-				t.Fatalf("after the login, the redirect target is %q (error %v), want the goto URL\n%s", leads, err, p.said)
+				t.Fatalf("after the login, the redirect target is %q (error %v), want the goto URL\n%s", leads, err, p.output)
 			}
 			back := "/am/XUI/?goto=" + url.QueryEscape(site+"/x?a=1&b=%C3%BC") + "&realm=%2F"
 			customer, _, err := p.signIn(login, "?realm=/alpha", "boss")

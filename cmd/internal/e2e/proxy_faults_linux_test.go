@@ -23,7 +23,7 @@ func TestProxyFaults(t *testing.T) {
 	visits := pick(1000, 250, 12)    // each visit is one login
 	minKills := int64(pick(1, 1, 0)) // visits continue until this many members have been killed
 	const looks, visitors = 90, 8    // requests per visit, and concurrent visits
-	members := guarded(t)
+	members := startForwardAuthCluster(t)
 	importUsers(t, members[0].client(t), "visitor", visitors)
 	p := startProxy(t, "nginx", members, newApplication(t))
 	_, port, err := net.SplitHostPort(p.address)
@@ -44,8 +44,8 @@ func TestProxyFaults(t *testing.T) {
 			m.kill(t)
 			kills.Add(1)
 			others := members[(i+1)%len(members)]
-			members[i%len(members)] = m.place.start(t, "--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", others.Cluster,
-				"--set", "http.publicURL=http://"+loginSite, "--set", unhurried)
+			members[i%len(members)] = m.env.start(t, "--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", others.Cluster,
+				"--set", "http.publicURL=http://"+loginSite, "--set", longTimeoutFlag)
 		}
 	})
 
@@ -95,7 +95,7 @@ func (p *proxy) visit(site, login, user string, looks int, requests, busy *atomi
 			return fmt.Errorf("signed in: %w", err)
 		}
 	}
-	out, err := p.patiently(http.MethodPost, "http://"+login+"/am/XUI/logout", "", "Cookie", cookie)
+	out, err := p.getWithRetry(http.MethodPost, "http://"+login+"/am/XUI/logout", "", "Cookie", cookie)
 	if err != nil || out.status != http.StatusOK {
 		return fmt.Errorf("%s logs out: %d %w", user, out.status, err)
 	}

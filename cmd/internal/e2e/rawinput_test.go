@@ -19,7 +19,7 @@ import (
 // TestNoHeaderInjection puts encoded and raw line breaks wherever a client can send text. No response may contain
 // a header that the client injected.
 func TestNoHeaderInjection(t *testing.T) {
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "http.trustTransactionID=true")
 	c := m.client(t)
 	token := login(t, c, p.seed.User, p.seed.Password)
@@ -49,7 +49,7 @@ func TestNoHeaderInjection(t *testing.T) {
 		{"no host", request{header: "Host: second\r\n"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			conn := m.pipe(t)
+			conn := m.dialPipelined(t)
 			must(t, conn.send(tt.request.bytes()))
 			a, err := conn.receive()
 			must(t, err)
@@ -74,7 +74,7 @@ func TestNoHeaderInjection(t *testing.T) {
 func TestSlowClients(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "waits for real timeouts")
 	const allowed = 300 * time.Millisecond
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "limits.readTime="+allowed.String(), "--set", "limits.headerTime="+allowed.String(), "--set", "limits.idleTime="+allowed.String())
 	const head = "POST /am/json/authenticate HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
 	for _, tt := range []struct {
@@ -88,7 +88,7 @@ func TestSlowClients(t *testing.T) {
 		{"nothing", "", 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			conn := m.pipe(t)
+			conn := m.dialPipelined(t)
 			begun := time.Now()
 			must(t, conn.send([]byte(tt.sent)))
 			// Use a new client, because the server may be closing an idle connection at this moment.
@@ -106,7 +106,7 @@ func TestSlowClients(t *testing.T) {
 			case tt.status != 0 && err != nil:
 				t.Error(err)
 			case tt.status != 0:
-				amShaped(t, a, tt.status, "")
+				checkAMError(t, a, tt.status, "")
 			}
 		})
 	}
@@ -121,16 +121,16 @@ func closedByPeer(err error) bool {
 func TestIdleConnections(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "waits for real timeouts")
 	n := pick(10_000, 4_000, 4_000)
-	files := filesAllowed(t)
+	files := openFileLimit(t)
 	if room := int(min(files, 1<<20)) - 200; room < n { //nolint:gosec // bounded
 		t.Logf("only %d open files are allowed", files)
 		n = room
 	}
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "limits.headerTime=1m")
 	c := m.client(t)
 	login(t, c, p.seed.User, p.seed.Password) // allocate Argon2's memory before the baseline is measured
-	before := m.settled(t)
+	before := m.settledMemory(t)
 	for i := range n {
 		conn, err := net.DialTimeout("tcp", m.HTTP, 5*time.Second)
 		if err != nil {
@@ -142,7 +142,7 @@ func TestIdleConnections(t *testing.T) {
 	begun := time.Now()
 	login(t, c, p.seed.User, p.seed.Password)
 	took := time.Since(begun)
-	after := m.settled(t)
+	after := m.settledMemory(t)
 	t.Logf("%d idle connections: %s more, %d bytes each; a login takes %v while they are open", n, inMiB(after-before), (after-before)/int64(n), took.Round(time.Millisecond))
 	if each := (after - before) / int64(n); each > 32<<10 {
 		t.Errorf("an idle connection uses %d bytes, want at most 32 KiB", each)

@@ -31,8 +31,8 @@ var makeRelease1 = flag.Bool("make-release1", false, "write the first release's 
 // release1 is the directory with the fixtures that the first release wrote.
 const release1 = "testdata/release1"
 
-// left records what the first release returned to its clients before it was stopped.
-type left struct {
+// release1State records what the first release returned to its clients before it was stopped.
+type release1State struct {
 	Password string // the password of the users in Hashes
 	Hashes   map[string]string
 	Alive    []wire.TokenID // valid sessions; the last two are client-side
@@ -58,10 +58,10 @@ func TestMakeRelease1(t *testing.T) {
 	old, err := buildFirst()
 	must(t, err)
 	must(t, os.MkdirAll(release1, 0o755))
-	p := newPlaceOf(t, t.TempDir(), old)
+	p := newMemberEnvFor(t, t.TempDir(), old)
 	m := p.start(t)
 	c := m.client(t)
-	l := left{Password: "Sojourn-2026", Hashes: map[string]string{}}
+	l := release1State{Password: "Sojourn-2026", Hashes: map[string]string{}}
 	run := func(args ...string) string {
 		t.Helper()
 		out, _ := p.run(t, 0, "", append(args, "--server", m.base(), "--secret", p.secretFile)...)
@@ -83,8 +83,8 @@ func TestMakeRelease1(t *testing.T) {
 	_, err = c.SetSessionProperties(t.Context(), l.Alive[0], wire.Properties{{Name: "left", Value: "here"}})
 	must(t, err)
 	l.Property = "here"
-	l.Cookie = remembered(t, m, "bcrypt", l.Password)
-	l.Step = *begin(t, c, "Steps", "bcrypt")
+	l.Cookie = loginForCookie(t, m, "bcrypt", l.Password)
+	l.Step = *startWithUsername(t, c, "Steps", "bcrypt")
 	ended := login(t, c, "bcrypt", l.Password)
 	must(t, c.PutSettings(t.Context(), "/", "authentication", []byte(strings.Replace(lasting["authentication"], "{", `{"general":{"statelessSessionsEnabled":true},`, 1))))
 	held := []wire.TokenID{login(t, c, "scrypt", l.Password), login(t, c, "scrypt", l.Password), login(t, c, "pbkdf2", l.Password)}
@@ -136,7 +136,7 @@ func TestFirstReleaseDataDirectory(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "opens four data directories with real members")
 	text, err := os.ReadFile(filepath.Join(release1, "left.json"))
 	must(t, err)
-	var l left
+	var l release1State
 	must(t, json.Unmarshal(text, &l))
 	for _, name := range []string{"killed", "stopped", "backup", "salvaged"} {
 		t.Run(name, func(t *testing.T) {
@@ -155,11 +155,11 @@ func TestFirstReleaseDataDirectory(t *testing.T) {
 			}
 			l := l
 			l.Alive, l.Gone = slices.Clone(l.Alive), slices.Clone(l.Gone)
-			l.whole(t, m)
+			l.checkAll(t, m)
 			l.use(t, m)
 			m.terminate(t)
 			m = p.start(t)
-			l.sessions(t, m)
+			l.checkSessions(t, m)
 			if recoveredFromCheckpoint(m.log.String()) {
 				t.Error("after the restart, the member discarded its latest state as incomplete")
 			}
@@ -167,12 +167,12 @@ func TestFirstReleaseDataDirectory(t *testing.T) {
 	}
 }
 
-// openRelease1 returns a place with the first release's secret. Its data directory is unpacked from the fixtures
+// openRelease1 returns a memberEnv with the first release's secret. Its data directory is unpacked from the fixtures
 // if name is "killed" or "stopped", and is empty otherwise.
-func openRelease1(t *testing.T, name string) *place {
+func openRelease1(t *testing.T, name string) *memberEnv {
 	t.Helper()
 	dir := t.TempDir()
-	p := &place{dir: dir, data: filepath.Join(dir, "data"), secretFile: filepath.Join(dir, "secret")}
+	p := &memberEnv{dir: dir, data: filepath.Join(dir, "data"), secretFile: filepath.Join(dir, "secret")}
 	key, err := os.ReadFile(filepath.Join(release1, "secret"))
 	must(t, err)
 	must(t, os.WriteFile(p.secretFile, key, 0o600))
@@ -188,71 +188,71 @@ func openRelease1(t *testing.T, name string) *place {
 	return p
 }
 
-func (l *left) sessions(t *testing.T, m *member) {
+func (s *release1State) checkSessions(t *testing.T, m *member) {
 	t.Helper()
 	c := m.client(t)
-	if bad := invalid(t, c, l.Alive); bad > 0 {
-		t.Errorf("%d of %d sessions are lost", bad, len(l.Alive))
+	if bad := countInvalid(t, c, s.Alive); bad > 0 {
+		t.Errorf("%d of %d sessions are lost", bad, len(s.Alive))
 	}
-	if bad := invalid(t, c, l.Gone); bad < len(l.Gone) {
-		t.Errorf("%d of %d ended sessions are valid again", len(l.Gone)-bad, len(l.Gone))
+	if bad := countInvalid(t, c, s.Gone); bad < len(s.Gone) {
+		t.Errorf("%d of %d ended sessions are valid again", len(s.Gone)-bad, len(s.Gone))
 	}
 }
 
-// whole checks that all data that the first release reported is still present.
-func (l *left) whole(t *testing.T, m *member) {
+// checkAll checks that all data that the first release reported is still present.
+func (s *release1State) checkAll(t *testing.T, m *member) {
 	t.Helper()
-	l.sessions(t, m)
-	for _, said := range l.Said {
-		out, _ := m.place.run(t, 0, "", append(strings.Fields(said[0]), "--server", m.base(), "--secret", m.place.secretFile)...)
+	s.checkSessions(t, m)
+	for _, said := range s.Said {
+		out, _ := m.env.run(t, 0, "", append(strings.Fields(said[0]), "--server", m.base(), "--secret", m.env.secretFile)...)
 		for line := range strings.Lines(said[1]) {
 			if line = strings.Join(strings.Fields(line), " "); !strings.Contains(strings.Join(strings.Fields(out), " "), line) {
 				t.Errorf("the output of %s no longer contains %q", said[0], line)
 			}
 		}
 	}
-	properties, err := m.client(t).SessionProperties(t.Context(), l.Alive[0])
-	if err != nil || !slices.Contains(properties, wire.Property{Name: "left", Value: l.Property}) {
+	properties, err := m.client(t).SessionProperties(t.Context(), s.Alive[0])
+	if err != nil || !slices.Contains(properties, wire.Property{Name: "left", Value: s.Property}) {
 		t.Errorf("the session's properties are %v, %v", properties, err)
 	}
 }
 
 // use continues the stored login, uses the persistent cookie, and logs users in and out.
-func (l *left) use(t *testing.T, m *member) {
+func (s *release1State) use(t *testing.T, m *member) {
 	t.Helper()
 	c := m.client(t)
-	must(t, client.Credentials("", wire.Password(l.Password))(&l.Step))
-	if reply, err := c.Next(t.Context(), "/", l.Step); err != nil || reply.Success == nil {
+	must(t, client.Credentials("", wire.Password(s.Password))(&s.Step))
+	if reply, err := c.Next(t.Context(), "/", s.Step); err != nil || reply.Success == nil {
 		t.Errorf("continuing the stored login: %+v, %v; want success", reply, err)
 	}
-	if a := byCookie(t, m, l.Cookie); !strings.Contains(a, "tokenId") {
+	if a := byCookie(t, m, s.Cookie); !strings.Contains(a, "tokenId") {
 		t.Errorf("the persistent cookie was not accepted: %s", a)
 	}
-	for user := range l.Hashes {
-		l.Alive = append(l.Alive, login(t, c, user, l.Password))
+	for user := range s.Hashes {
+		s.Alive = append(s.Alive, login(t, c, user, s.Password))
 	}
-	for _, i := range []int{len(l.Alive) - 1, 0} {
-		if ended, err := c.Logout(t.Context(), l.Alive[i]); err != nil || !ended {
+	for _, i := range []int{len(s.Alive) - 1, 0} {
+		if ended, err := c.Logout(t.Context(), s.Alive[i]); err != nil || !ended {
 			t.Errorf("logout: %t, %v", ended, err)
 		}
-		l.Gone = append(l.Gone, l.Alive[i])
-		l.Alive = slices.Delete(l.Alive, i, i+1)
+		s.Gone = append(s.Gone, s.Alive[i])
+		s.Alive = slices.Delete(s.Alive, i, i+1)
 	}
 	// A cookie from the first release must not be valid for a new account with the same username.
 	must(t, c.DeleteUser(t.Context(), "/", "bcrypt"))
 	must(t, c.CreateUser(t.Context(), "/", wire.User{Name: "bcrypt", Password: "Somebody-Else-2"}))
-	if a := byCookie(t, m, l.Cookie); strings.Contains(a, "tokenId") {
+	if a := byCookie(t, m, s.Cookie); strings.Contains(a, "tokenId") {
 		t.Error("the persistent cookie of a deleted user is accepted for a new user with the same name")
 	}
-	ended := l.Alive[:0]
-	for _, token := range l.Alive {
+	ended := s.Alive[:0]
+	for _, token := range s.Alive {
 		if valid(t, c, token) {
 			ended = append(ended, token)
 		} else {
-			l.Gone = append(l.Gone, token)
+			s.Gone = append(s.Gone, token)
 		}
 	}
-	l.Alive = ended
+	s.Alive = ended
 }
 
 // byCookie starts the journey Remember with a persistent cookie.
@@ -278,8 +278,8 @@ func remember(t *testing.T, m *member, headers ...string) (*http.Response, strin
 	return response, string(answer)
 }
 
-// remembered logs in and returns the persistent cookie that the login sets.
-func remembered(t *testing.T, m *member, user, password string) string {
+// loginForCookie logs in and returns the persistent cookie that the login sets.
+func loginForCookie(t *testing.T, m *member, user, password string) string {
 	t.Helper()
 	response, body := remember(t, m, "X-OpenAM-Username", user, "X-OpenAM-Password", password)
 	for _, cookie := range response.Cookies() {

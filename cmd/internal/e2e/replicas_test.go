@@ -13,14 +13,14 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// founded starts a cluster of n members with the user user0, the journey Steps and the endless journey BenchLoop.
+// bootstrapCluster starts a cluster of n members with the user user0, the journey Steps and the endless journey BenchLoop.
 // args are additional flags for each member.
-func founded(t *testing.T, n int, args ...string) []*member {
+func bootstrapCluster(t *testing.T, n int, args ...string) []*member {
 	t.Helper()
-	members := []*member{newPlace(t).start(t, append([]string{"--cluster", "127.0.0.1:0"}, args...)...)}
+	members := []*member{newMemberEnv(t).start(t, append([]string{"--cluster", "127.0.0.1:0"}, args...)...)}
 	first := members[0]
 	for i := 1; i < n; i++ {
-		members = append(members, another(t, first, fmt.Sprint("member", i+1), args...))
+		members = append(members, joinNewMember(t, first, fmt.Sprint("member", i+1), args...))
 	}
 	c := first.client(t)
 	eventually(t, readyLimit, "all members are there, and three vote", func() bool {
@@ -48,7 +48,7 @@ func answerAll(t *testing.T, members []*member, steps []wire.Step, value any) []
 	pipes := floodPipes * len(members)
 	for i := range pipes {
 		from, to := i*len(steps)/pipes, (i+1)*len(steps)/pipes
-		p := members[i%len(members)].pipe(t)
+		p := members[i%len(members)].dialPipelined(t)
 		group.Go(func() error {
 			for ; from < to; from += floodBatch {
 				batch := steps[from:min(from+floodBatch, to)]
@@ -77,10 +77,10 @@ func TestMemoryOfReplicas(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
 	const limit = 10 << 10
 	n := pick(60_000, 15_000, 0)
-	members := founded(t, 3)
+	members := bootstrapCluster(t, 3)
 	settled := func() (sum int64) {
 		for _, m := range members {
-			sum += m.settled(t)
+			sum += m.settledMemory(t)
 		}
 		return sum
 	}
@@ -88,7 +88,7 @@ func TestMemoryOfReplicas(t *testing.T) {
 	begun := time.Now()
 	var steps []wire.Step
 	for _, m := range members {
-		steps = append(steps, m.middles(t, "Steps", "user0", n/len(members))...)
+		steps = append(steps, m.startPendingLogins(t, "Steps", "user0", n/len(members))...)
 	}
 	took := time.Since(begun)
 	after := settled()
@@ -128,9 +128,9 @@ func TestDrain(t *testing.T) {
 	for count := 3; count <= 4; count++ {
 		t.Run(fmt.Sprint("of ", count), func(t *testing.T) {
 			n := pick(50_000, 5_000, 0)
-			members := founded(t, count)
+			members := bootstrapCluster(t, count)
 			begun := time.Now()
-			steps := members[1].middles(t, "BenchLoop", "anybody", n)
+			steps := members[1].startPendingLogins(t, "BenchLoop", "anybody", n)
 			t.Logf("created %d logins in progress in %v", n, time.Since(begun).Round(time.Millisecond))
 			begun = time.Now()
 			members[1].terminate(t)

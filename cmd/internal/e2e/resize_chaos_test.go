@@ -16,6 +16,6 @@ func TestClusterSurvivesAutoscaling(t *testing.T) {
 	must(t, err)
 	for _, s := range scenarios {
 		s.MaxStall = 0
-		t.Run(s.Name, func(t *testing.T) { judge(t, runTrips(t, s)) })
+		t.Run(s.Name, func(t *testing.T) { checkReport(t, runMultiStepLoad(t, s)) })
 	}
 }

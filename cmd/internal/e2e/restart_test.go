@@ -15,7 +15,7 @@ func TestRestartWithManySessions(t *testing.T) {
 	testenv.SkipUnlessLong(t, "measures starts with ten thousand sessions")
 	const users, limit = 50, time.Second
 	n := pick(100_000, 10_000, 2_000)
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	c := m.client(t)
 	importUsers(t, c, "user", users)
@@ -23,7 +23,7 @@ func TestRestartWithManySessions(t *testing.T) {
 	tokens := makeSessions(t, c, "user", users, n)
 	t.Logf("%d sessions in %v", n, time.Since(begun).Round(time.Millisecond))
 
-	empty := newPlace(t)
+	empty := newMemberEnv(t)
 	fastest, allowed := time.Hour, limit
 	for _, end := range []struct {
 		name string
@@ -35,18 +35,18 @@ func TestRestartWithManySessions(t *testing.T) {
 		{"SIGTERM with nothing new", (*member).terminate},
 	} {
 		other := empty.start(t)
-		allowed = max(allowed, 4*other.took)
+		allowed = max(allowed, 4*other.startupTime)
 		other.terminate(t)
 		stopping := time.Now()
 		end.stop(m, t)
 		stopped := time.Since(stopping)
 		m = p.start(t)
-		t.Logf("after %s (which took %v): %v from exec to ready", end.name, stopped.Round(time.Millisecond), m.took.Round(time.Millisecond))
-		fastest = min(fastest, m.took)
-		if m.took > limit && *full {
-			t.Errorf("ready after %v with %d sessions, want at most %v", m.took, n, limit)
+		t.Logf("after %s (which took %v): %v from exec to ready", end.name, stopped.Round(time.Millisecond), m.startupTime.Round(time.Millisecond))
+		fastest = min(fastest, m.startupTime)
+		if m.startupTime > limit && *full {
+			t.Errorf("ready after %v with %d sessions, want at most %v", m.startupTime, n, limit)
 		}
-		if bad := invalid(t, m.client(t), tokens); bad > 0 {
+		if bad := countInvalid(t, m.client(t), tokens); bad > 0 {
 			t.Fatalf("after %s: %d of %d acknowledged sessions are lost", end.name, bad, n)
 		}
 	}

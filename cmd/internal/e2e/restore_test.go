@@ -21,7 +21,7 @@ import (
 func TestRestoreRealmAfterKill(t *testing.T) {
 	testenv.SkipUnlessLong(t, "overwrites two thousand users, and restores them")
 	const users = 2000
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	c := m.client(t)
 	run := func(args ...string) string {
@@ -49,7 +49,7 @@ func TestRestoreRealmAfterKill(t *testing.T) {
 	run("users", "import", path, "--realm", "/shop", "--overwrite")
 
 	importUsers(t, c, "user", 4)
-	stop := logins(t, c, 4) // background logins in another realm
+	stop := runLoginLoad(t, c, 4) // background logins in another realm
 	from, err := os.Open(file)
 	must(t, err)
 	defer func() { _ = from.Close() }()

@@ -14,9 +14,9 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// sessions submits the password for each login in progress, spread over the given members, and requires that every
+// finishLogins submits the password for each login in progress, spread over the given members, and requires that every
 // login succeeds.
-func sessions(t *testing.T, members []*member, steps []wire.Step) {
+func finishLogins(t *testing.T, members []*member, steps []wire.Step) {
 	t.Helper()
 	lost := 0
 	for _, reply := range answerAll(t, members, steps, cheapPassword) {
@@ -29,19 +29,19 @@ func sessions(t *testing.T, members []*member, steps []wire.Step) {
 	}
 }
 
-// anew restarts a member with the same data directory and new addresses.
-func (m *member) anew(t *testing.T, others ...*member) *member {
+// restartOnNewPorts restarts a member with the same data directory and new addresses.
+func (m *member) restartOnNewPorts(t *testing.T, others ...*member) *member {
 	t.Helper()
 	args := []string{"--name", m.Name, "--cluster", "127.0.0.1:0"}
 	for _, o := range others {
 		args = append(args, "--join", o.Cluster)
 	}
-	return m.place.start(t, args...)
+	return m.env.start(t, args...)
 }
 
-// whole waits until it is safe to restart a member: all members see the same live processes, and no login lacks
+// waitClusterHealthy waits until it is safe to restart a member: all members see the same live processes, and no login lacks
 // replicas. gone holds the IDs of stopped processes, which no member may list any longer.
-func whole(t *testing.T, members []*member, gone map[string]bool) {
+func waitClusterHealthy(t *testing.T, members []*member, gone map[string]bool) {
 	t.Helper()
 	var seen string
 	clients := make([]*client.Client, len(members))
@@ -75,8 +75,8 @@ func whole(t *testing.T, members []*member, gone map[string]bool) {
 	eventually(t, readyLimit, "all members are back and no repairs are left", whole)
 }
 
-// process returns the ID under which the member lists its own process.
-func (m *member) process(t *testing.T) string {
+// incarnationID returns the ID under which the member lists its own process.
+func (m *member) incarnationID(t *testing.T) string {
 	t.Helper()
 	all, err := m.client(t).Members(t.Context())
 	must(t, err)
@@ -98,33 +98,33 @@ func TestLoginsSurviveRollingRestart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := pick(30_000, 3_000, 0)
-			members := founded(t, 3)
-			whole(t, members, nil)
+			members := bootstrapCluster(t, 3)
+			waitClusterHealthy(t, members, nil)
 			var steps []wire.Step
 			for _, m := range members {
-				steps = append(steps, m.middles(t, "Steps", "user0", n/len(members))...)
+				steps = append(steps, m.startPendingLogins(t, "Steps", "user0", n/len(members))...)
 			}
 			page, err := members[0].client(t).Start(t.Context(), client.Journey{Tree: "Steps"})
 			must(t, err)
 			gone := map[string]bool{}
 			for i, m := range members {
-				gone[m.process(t)] = true
+				gone[m.incarnationID(t)] = true
 				begun := time.Now()
 				stop(t, m)
 				stopped := time.Since(begun)
-				members[i] = m.anew(t, members[(i+1)%3], members[(i+2)%3])
+				members[i] = m.restartOnNewPorts(t, members[(i+1)%3], members[(i+2)%3])
 				ready := time.Since(begun)
-				whole(t, members, gone)
+				waitClusterHealthy(t, members, gone)
 				t.Logf("%s: stopped after %v, ready after %v, fully replicated after %v", m.Name,
 					stopped.Round(time.Millisecond), ready.Round(time.Millisecond), time.Since(begun).Round(time.Millisecond))
 			}
-			sessions(t, members, steps)
+			finishLogins(t, members, steps)
 			page.Step.Callbacks[0].Input[0].Value = "user0"
 			reply, err := members[1].client(t).Next(t.Context(), "/", *page.Step)
 			if err != nil || reply.Step == nil {
 				t.Fatalf("submitting a page that was opened before the restarts: got error %v, want the next step", err)
 			}
-			sessions(t, members[2:], []wire.Step{*reply.Step})
+			finishLogins(t, members[2:], []wire.Step{*reply.Step})
 			for _, m := range members {
 				if strings.Contains(m.log.String(), "level=ERROR") {
 					t.Errorf("%s logged errors", m.Name)
@@ -138,10 +138,10 @@ func TestLoginsSurviveRollingRestart(t *testing.T) {
 // until it closes its listener. That includes requests for logins that it has just handed over.
 func TestMemberServesRequestsWhileDraining(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
-	members := founded(t, 3)
-	whole(t, members, nil)
+	members := bootstrapCluster(t, 3)
+	waitClusterHealthy(t, members, nil)
 	leaving := members[0]
-	steps := leaving.middles(t, "Steps", "user0", pick(30_000, 4_000, 0))
+	steps := leaving.startPendingLogins(t, "Steps", "user0", pick(30_000, 4_000, 0))
 	c := leaving.client(t)
 	must(t, client.Credentials("", cheapPassword)(&steps[0]))
 	if reply, err := c.Next(t.Context(), "/", steps[0]); err != nil || reply.Success == nil {
@@ -149,13 +149,13 @@ func TestMemberServesRequestsWhileDraining(t *testing.T) {
 	}
 	leaving.signal(t, syscall.SIGTERM)
 	unready, answered := 0, 1
-	for ; answered < len(steps) && !leaving.closed(); answered++ {
+	for ; answered < len(steps) && !leaving.refusesConnections(); answered++ {
 		if err := c.Ready(t.Context()); client.IsStatus(err, http.StatusServiceUnavailable) {
 			unready++
 		}
 		must(t, client.Credentials("", cheapPassword)(&steps[answered]))
 		reply, err := c.Next(t.Context(), "/", steps[answered])
-		if err != nil && leaving.closed() {
+		if err != nil && leaving.refusesConnections() {
 			break // the connection was closed before the request was read
 		}
 		if err != nil || reply.Success == nil {
@@ -163,12 +163,12 @@ func TestMemberServesRequestsWhileDraining(t *testing.T) {
 		}
 	}
 	leaving.wait(t, stopLimit)
-	if leaving.code() != 0 {
-		t.Errorf("exit code %d\n%s", leaving.code(), leaving.log)
+	if leaving.exitCode() != 0 {
+		t.Errorf("exit code %d\n%s", leaving.exitCode(), leaving.log)
 	}
 	t.Logf("during the shutdown, %d logins finished and %d readiness checks returned 503", answered-1, unready)
 	if unready == 0 || answered < 2 {
 		t.Errorf("during the shutdown, %d logins finished and %d readiness checks returned 503; want at least one of each", answered-1, unready)
 	}
-	sessions(t, members[1:], steps[answered:])
+	finishLogins(t, members[1:], steps[answered:])
 }

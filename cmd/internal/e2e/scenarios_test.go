@@ -56,13 +56,13 @@ func scenarios(long bool) []chaos.Scenario {
 		{Name: "rolling restart", Members: 3, Steps: []chaos.Step{{Action: chaos.RollingRestart, Target: chaos.AllMembers, Hold: rest, MaxGap: killGap}}},
 		{Name: "new addresses", Members: 3, Steps: []chaos.Step{
 			{Action: chaos.Kill, Target: chaos.Follower, Hold: rest},
-			{Action: "restart elsewhere", Do: started((*fleet.Fleet).RestartAtNewAddress), Target: chaos.SameMembers, Hold: after, MaxGap: killGap},
+			{Action: "restart elsewhere", Do: startAction((*fleet.Fleet).RestartAtNewAddress), Target: chaos.SameMembers, Hold: after, MaxGap: killGap},
 			{Action: chaos.Kill, Target: chaos.Leader, Hold: rest},
-			{Action: "restart elsewhere", Do: started((*fleet.Fleet).RestartAtNewAddress), Target: chaos.SameMembers, Hold: after, MaxGap: killGap},
+			{Action: "restart elsewhere", Do: startAction((*fleet.Fleet).RestartAtNewAddress), Target: chaos.SameMembers, Hold: after, MaxGap: killGap},
 		}},
 		{Name: "replaced disk", Members: 3, Steps: []chaos.Step{
 			{Action: chaos.Kill, Target: chaos.Leader, Hold: after, MaxGap: killGap},
-			{Action: "replace", Do: started((*fleet.Fleet).RestartWithoutData), Target: chaos.SameMembers, Hold: after, MaxGap: killGap},
+			{Action: "replace", Do: startAction((*fleet.Fleet).RestartWithoutData), Target: chaos.SameMembers, Hold: after, MaxGap: killGap},
 		}},
 		{Name: "grow", Members: 1, Steps: []chaos.Step{
 			{Action: chaos.AddMember, Hold: rest},
@@ -74,20 +74,20 @@ func scenarios(long bool) []chaos.Scenario {
 			{Action: chaos.Kill, Target: chaos.AllMembers, Hold: time.Second},
 			{Action: chaos.Restart, Target: chaos.SameMembers, Hold: rest},
 		}},
-		{Name: "power cut", Members: 3, Mount: onImage, Steps: []chaos.Step{
+		{Name: "power cut", Members: 3, Mount: mountNewImage, Steps: []chaos.Step{
 			{Action: "cut power", Do: cutPower, Target: chaos.AllMembers, Hold: time.Second},
 			{Action: chaos.Restart, Target: chaos.SameMembers, Hold: rest},
 		}},
-		{Name: "disk full", Members: 3, Mount: inMemory, Rounds: 2, Steps: []chaos.Step{
-			{Action: "fill disk", Do: eachOf(filled), Target: chaos.Leader, Hold: time.Second},
+		{Name: "disk full", Members: 3, Mount: mountTmpfs, Rounds: 2, Steps: []chaos.Step{
+			{Action: "fill disk", Do: forEachTarget(fillDisk), Target: chaos.Leader, Hold: time.Second},
 			// Also use up the space that the member freed by deleting its ballast file.
-			{Action: "fill disk", Do: eachOf(filled), Target: chaos.SameMembers, Hold: 2 * after, MaxGap: frozenGap},
-			{Action: "drain disk", Do: eachOf(drained), Target: chaos.SameMembers, Hold: after, MaxGap: frozenGap},
+			{Action: "fill disk", Do: forEachTarget(fillDisk), Target: chaos.SameMembers, Hold: 2 * after, MaxGap: frozenGap},
+			{Action: "drain disk", Do: forEachTarget(freeDisk), Target: chaos.SameMembers, Hold: after, MaxGap: frozenGap},
 		}},
 		{Name: "damaged files", Members: 3, Rounds: 3, Steps: []chaos.Step{
 			{Action: chaos.Kill, Target: chaos.Follower, Hold: rest},
-			{Action: "damage", Do: eachOf(damaged), Target: chaos.SameMembers},
-			{Action: "restart or replace", Do: started(restartOrReplace), Target: chaos.SameMembers, Hold: rest, MaxGap: killGap},
+			{Action: "damage", Do: forEachTarget(corruptRandomFile), Target: chaos.SameMembers},
+			{Action: "restart or replace", Do: startAction(restartOrReplace), Target: chaos.SameMembers, Hold: rest, MaxGap: killGap},
 		}},
 		partition("isolated leader", 3, chaos.Isolate, chaos.Leader),
 		partition("isolated follower", 3, chaos.Isolate, chaos.Follower),
@@ -97,7 +97,7 @@ func scenarios(long bool) []chaos.Scenario {
 		partition("mute follower", 3, chaos.DropOutgoing, chaos.Follower),
 		partition("deaf follower", 3, chaos.DropIncoming, chaos.Follower),
 		{Name: "parted leader", Members: 3, Steps: []chaos.Step{
-			{Action: "part", Do: eachOf(parted), Target: chaos.Leader, Hold: apart, MaxGap: frozenGap},
+			{Action: "part", Do: forEachTarget(partitionFromPeer), Target: chaos.Leader, Hold: apart, MaxGap: frozenGap},
 			{Action: chaos.Heal, Hold: after, MaxGap: frozenGap},
 		}},
 	}

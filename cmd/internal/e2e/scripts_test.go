@@ -50,15 +50,15 @@ func TestScriptFaults(t *testing.T) {
 	at := httptest.NewServer(server)
 	t.Cleanup(at.Close)
 	t.Setenv("ESV_CALLED", at.URL)
-	settings := []string{"--set", "scripts.hosts=" + at.Listener.Addr().String(), "--set", unhurried}
-	members := founded(t, 3, settings...)
+	settings := []string{"--set", "scripts.hosts=" + at.Listener.Addr().String(), "--set", longTimeoutFlag}
+	members := bootstrapCluster(t, 3, settings...)
 	importUsers(t, members[0].client(t), "user", people)
 	members[0].importJourneys(t, "calls.json")
 
 	done := make(chan struct{})
 	var killer, group sync.WaitGroup
 	var kills atomic.Int64
-	lb := balance(t, members)
+	lb := newRoundRobin(t, members)
 	killer.Go(func() {
 		for i := 0; ; i++ {
 			select {
@@ -69,7 +69,7 @@ func TestScriptFaults(t *testing.T) {
 			m, other := members[i%len(members)], members[(i+1)%len(members)]
 			m.kill(t)
 			kills.Add(1)
-			members[i%len(members)] = m.place.start(t, append([]string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", other.Cluster}, settings...)...)
+			members[i%len(members)] = m.env.start(t, append([]string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", other.Cluster}, settings...)...)
 		}
 	})
 	var next, in, out atomic.Int64

@@ -16,7 +16,7 @@ import (
 // TestNoSecretInLogs runs a member at log level debug through successful and failed logins, session calls,
 // administration and malformed requests. It then searches the process's output for every secret that was involved.
 func TestNoSecretInLogs(t *testing.T) {
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t, "--set", "log.level=debug")
 	c := m.client(t)
 	secrets := map[string]string{}
@@ -95,7 +95,7 @@ func TestNoSecretInLogs(t *testing.T) {
 	const body = `{"authId":"eyJsecret.claims-that-are-secret.sig","callbacks":[{"type":"PasswordCallback","input":[{"value":"password-in-a-broken-body`
 	keep("claims of a forged authId", "claims-that-are-secret")
 	keep("a password in a broken body", "password-in-a-broken-body")
-	raw := m.pipe(t)
+	raw := m.dialPipelined(t)
 	for _, r := range []struct{ method, target, header, body string }{
 		{"POST", "/am/json/sessions?_action=validate&tokenId=" + string(token), "", "{}"},
 		{"POST", "/am/json/sessions?_action=getSessionInfo", "Cookie: iPlanetDirectoryPro=" + string(token), `{"tokenId":"` + string(token) + `"}`},

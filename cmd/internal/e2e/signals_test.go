@@ -16,13 +16,13 @@ import (
 
 // halfLogin sends the headers of a login's last step, and returns the connection and the unsent body. The member
 // has responded with "100 Continue", so the request is in flight.
-func halfLogin(t *testing.T, m *member, user, password string) (*pipe, []byte) {
+func halfLogin(t *testing.T, m *member, user, password string) (*pipelinedConn, []byte) {
 	t.Helper()
 	reply, err := m.client(t).Start(t.Context(), client.Journey{Tree: "Login"})
 	must(t, err)
 	must(t, client.Credentials(user, wire.Password(password))(reply.Step))
 	body := wire.AppendStep(nil, *reply.Step)
-	p := m.pipe(t)
+	p := m.dialPipelined(t)
 	must(t, p.send(fmt.Appendf(nil, "POST /am/json/authenticate HTTP/1.1\r\nHost: localhost\r\n"+
 		"Content-Type: application/json\r\nContent-Length: %d\r\nExpect: 100-continue\r\n\r\n", len(body))))
 	if a, err := p.receive(); err != nil || a.StatusCode != http.StatusContinue {
@@ -31,8 +31,8 @@ func halfLogin(t *testing.T, m *member, user, password string) (*pipe, []byte) {
 	return p, body
 }
 
-// closed reports whether the member's HTTP port refuses connections.
-func (m *member) closed() bool {
+// refusesConnections reports whether the member's HTTP port refuses connections.
+func (m *member) refusesConnections() bool {
 	conn, err := net.DialTimeout("tcp", m.HTTP, time.Second)
 	if err == nil {
 		_ = conn.Close()
@@ -43,12 +43,12 @@ func (m *member) closed() bool {
 // TestSignalDrains checks that after SIGTERM a member stops accepting connections, completes in-flight requests,
 // and exits with code 0.
 func TestSignalDrains(t *testing.T) {
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	slow, rest := halfLogin(t, m, p.seed.User, p.seed.Password)
 	m.signal(t, syscall.SIGTERM)
-	eventually(t, stopLimit, "the listener is closed", m.closed)
-	if m.ended() {
+	eventually(t, stopLimit, "the listener is closed", m.refusesConnections)
+	if m.hasExited() {
 		t.Fatalf("the member exited with a request in flight\n%s", m.log)
 	}
 	must(t, slow.send(rest))
@@ -59,8 +59,8 @@ func TestSignalDrains(t *testing.T) {
 		t.Fatalf("the in-flight login got %s %s (error %v), want success", a.Status, a.body, err)
 	}
 	m.wait(t, stopLimit)
-	if m.code() != 0 {
-		t.Errorf("exit code %d\n%s", m.code(), m.log)
+	if m.exitCode() != 0 {
+		t.Errorf("exit code %d\n%s", m.exitCode(), m.log)
 	}
 	if m = p.start(t); !valid(t, m.client(t), reply.Success.TokenID) {
 		t.Error("the session that was created during the drain is lost")
@@ -69,13 +69,13 @@ func TestSignalDrains(t *testing.T) {
 
 // TestSecondSignal checks that a second SIGTERM stops a member without waiting for in-flight requests.
 func TestSecondSignal(t *testing.T) {
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	token := login(t, m.client(t), p.seed.User, p.seed.Password)
 	halfLogin(t, m, p.seed.User, p.seed.Password)
 	m.signal(t, syscall.SIGTERM)
-	eventually(t, stopLimit, "the listener is closed", m.closed)
-	if m.ended() {
+	eventually(t, stopLimit, "the listener is closed", m.refusesConnections)
+	if m.hasExited() {
 		t.Fatal("the member exited after the first signal, with a request in flight")
 	}
 	begun := time.Now()
@@ -84,7 +84,7 @@ func TestSecondSignal(t *testing.T) {
 	if took := time.Since(begun); took > time.Second {
 		t.Errorf("the member exited %v after the second signal, want at most 1s", took)
 	}
-	if m.code() == 0 {
+	if m.exitCode() == 0 {
 		t.Error("the exit code is 0, want nonzero because a request was aborted")
 	}
 	if m = p.start(t); !valid(t, m.client(t), token) {
@@ -96,7 +96,7 @@ func TestSecondSignal(t *testing.T) {
 // logins use Argon2, so some are always in flight.
 func TestSignalUnderLoad(t *testing.T) {
 	const workers = 8
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	c := m.client(t)
 	var mu sync.Mutex
@@ -112,7 +112,7 @@ func TestSignalUnderLoad(t *testing.T) {
 			for {
 				s, err := c.Login(t.Context(), client.Journey{Tree: "Login"}, client.Credentials(p.seed.User, wire.Password(p.seed.Password)))
 				if err != nil {
-					refused(t, "login", err)
+					failOnErrorResponse(t, "login", err)
 					return
 				}
 				mu.Lock()
@@ -125,11 +125,11 @@ func TestSignalUnderLoad(t *testing.T) {
 	m.signal(t, syscall.SIGTERM)
 	group.Wait()
 	m.wait(t, stopLimit)
-	if m.code() != 0 {
-		t.Errorf("exit code %d\n%s", m.code(), m.log)
+	if m.exitCode() != 0 {
+		t.Errorf("exit code %d\n%s", m.exitCode(), m.log)
 	}
 	m = p.start(t)
-	if bad := invalid(t, m.client(t), tokens); bad > 0 {
+	if bad := countInvalid(t, m.client(t), tokens); bad > 0 {
 		t.Errorf("%d of %d acknowledged sessions are lost", bad, len(tokens))
 	}
 }

@@ -46,7 +46,7 @@ func startLDAPServer(t *testing.T, users []*testUser) (flags []string) {
 	address := listener.Addr().String()
 	must(t, listener.Close())
 	server := exec.CommandContext(t.Context(), slapd, "-d", "none", "-f", config, "-h", "ldap://"+address)
-	server.Stderr, server.SysProcAttr = t.Output(), attributes()
+	server.Stderr, server.SysProcAttr = t.Output(), processAttributes()
 	must(t, server.Start())
 	t.Cleanup(func() { _ = server.Wait() }) // the end of the test's context has killed it
 	eventually(t, readyLimit, "slapd accepts connections", func() bool {

@@ -24,19 +24,19 @@ func TestSlowMember(t *testing.T) {
 		workers = 4
 	)
 	hold := time.Duration(pick(30, 5, 0)) * time.Second
-	members := votersOf(t, "", 3)
+	members := startVoters(t, "", 3)
 	importUsers(t, members[0].client(t), "user", 1)
 	members[0].importJourneys(t, "steps.json")
 	slow, others := members[2], members[:2]
-	lb := balance(t, others)
+	lb := newRoundRobin(t, others)
 
 	ctx, stop := context.WithTimeout(t.Context(), hold)
 	defer stop()
 	var load sync.WaitGroup
 	var phase atomic.Int32
-	books, took := make([]*mixedBook, workers), make([][]time.Duration, workers)
+	books, took := make([]*mixedVersionHistory, workers), make([][]time.Duration, workers)
 	for i := range books {
-		books[i] = &mixedBook{lb: lb, user: "user0", phase: &phase, random: rand.New(rand.NewPCG(uint64(i), 2))}
+		books[i] = &mixedVersionHistory{lb: lb, user: "user0", phase: &phase, random: rand.New(rand.NewPCG(uint64(i), 2))}
 		load.Go(func() {
 			for ctx.Err() == nil {
 				begun := time.Now()

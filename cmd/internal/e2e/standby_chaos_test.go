@@ -16,8 +16,8 @@ func TestStandbySiteTakesOver(t *testing.T) {
 	scenarios, err := chaos.Plan{Members: 3, Duration: time.Second, FaultInterval: time.Second}.Scenarios("standby")
 	must(t, err)
 	scenarios[0].MaxFailoverTime = 0
-	report := runTrips(t, scenarios[0])
-	if judge(t, report); report.Failover == nil || report.Failover.RestartedLogins == 0 {
+	report := runMultiStepLoad(t, scenarios[0])
+	if checkReport(t, report); report.Failover == nil || report.Failover.RestartedLogins == 0 {
 		t.Errorf("no login was in progress during the failover: %v", report.Failover)
 	}
 }

@@ -51,9 +51,9 @@ func publishMailed(t *testing.T, c *client.Client) {
 }
 
 // suspendedID waits for the next email, and returns the suspendedId of its link.
-func (b *postbox) suspendedID(t *testing.T) string {
+func (s *fakeSMTPServer) suspendedID(t *testing.T) string {
 	t.Helper()
-	mail := b.mail(t)
+	mail := s.nextEmail(t)
 	at, err := url.Parse(regexp.MustCompile(`https?://\S+`).FindString(mail))
 	must(t, err)
 	if id := at.Query().Get("suspendedId"); len(id) == 27 {
@@ -74,10 +74,10 @@ type begunInStores struct {
 // resume at any member, exactly once. Logins in progress in the CTS or in a JWT must also continue.
 func TestLoginsResumeAfterAllMembersAreKilled(t *testing.T) {
 	testenv.SkipUnlessLong(t, "starts three members")
-	post := openPostbox(t)
-	p := newPlace(t)
-	members := []*member{p.start(t, append([]string{"--cluster", "127.0.0.1:0"}, post.settings()...)...)}
-	members = append(members, another(t, members[0], "another1"), another(t, members[0], "another2"))
+	post := startFakeSMTPServer(t)
+	p := newMemberEnv(t)
+	members := []*member{p.start(t, append([]string{"--cluster", "127.0.0.1:0"}, post.flags()...)...)}
+	members = append(members, joinNewMember(t, members[0], "another1"), joinNewMember(t, members[0], "another2"))
 	c := members[0].client(t)
 	eventually(t, readyLimit, "all members vote", func() bool {
 		all, err := c.Members(t.Context())
@@ -88,12 +88,12 @@ func TestLoginsResumeAfterAllMembersAreKilled(t *testing.T) {
 	var all []begunInStores
 	for _, setting := range []string{"In-Memory", "CTS", "JWT"} {
 		must(t, c.PutSettings(t.Context(), "/", "authentication", fmt.Appendf(nil, `{"trees":{"authenticationSessionsStateManagement":%q}}`, setting)))
-		if step := begin(t, c, "Mailed", p.seed.User); step.Callbacks[0].Type != "SuspendedTextOutputCallback" {
+		if step := startWithUsername(t, c, "Mailed", p.seed.User); step.Callbacks[0].Type != "SuspendedTextOutputCallback" {
 			t.Fatalf("not suspended: %+v", step.Callbacks)
 		}
 		b := begunInStores{setting: setting, id: post.suspendedID(t)}
 		if setting != "In-Memory" {
-			b.waiting = begin(t, c, "Steps", p.seed.User)
+			b.waiting = startWithUsername(t, c, "Steps", p.seed.User)
 		}
 		all = append(all, b)
 	}
@@ -103,10 +103,10 @@ func TestLoginsResumeAfterAllMembersAreKilled(t *testing.T) {
 	}
 	var starts sync.WaitGroup
 	for i, m := range members {
-		starts.Go(func() { members[i] = m.again(t, "", members[(i+1)%3], members[(i+2)%3]) })
+		starts.Go(func() { members[i] = m.restartWith(t, "", members[(i+1)%3], members[(i+2)%3]) })
 	}
 	starts.Wait()
-	lb := balance(t, members)
+	lb := newRoundRobin(t, members)
 	for _, b := range all {
 		t.Run(b.setting, func(t *testing.T) {
 			reply, err := lb.resume(t, b.id)
@@ -134,8 +134,8 @@ func TestLoginsResumeAfterAllMembersAreKilled(t *testing.T) {
 	}
 }
 
-// begin starts a journey, submits the username in its first step, and returns the next step.
-func begin(t *testing.T, c *client.Client, tree, user string) *wire.Step {
+// startWithUsername starts a journey, submits the username in its first step, and returns the next step.
+func startWithUsername(t *testing.T, c *client.Client, tree, user string) *wire.Step {
 	t.Helper()
 	reply, err := c.Start(t.Context(), client.Journey{Tree: tree})
 	must(t, err)
@@ -149,9 +149,9 @@ func begin(t *testing.T, c *client.Client, tree, user string) *wire.Step {
 }
 
 // resume follows the link of a suspended journey.
-func (a *anywhere) resume(t *testing.T, id string) (reply wire.Reply, err error) {
+func (r *roundRobin) resume(t *testing.T, id string) (reply wire.Reply, err error) {
 	t.Helper()
-	err = a.ask(t.Context(), func(ctx context.Context, c *client.Client) error {
+	err = r.tryMembers(t.Context(), func(ctx context.Context, c *client.Client) error {
 		reply, err = c.Start(ctx, client.Journey{Query: url.Values{"suspendedId": {id}}})
 		return err
 	})

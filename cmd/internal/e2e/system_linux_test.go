@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// attributes puts a member in its own process group, so that signals to the tests do not reach it. It also makes
+// processAttributes puts a member in its own process group, so that signals to the tests do not reach it. It also makes
 // the kernel kill the member when the test process exits.
-func attributes() *syscall.SysProcAttr {
+func processAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
@@ -18,8 +18,8 @@ func attributes() *syscall.SysProcAttr {
 func (m *member) freeze(t *testing.T) { m.signal(t, syscall.SIGSTOP) }
 func (m *member) thaw(t *testing.T)   { m.signal(t, syscall.SIGCONT) }
 
-// filesAllowed is how many files this process may open.
-func filesAllowed(t *testing.T) uint64 {
+// openFileLimit is how many files this process may open.
+func openFileLimit(t *testing.T) uint64 {
 	t.Helper()
 	var files syscall.Rlimit
 	must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files))
@@ -40,8 +40,8 @@ func smallDisk(t *testing.T, size string) string {
 	return dir
 }
 
-// leave fills a file system until only free bytes remain.
-func leave(t *testing.T, dir string, free int64) {
+// fillDiskLeaving fills a file system until only free bytes remain.
+func fillDiskLeaving(t *testing.T, dir string, free int64) {
 	t.Helper()
 	filler := filepath.Join(dir, "filler")
 	if free == 0 {

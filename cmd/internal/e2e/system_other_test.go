@@ -7,16 +7,16 @@ import (
 	"testing"
 )
 
-func attributes() *syscall.SysProcAttr { return nil }
+func processAttributes() *syscall.SysProcAttr { return nil }
 
 func (*member) freeze(t *testing.T) { onLinux(t) }
 func (*member) thaw(t *testing.T)   { onLinux(t) }
 
-func filesAllowed(t *testing.T) uint64 { onLinux(t); return 0 }
+func openFileLimit(t *testing.T) uint64 { onLinux(t); return 0 }
 
 func smallDisk(t *testing.T, _ string) string { onLinux(t); return "" }
 
-func leave(t *testing.T, _ string, _ int64) { onLinux(t) }
+func fillDiskLeaving(t *testing.T, _ string, _ int64) { onLinux(t) }
 
 func onLinux(t *testing.T) {
 	t.Helper()

@@ -30,7 +30,7 @@ type testCluster struct {
 	// addresses are the members' HTTP addresses. Unlike members, they may be read during a restart.
 	addresses []string
 	flags     []string
-	home      *place
+	home      *memberEnv
 	mailbox   *mailbox
 	gateway   *pushGateway
 	routes    atomic.Uint32
@@ -39,14 +39,14 @@ type testCluster struct {
 // startTestCluster starts size members of a binary, or of the current source if binary is empty.
 func startTestCluster(t *testing.T, binary string, size int, flags ...string) *testCluster {
 	t.Helper()
-	c := &testCluster{mailbox: openMailbox(t), gateway: startPushGateway(t), home: newPlaceOf(t, t.TempDir(), binary)}
-	c.flags = slices.Concat(c.mailbox.server.settings(), []string{
+	c := &testCluster{mailbox: openMailbox(t), gateway: startPushGateway(t), home: newMemberEnvFor(t, t.TempDir(), binary)}
+	c.flags = slices.Concat(c.mailbox.server.flags(), []string{
 		"--set", "http.publicURL=" + publicURL, "--set", "webhooks.hosts=127.0.0.1", "--set", "scripts.hosts=127.0.0.1",
-		"--set", "argon2.keepImported=true", "--set", unhurried,
+		"--set", "argon2.keepImported=true", "--set", longTimeoutFlag,
 	}, flags)
 	c.members = []*member{c.home.start(t, append([]string{"--cluster", "127.0.0.1:0"}, c.flags...)...)}
 	for i := 1; i < size; i++ {
-		c.members = append(c.members, another(t, c.members[0], fmt.Sprint("member", i), c.flags...))
+		c.members = append(c.members, joinNewMember(t, c.members[0], fmt.Sprint("member", i), c.flags...))
 	}
 	for _, m := range c.members {
 		c.addresses = append(c.addresses, m.HTTP)
@@ -61,8 +61,8 @@ func startTestCluster(t *testing.T, binary string, size int, flags ...string) *t
 
 // routeTo returns a transport that sends requests to the given members in turn, or to all members if
 // none is given. It repeats a request at the next one after a 503 or a network error.
-func (c *testCluster) routeTo(members ...int) *front {
-	route := &front{}
+func (c *testCluster) routeTo(members ...int) *loadBalancer {
+	route := &loadBalancer{}
 	if len(members) == 0 {
 		route.hosts = c.addresses
 		route.turn.Store(c.routes.Add(1)) // each route begins at another member
@@ -111,7 +111,7 @@ func (c *testCluster) startMember(t *testing.T, i int, binary string) {
 	for _, other := range c.listOthers(i) {
 		args = append(args, "--join", c.members[other].Cluster)
 	}
-	p := *m.place
+	p := *m.env
 	p.binary = binary
 	c.members[i] = p.start(t, args...)
 }
@@ -128,7 +128,7 @@ func (c *testCluster) restartMember(t *testing.T, i int, binary string) {
 func (c *testCluster) awaitReplicas(t *testing.T) {
 	t.Helper()
 	for _, m := range c.members {
-		m.whole(t, len(c.members))
+		m.waitHealthy(t, len(c.members))
 	}
 }
 
@@ -193,7 +193,7 @@ func startPushGateway(t *testing.T) *pushGateway {
 	t.Helper()
 	g := &pushGateway{}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var notification pushed
+		var notification pushNotification
 		if err := json.NewDecoder(r.Body).Decode(&notification); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return

@@ -111,7 +111,7 @@ func (u *upgradeTest) electLeader(t *testing.T, wanted ...int) {
 		if slices.Contains(wanted, leader) {
 			return
 		}
-		u.restartMember(t, leader, u.members[leader].place.binary)
+		u.restartMember(t, leader, u.members[leader].env.binary)
 	}
 	t.Fatalf("none of the members %v becomes the leader", wanted)
 }
@@ -227,9 +227,9 @@ func TestUpgradeSingleServer(t *testing.T) {
 	runChecks(t, "upgraded", slices.Concat(afterUpgrade, u.listAccountChecks(0)))
 
 	u.members[0].terminate(t)
-	u.members[0].place.data = filepath.Join(t.TempDir(), "data")
+	u.members[0].env.data = filepath.Join(t.TempDir(), "data")
 	u.startMember(t, 0, "")
-	u.members[0].place.run(t, 0, "", append([]string{"restore", backup, "--yes"}, u.serverFlags(0)...)...)
+	u.members[0].env.run(t, 0, "", append([]string{"restore", backup, "--yes"}, u.serverFlags(0)...)...)
 	runChecks(t, "restored", rulesAfterRestore)
 	runChecks(t, "restored", slices.Concat(afterRestore, u.listAccountChecks(1)))
 }

@@ -26,7 +26,7 @@ const (
 type userAgent struct {
 	cluster *testCluster
 	user    *testUser
-	route   *front
+	route   *loadBalancer
 	cookies map[string]string
 	// reason is the Sojourn-Reason header of the latest response. repeated is true if its request had to
 	// be sent more than once.

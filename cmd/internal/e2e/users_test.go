@@ -73,8 +73,8 @@ func valid(t *testing.T, c *client.Client, token wire.TokenID) bool {
 func makeSessions(t *testing.T, c *client.Client, user string, users, n int) []wire.TokenID {
 	t.Helper()
 	tokens := make([]wire.TokenID, n)
-	each(t, n, func(i int) error {
-		reply, err := patiently(t, func() (wire.Reply, error) {
+	forEachParallel(t, n, func(i int) error {
+		reply, err := retryUnavailable(t, func() (wire.Reply, error) {
 			return c.Start(t.Context(), client.Journey{Tree: "Login", Username: fmt.Sprint(user, i%users), Password: cheapPassword})
 		})
 		if err != nil {
@@ -89,9 +89,9 @@ func makeSessions(t *testing.T, c *client.Client, user string, users, n int) []w
 	return tokens
 }
 
-// patiently retries a request after a 503, as Retry-After specifies. How many concurrent logins overload a member
+// retryUnavailable retries a request after a 503, as Retry-After specifies. How many concurrent logins overload a member
 // depends on the machine.
-func patiently(t *testing.T, ask func() (wire.Reply, error)) (wire.Reply, error) {
+func retryUnavailable(t *testing.T, ask func() (wire.Reply, error)) (wire.Reply, error) {
 	t.Helper()
 	limit := time.After(time.Minute)
 	for {
@@ -108,11 +108,11 @@ func patiently(t *testing.T, ask func() (wire.Reply, error)) (wire.Reply, error)
 	}
 }
 
-// invalid returns how many of the sessions are not valid.
-func invalid(t *testing.T, c *client.Client, tokens []wire.TokenID) int {
+// countInvalid returns how many of the sessions are not valid.
+func countInvalid(t *testing.T, c *client.Client, tokens []wire.TokenID) int {
 	t.Helper()
 	var count atomic.Int64
-	each(t, len(tokens), func(i int) error {
+	forEachParallel(t, len(tokens), func(i int) error {
 		v, err := c.Peek(t.Context(), tokens[i])
 		if err != nil {
 			return fmt.Errorf("validate token %d: %w", i, err)
@@ -125,8 +125,8 @@ func invalid(t *testing.T, c *client.Client, tokens []wire.TokenID) int {
 	return int(count.Load())
 }
 
-// each calls f for 0 to n-1 from several goroutines, until one fails.
-func each(t *testing.T, n int, f func(i int) error) {
+// forEachParallel calls f for 0 to n-1 from several goroutines, until one fails.
+func forEachParallel(t *testing.T, n int, f func(i int) error) {
 	t.Helper()
 	const workers = 32
 	var next atomic.Int64

@@ -42,7 +42,7 @@ func buildRaised(t *testing.T) string {
 // release must open the current data directory, update and delete records, and restart without data loss.
 func TestRaisedRecordVersions(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds another binary")
-	p := newPlace(t)
+	p := newMemberEnv(t)
 	m := p.start(t)
 	c := m.client(t)
 	importUsers(t, c, "user", 3)
@@ -53,7 +53,7 @@ func TestRaisedRecordVersions(t *testing.T) {
 	for round := range 3 {
 		m = p.start(t)
 		c = m.client(t)
-		if bad := invalid(t, c, tokens); bad > 0 {
+		if bad := countInvalid(t, c, tokens); bad > 0 {
 			t.Fatalf("start %d: %d of %d sessions are lost", round+1, bad, len(tokens))
 		}
 		ended, err := c.Logout(t.Context(), tokens[0])

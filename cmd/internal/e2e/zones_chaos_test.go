@@ -18,7 +18,7 @@ func TestClusterSurvivesZoneLoss(t *testing.T) {
 		must(t, err)
 		for _, s := range scenarios {
 			s.Steps[0].MaxLoginGap, s.MaxStall = 0, 0
-			t.Run(fmt.Sprint(s.Name, "/", members), func(t *testing.T) { judge(t, runTrips(t, s)) })
+			t.Run(fmt.Sprint(s.Name, "/", members), func(t *testing.T) { checkReport(t, runMultiStepLoad(t, s)) })
 		}
 	}
 }

@@ -15,7 +15,7 @@ func TestUnreadableYAMLIsReported(t *testing.T) {
 		"a.yaml: line 2 is not UTF-8": []byte("journeys:\n  Gr\xf6sse: {}\n"),
 		"a.yaml: larger than 8 MiB":   make([]byte, tree.MaxFileSize+1),
 	} {
-		dir := fstest.MapFS{"good.json": {Data: []byte(gate)}, "a.yaml": {Data: content}, "other.yaml": {Data: []byte("name: Gr\xf6sse\n")}}
+		dir := fstest.MapFS{"good.json": {Data: []byte(gateJourney)}, "a.yaml": {Data: content}, "other.yaml": {Data: []byte("name: Gr\xf6sse\n")}}
 		_, err := readJourneyFS(dir, "/", JourneyFilter{})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "other.yaml") {
 			t.Errorf("got %v, want only %q", err, want)

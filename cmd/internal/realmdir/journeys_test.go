@@ -15,18 +15,18 @@ import (
 )
 
 const (
-	nodeID     = "5050501e-0000-4000-8000-000000000001"
-	scriptID   = "5050501e-0000-4000-8000-000000000002"
-	gate       = `{"_id":"Gate","entryNodeId":"` + nodeID + `","nodes":{"` + nodeID + `":{"nodeType":"ScriptedDecisionNode","connections":{}}}}`
-	gateNode   = `{"_id":"` + nodeID + `","_type":{"_id":"ScriptedDecisionNode"},"script":"` + scriptID + `"}`
-	gateScript = `{"_id":"` + scriptID + `","name":"Größe","context":"LIBRARY","script":{"file":"scripts-content/LIBRARY/Größe.js"}}`
-	gateText   = "// Größe\noutcome = 'true';\n"
+	nodeID      = "5050501e-0000-4000-8000-000000000001"
+	scriptID    = "5050501e-0000-4000-8000-000000000002"
+	gateJourney = `{"_id":"Gate","entryNodeId":"` + nodeID + `","nodes":{"` + nodeID + `":{"nodeType":"ScriptedDecisionNode","connections":{}}}}`
+	gateNode    = `{"_id":"` + nodeID + `","_type":{"_id":"ScriptedDecisionNode"},"script":"` + scriptID + `"}`
+	gateScript  = `{"_id":"` + scriptID + `","name":"Größe","context":"LIBRARY","script":{"file":"scripts-content/LIBRARY/Größe.js"}}`
+	gateText    = "// Größe\noutcome = 'true';\n"
 )
 
 // sample returns the files of a directory in fr-config-manager's format.
 func sample() map[string]string {
 	return map[string]string{
-		"realms/alpha/journeys/Gate/Gate.json":                  gate,
+		"realms/alpha/journeys/Gate/Gate.json":                  gateJourney,
 		"realms/alpha/journeys/Gate/nodes/1.json":               gateNode,
 		"realms/alpha/scripts/scripts-config/1.json":            gateScript,
 		"realms/alpha/scripts/scripts-content/LIBRARY/Größe.js": gateText,
@@ -96,7 +96,7 @@ func TestDirectoryIsCaseInsensitive(t *testing.T) {
 
 // A journey file refers to its scripts by paths that are relative to the file.
 func TestScriptPathsAreRelativeToJourneyFile(t *testing.T) {
-	journey := `{"tree":` + gate + `,"nodes":{"` + nodeID + `":` + gateNode + `},"scripts":{"` + scriptID + `":{"script":"file://Gate.js"}}}`
+	journey := `{"tree":` + gateJourney + `,"nodes":{"` + nodeID + `":` + gateNode + `},"scripts":{"` + scriptID + `":{"script":"file://Gate.js"}}}`
 	dir := write(t, map[string]string{"a/Gate.js": gateText, "Out.js": "secret"})
 	export, err := ReadJourneyFile([]byte(journey), filepath.Join(dir, "a", "gate.json"), JourneyFilter{})
 	checkGate(t, export, err)
@@ -110,7 +110,7 @@ func TestScriptPathsAreRelativeToJourneyFile(t *testing.T) {
 }
 
 func TestDirectorySymlinks(t *testing.T) {
-	outside := write(t, map[string]string{"secret.js": "secret", "x.json": gate})
+	outside := write(t, map[string]string{"secret.js": "secret", "x.json": gateJourney})
 	const content = "realms/alpha/scripts/scripts-content/LIBRARY/Größe.js"
 	for _, tt := range []struct{ link, to, want string }{
 		{content, filepath.Join(outside, "secret.js"), "Größe.js"},
@@ -142,7 +142,7 @@ func TestDirectoryLimits(t *testing.T) {
 	}
 	large["a.json"] = &fstest.MapFile{Data: make([]byte, tree.MaxFileSize+1)}
 	deep[strings.Repeat("a/", maxDepth+2)+"a.json"] = &fstest.MapFile{}
-	broken := fstest.MapFS{"good.json": {Data: []byte(gate)}, "old.json": {Data: []byte("{\n\"\xe4\":1}")}, "half.json": {Data: []byte(`{"_id":`)}}
+	broken := fstest.MapFS{"good.json": {Data: []byte(gateJourney)}, "old.json": {Data: []byte("{\n\"\xe4\":1}")}, "half.json": {Data: []byte(`{"_id":`)}}
 	for _, tt := range []struct {
 		name   string
 		folder fstest.MapFS

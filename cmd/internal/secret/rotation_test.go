@@ -12,7 +12,7 @@ import (
 // each rotation, the old secret is no longer accepted, and the original secret stays available for derived keys.
 func TestSecretRotation(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{7})
-	first, text := fixed(t)
+	first, text := fixedSecret(t)
 	before, all := first, []string{first.ID()}
 	accepts := func(a, b Secret) bool {
 		return slices.ContainsFunc(a.Accepted(), func(s Secret) bool { return s.ID() == b.ID() })
@@ -51,7 +51,7 @@ func TestSecretRotation(t *testing.T) {
 }
 
 func TestParseRejectsInconsistentLines(t *testing.T) {
-	_, text := fixed(t)
+	_, text := fixedSecret(t)
 	for _, lines := range []string{
 		text + "\nnext " + text + "\nold " + text, text + "\nkept " + text + "\nold " + text, text + strings.Repeat("\nkept "+text, maxSecrets),
 	} {

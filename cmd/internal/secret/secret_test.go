@@ -14,8 +14,8 @@ import (
 	"testing"
 )
 
-// fixed returns a secret that looks random and is the same in every run, and its text.
-func fixed(tb testing.TB) (Secret, string) {
+// fixedSecret returns a secret that looks random and is the same in every run, and its text.
+func fixedSecret(tb testing.TB) (Secret, string) {
 	tb.Helper()
 	text, err := Generate(rand.NewChaCha8([32]byte{1}))
 	if err != nil {
@@ -88,7 +88,7 @@ func TestGenerateNeedsRandomness(t *testing.T) {
 // The keys that are derived from a secret must never change. If the next release derived different keys, members
 // would lose their data, tokens and logins.
 func TestDerivedKeysAreStable(t *testing.T) {
-	s, text := fixed(t)
+	s, text := fixedSecret(t)
 	if text != fixedText {
 		t.Fatalf("the fixed secret is %s", text)
 	}
@@ -101,7 +101,7 @@ func TestDerivedKeysAreStable(t *testing.T) {
 }
 
 func TestDerivedKeysDiffer(t *testing.T) {
-	s, _ := fixed(t)
+	s, _ := fixedSecret(t)
 	other, err := Parse([]byte(base64.StdEncoding.EncodeToString(s.Derive(Gossip))))
 	if err != nil {
 		t.Fatal(err)
@@ -131,7 +131,7 @@ func TestDeriveOnZeroSecretPanics(t *testing.T) {
 }
 
 func TestNothingPrintsASecret(t *testing.T) {
-	s, text := fixed(t)
+	s, text := fixedSecret(t)
 	token := s.OperatorToken()
 	if !strings.HasPrefix(token.Reveal(), "sojourn_op_") || len(token.Reveal()) != 11+43 {
 		t.Errorf("operator token has the form %q", token.Reveal())
@@ -172,7 +172,7 @@ func TestCheckMode(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	_, text := fixed(f)
+	_, text := fixedSecret(f)
 	f.Add([]byte(text))
 	f.Add([]byte("changeit"))
 	f.Fuzz(func(t *testing.T, text []byte) {

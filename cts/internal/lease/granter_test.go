@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// leader returns the Granter of member a, which was elected in term 5 at 10 s and is ready. Configuration 7 has the
+// leaderGranter returns the Granter of member a, which was elected in term 5 at 10 s and is ready. Configuration 7 has the
 // voters a, b and c, and the non-voter d.
-func leader() *Granter {
+func leaderGranter() *Granter {
 	g := NewGranter(timing(), "a")
 	g.SetConfiguration(Configuration{Index: 7, Committed: true, Voters: []string{"a", "b", "c"}, Nonvoters: []string{"d"}})
 	g.BecomeLeader(5, 10*time.Second)
@@ -16,9 +16,9 @@ func leader() *Granter {
 	return g
 }
 
-// confirmed returns the Granter of leader, after a and b have confirmed its term at 10 s.
-func confirmed() *Granter {
-	g := leader()
+// confirmedGranter returns the Granter of leaderGranter, after a and b have confirmed its term at 10 s.
+func confirmedGranter() *Granter {
+	g := leaderGranter()
 	for _, v := range []string{"a", "b"} {
 		g.RecordTermResponse(v, 10*time.Second, 10*time.Second+ms, TermResponse{Term: 5, ConfigIndex: 7})
 	}
@@ -33,15 +33,15 @@ func TestGrantPreconditions(t *testing.T) {
 		at     time.Duration
 		refuse error
 	}{
-		"all is well":            {confirmed, "b", at, nil},
-		"itself":                 {confirmed, "a", at, ErrRequesterIsLeader},
-		"a non-voter":            {confirmed, "d", at, nil},
-		"a stranger":             {confirmed, "x", at, ErrNotMember},
-		"nobody has confirmed":   {leader, "b", at, ErrUnverified},
-		"just fresh enough":      {confirmed, "b", 10*time.Second + timing().MaxConfirmationAge() - 1, nil},
-		"confirmed too long ago": {confirmed, "b", 10*time.Second + timing().MaxConfirmationAge(), ErrUnverified},
+		"all is well":            {confirmedGranter, "b", at, nil},
+		"itself":                 {confirmedGranter, "a", at, ErrRequesterIsLeader},
+		"a non-voter":            {confirmedGranter, "d", at, nil},
+		"a stranger":             {confirmedGranter, "x", at, ErrNotMember},
+		"nobody has confirmed":   {leaderGranter, "b", at, ErrUnverified},
+		"just fresh enough":      {confirmedGranter, "b", 10*time.Second + timing().MaxConfirmationAge() - 1, nil},
+		"confirmed too long ago": {confirmedGranter, "b", 10*time.Second + timing().MaxConfirmationAge(), ErrUnverified},
 		"a minority has confirmed": {func() *Granter {
-			g := leader()
+			g := leaderGranter()
 			g.RecordTermResponse("a", 10*time.Second, at, TermResponse{Term: 5, ConfigIndex: 7})
 			g.RecordTermResponse("b", 10*time.Second, at, TermResponse{Term: 6, ConfigIndex: 7})
 			g.RecordTermResponse("c", 10*time.Second, at, TermResponse{Term: 4, ConfigIndex: 7})
@@ -49,25 +49,25 @@ func TestGrantPreconditions(t *testing.T) {
 			return g
 		}, "b", at, ErrUnverified},
 		"a majority of the voters before, not of those now": {func() *Granter {
-			g := confirmed()
+			g := confirmedGranter()
 			g.SetConfiguration(Configuration{Index: 8, Committed: true, Voters: []string{"a", "b", "c", "d"}})
 			return g
 		}, "b", at, ErrUnverified},
 		"never in office": {func() *Granter { return NewGranter(timing(), "a") }, "b", at, ErrNotLeader},
-		"office lost":     {func() *Granter { g := confirmed(); g.StepDown(); return g }, "b", at, ErrNotLeader},
+		"office lost":     {func() *Granter { g := confirmedGranter(); g.StepDown(); return g }, "b", at, ErrNotLeader},
 		"another office": {func() *Granter {
-			g := confirmed()
+			g := confirmedGranter()
 			g.BecomeLeader(6, at)
 			g.MarkReady(5)
 			return g
 		}, "b", at, ErrNotReady},
 		"a change under way": {func() *Granter {
-			g := confirmed()
+			g := confirmedGranter()
 			g.SetConfiguration(Configuration{Index: 7, Voters: []string{"a", "b", "c", "d"}})
 			return g
 		}, "b", at, ErrConfigChanging},
-		"being removed": {func() *Granter { g := confirmed(); g.Evict("d"); return g }, "d", at, ErrEvicted},
-		"kept":          {func() *Granter { g := confirmed(); g.Evict("d"); g.CancelEviction("d"); return g }, "d", at, nil},
+		"being removed": {func() *Granter { g := confirmedGranter(); g.Evict("d"); return g }, "d", at, ErrEvicted},
+		"kept":          {func() *Granter { g := confirmedGranter(); g.Evict("d"); g.CancelEviction("d"); return g }, "d", at, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := c.g()
@@ -83,7 +83,7 @@ func TestGrantPreconditions(t *testing.T) {
 }
 
 func TestGrantMinIndexCoversPendingWrites(t *testing.T) {
-	g := confirmed()
+	g := confirmedGranter()
 	if _, ok := g.Holders(10*time.Second, 5, 50); !ok {
 		t.Fatal("Holders returned false on the leader")
 	}
@@ -132,7 +132,7 @@ func TestNewLeaderWaitsForPossibleLeaseHolders(t *testing.T) {
 		}, 10*time.Second + wait},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := leader()
+			g := leaderGranter()
 			c.do(g)
 			got, ok := g.Holders(at, 5, 1)
 			if !ok || len(got) != 3 {
@@ -168,7 +168,7 @@ func TestWriteWaitsForFormerLeadersLease(t *testing.T) {
 		"an answer for this term": {said(4, "c"), TermResponse{Term: 4, ConfigIndex: 7, QuietFor: 50 * ms, PrevTerm: 3, PrevLeader: "c"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := leader()
+			g := leaderGranter()
 			g.RecordTermResponse("b", at, at, c.b)
 			g.RecordTermResponse("c", at, at, c.c)
 			held, _ := g.Holders(at, 5, 1)
@@ -193,16 +193,16 @@ func TestWriteWaitsForFormerLeadersLease(t *testing.T) {
 
 // A leader's own lease starts at the time when a quorum confirmed its term.
 func TestLeaderLeaseStartsAtQuorumConfirmation(t *testing.T) {
-	if since, g, err := confirmed().GrantSelf(40); err != nil || since != 10*time.Second || g != (Grant{Term: 5, MinIndex: 40}) {
+	if since, g, err := confirmedGranter().GrantSelf(40); err != nil || since != 10*time.Second || g != (Grant{Term: 5, MinIndex: 40}) {
 		t.Errorf("GrantSelf = %v, %+v, %v; want a lease from 10s with term 5 and MinIndex 40", since, g, err)
 	}
-	changing, outside := confirmed(), confirmed()
+	changing, outside := confirmedGranter(), confirmedGranter()
 	changing.SetConfiguration(Configuration{Index: 7, Voters: []string{"a", "b", "c", "d"}})
 	outside.SetConfiguration(Configuration{Index: 8, Committed: true, Voters: []string{"b", "c"}})
 	elected := NewGranter(timing(), "a")
 	elected.BecomeLeader(5, 0)
 	for want, g := range map[error]*Granter{
-		ErrNotLeader: NewGranter(timing(), "a"), ErrNotReady: elected, ErrUnverified: leader(), ErrConfigChanging: changing, ErrNotMember: outside,
+		ErrNotLeader: NewGranter(timing(), "a"), ErrNotReady: elected, ErrUnverified: leaderGranter(), ErrConfigChanging: changing, ErrNotMember: outside,
 	} {
 		if _, _, err := g.GrantSelf(40); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)
@@ -213,7 +213,7 @@ func TestLeaderLeaseStartsAtQuorumConfirmation(t *testing.T) {
 // settled returns a leader and a time at which all leases of earlier leaders have expired.
 func settled(t *testing.T) (*Granter, time.Duration) {
 	t.Helper()
-	g := confirmed()
+	g := confirmedGranter()
 	at := 10*time.Second + timing().Wait()
 	for _, v := range []string{"a", "b"} {
 		g.RecordTermResponse(v, at, at, TermResponse{Term: 5, ConfigIndex: 7})
@@ -249,7 +249,7 @@ func TestHoldersListsGrantedLeases(t *testing.T) {
 }
 
 func TestEvict(t *testing.T) {
-	g := confirmed()
+	g := confirmedGranter()
 	if got, want := g.Evict("d"), 10*time.Second+timing().Wait(); got != want {
 		t.Errorf("with a possible lease from an earlier leader, Evict = %v, want %v", got, want)
 	}
@@ -271,7 +271,7 @@ func TestReleasedLeasesDelayNoWrite(t *testing.T) {
 		}
 		return names
 	}
-	g := confirmed()
+	g := confirmedGranter()
 	grant(t, g, "b", at)
 	if parted(g, "1", 4) || parted(g, "1", 6) || holders(g) != "bcd" {
 		t.Errorf("a release for another term took effect: holders are %s, want bcd", holders(g))
@@ -312,7 +312,7 @@ func TestRemovedMemberRemainsLeaseHolder(t *testing.T) {
 	if got, _ := g.Holders(at, 5, 1); len(got) != 1 || got[0].Member != "d" {
 		t.Errorf("holders %v, want d", got)
 	}
-	g = confirmed()
+	g = confirmedGranter()
 	g.SetConfiguration(three)
 	if got, _ := g.Holders(10*time.Second, 5, 1); len(got) != 3 {
 		t.Errorf("holders %v, want b, c, d", got)

@@ -32,8 +32,8 @@ func TestLeaseHoldersKnowAllLogouts(t *testing.T) {
 			distant:   of("distant", 0, 30*ms, 300*ms),
 			indexOnly: rapid.SampledFrom([]float64{0, 0.5, 1}).Draw(rt, "indexOnly"),
 		}
-		s := simulate(p, broken{}, rapid.Uint64().Draw(rt, "seed"))
-		elections, acked, reads, passed, partings = elections+s.elections, acked+len(s.acked), reads+s.reads, passed+s.passed, partings+s.partings
+		s := simulate(p, mutation{}, rapid.Uint64().Draw(rt, "seed"))
+		elections, acked, reads, passed, partings = elections+s.elections, acked+len(s.acked), reads+s.reads, passed+s.passed, partings+s.releases
 		extended += s.extended
 		if s.err != nil {
 			rt.Fatal(s.err)
@@ -69,34 +69,34 @@ func TestSimulationDetectsProtocolMutations(t *testing.T) {
 	indexed, distant := lagging, deadly
 	indexed.indexOnly, distant.distant = 1, 100*ms
 	for name, c := range map[string]struct {
-		broken
+		mutation
 		profile
 		from uint64 // the first seed, shortly before one that finds the violation
 	}{
-		"reads without a lease":                    {broken{leaseless: true}, rough, 0},
-		"logouts that wait for nobody":             {broken{waitless: true}, rough, 0},
-		"a new leader that does not wait":          {broken{hasty: true}, rough, 0},
-		"grants before an entry of the own term":   {broken{early: true}, lagging, 0},
-		"leadership that nobody confirms":          {broken{unproven: true}, rough, 240},
-		"a restarted voter that never answered":    {broken{forgetful: true}, rough, 910},
-		"a leader that forgets its own answer":     {broken{selfless: true}, rough, 0},
-		"voters that do not tell a configuration":  {broken{anyConfig: true}, changing, 710},
-		"an office that names holders of the past": {broken{anyTerm: true}, unaware, 1920},
-		"leases that need nothing":                 {broken{needless: true}, rough, 215},
-		"leases that need the commit index":        {broken{needsCommit: true}, rough, 55},
-		"removal without waiting for the lease":    {broken{evictless: true}, rough, 45},
-		"a new leader that keeps others' leases":   {broken{keeping: true}, deadly, 0},
-		"a leader's own lease as long as others'":  {broken{longOwn: true}, deadly, 0},
-		"voters that name anybody as who led":      {broken{anyLeader: true}, deadly, 230},
-		"a member that leaves and reads on":        {broken{readsOn: true}, leaving, 0},
-		"a word for the next process":              {broken{runless: true}, leaving, 160},
-		"leases of terms that are over":            {broken{anyGrant: true}, stale, 355},
-		"a read index that lasts like a lease":     {broken{longIndex: true}, indexed, 0},
-		"an extended leader that names itself":     {broken{namedExtension: true}, distant, 0},
+		"reads without a lease":                    {mutation{readWithoutLease: true}, rough, 0},
+		"logouts that wait for nobody":             {mutation{skipHolderWait: true}, rough, 0},
+		"a new leader that does not wait":          {mutation{skipOldLeaseWait: true}, rough, 0},
+		"grants before an entry of the own term":   {mutation{grantBeforeApply: true}, lagging, 0},
+		"leadership that nobody confirms":          {mutation{skipTermCheck: true}, rough, 240},
+		"a restarted voter that never answered":    {mutation{forgetRestart: true}, rough, 910},
+		"a leader that forgets its own answer":     {mutation{skipOwnVote: true}, rough, 0},
+		"voters that do not tell a configuration":  {mutation{anyConfig: true}, changing, 710},
+		"an office that names holders of the past": {mutation{anyTerm: true}, unaware, 1920},
+		"leases that need nothing":                 {mutation{skipAppliedIndex: true}, rough, 215},
+		"leases that need the commit index":        {mutation{needsCommit: true}, rough, 55},
+		"removal without waiting for the lease":    {mutation{removeBeforeExpiry: true}, rough, 45},
+		"a new leader that keeps others' leases":   {mutation{keepOldLeases: true}, deadly, 0},
+		"a leader's own lease as long as others'":  {mutation{longLeaderLease: true}, deadly, 0},
+		"voters that name anybody as who led":      {mutation{anyLeader: true}, deadly, 230},
+		"a member that leaves and reads on":        {mutation{readAfterRelease: true}, leaving, 0},
+		"a word for the next process":              {mutation{releaseAnyProcess: true}, leaving, 160},
+		"leases of terms that are over":            {mutation{anyGrant: true}, stale, 355},
+		"a read index that lasts like a lease":     {mutation{readIndexAsLease: true}, indexed, 0},
+		"an extended leader that names itself":     {mutation{namedExtension: true}, distant, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := c.from; seed < c.from+2000; seed++ {
-				if s := simulate(c.profile, c.broken, seed); s.err != nil {
+				if s := simulate(c.profile, c.mutation, seed); s.err != nil {
 					t.Logf("seed %d: %v", seed, s.err)
 					return
 				}

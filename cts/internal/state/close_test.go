@@ -14,7 +14,7 @@ func TestCloseAfterDataDirectoryIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		m := mustOpen(t, dir, false)
-		m.ApplyBatch(history(t, 1, 20))
+		m.ApplyBatch(randomLog(t, 1, 20))
 		state := filepath.Join(dir, "state")
 		if err := os.RemoveAll(state); err != nil {
 			t.Fatal(err)

@@ -71,7 +71,7 @@ func TestPowerFailureRecovery(t *testing.T) {
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // test randomness
-			logs := history(t, seed, entries)
+			logs := randomLog(t, seed, entries)
 			dir := t.TempDir()
 			m := mustOpen(t, dir, false)
 			at := 50 + r.IntN(entries-100)
@@ -107,7 +107,7 @@ func TestPowerFailureRecovery(t *testing.T) {
 			if applied < uint64(at) {
 				t.Fatalf("recovered at index %d, before the checkpoint at %d", applied, at)
 			}
-			after.apply(t, r, logs[after.points.Last().Index:])
+			after.apply(t, r, logs[after.checkpoints.Last().Index:])
 			if got := after.content(t); !maps.Equal(got, want) {
 				t.Errorf("the store differs from the one before the power failure: %d keys, want %d", len(got), len(want))
 			}

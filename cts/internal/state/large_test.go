@@ -146,7 +146,7 @@ func TestStopBetweenTransactionsOfOneEntry(t *testing.T) {
 		if got, want := m.content(t), states[m.Applied()]; !maps.Equal(got, want) {
 			t.Fatalf("stop %d: %d keys after entry %d, want %d", stop, len(got), m.Applied(), len(want))
 		}
-		if m.leftover(t, filepath.Join(dir, "state")) {
+		if m.hasUnappliedChanges(t, filepath.Join(dir, "state")) {
 			between++
 		}
 		m = mustOpen(t, dir, true)
@@ -166,8 +166,8 @@ func TestStopBetweenTransactionsOfOneEntry(t *testing.T) {
 	}
 }
 
-// leftover reports whether Badger has changes beyond the applied index. It closes the member.
-func (m *member) leftover(t testing.TB, state string) bool {
+// hasUnappliedChanges reports whether Badger has changes beyond the applied index. It closes the member.
+func (m *member) hasUnappliedChanges(t testing.TB, state string) bool {
 	t.Helper()
 	applied := m.Applied()
 	if err := m.Close(); err != nil {

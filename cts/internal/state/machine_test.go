@@ -37,10 +37,10 @@ var start = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 // member is a state machine and its checkpoints, in one directory.
 type member struct {
 	*state.Machine
-	points  *state.Checkpoints
-	failure error
-	effects int
-	admits  int // which call of WaitForSpace reports that the store is closing; 0 for none
+	checkpoints *state.Checkpoints
+	failure     error
+	effects     int
+	admits      int // which call of WaitForSpace reports that the store is closing; 0 for none
 }
 
 func open(t testing.TB, dir string) (*member, error) {
@@ -57,7 +57,7 @@ func open(t testing.TB, dir string) (*member, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &member{points: points}
+	m := &member{checkpoints: points}
 	m.Machine, err = state.OpenMachine(state.MachineOptions{
 		Dir: filepath.Join(dir, "state"), Log: log, Checkpoints: points,
 		WaitForSpace: func() bool {
@@ -101,7 +101,7 @@ func (m *member) checkpoint(t testing.TB, index uint64) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sink, err := m.points.Create(1, index, 1, raft.Configuration{}, 1, nil)
+	sink, err := m.checkpoints.Create(1, index, 1, raft.Configuration{}, 1, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,8 +155,8 @@ func entry(t testing.TB, index uint64, commands ...record.Command) *raft.Log {
 	return &raft.Log{Index: index, Term: 1, Type: raft.LogCommand, Data: record.AppendEntry(nil, e)}
 }
 
-// history returns a random log in which later entries undo and redo earlier ones.
-func history(t testing.TB, seed uint64, n int) []*raft.Log {
+// randomLog returns a random log in which later entries undo and redo earlier ones.
+func randomLog(t testing.TB, seed uint64, n int) []*raft.Log {
 	t.Helper()
 	r := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // test randomness
 	logs := make([]*raft.Log, n)
@@ -210,7 +210,7 @@ func TestRestart(t *testing.T) {
 	for name, trust := range map[string]bool{"clean": true, "from the checkpoint": false} {
 		t.Run(name, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(7, 7)) //nolint:gosec // test randomness
-			logs := history(t, 7, 300)
+			logs := randomLog(t, 7, 300)
 			dir := t.TempDir()
 			m := mustOpen(t, dir, false)
 			m.apply(t, r, logs[:100])
@@ -266,7 +266,7 @@ func TestUnknownCommandStops(t *testing.T) {
 func TestInstall(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 3)) //nolint:gosec // test randomness
 	from := mustOpen(t, t.TempDir(), false)
-	logs := history(t, 3, 400)
+	logs := randomLog(t, 3, 400)
 	servers := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "b"}}}
 	from.apply(t, r, []*raft.Log{
 		{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(servers)},
@@ -274,7 +274,7 @@ func TestInstall(t *testing.T) {
 	})
 	from.apply(t, r, logs[2:])
 	from.checkpoint(t, 400)
-	meta, source, err := from.points.Open("")
+	meta, source, err := from.checkpoints.Open("")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -283,8 +283,8 @@ func TestInstall(t *testing.T) {
 	}
 	toDir := t.TempDir()
 	to := mustOpen(t, toDir, false)
-	to.apply(t, r, history(t, 4, 50))
-	sink, err := to.points.Create(1, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
+	to.apply(t, r, randomLog(t, 4, 50))
+	sink, err := to.checkpoints.Create(1, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -294,7 +294,7 @@ func TestInstall(t *testing.T) {
 	if err := errors.Join(source.Close(), sink.Close(), sink.Close()); err != nil {
 		t.Fatal(err)
 	}
-	got, received, err := to.points.Open(sink.ID())
+	got, received, err := to.checkpoints.Open(sink.ID())
 	if err != nil || got.Index != 400 {
 		t.Fatal(got, err)
 	}
@@ -354,7 +354,7 @@ func resumed(t *testing.T, from string, spool []byte, id string, want map[string
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := m.content(t); !maps.Equal(got, want) || m.Applied() != 400 || !m.points.Last().Installed {
+	if got := m.content(t); !maps.Equal(got, want) || m.Applied() != 400 || !m.checkpoints.Last().Installed {
 		t.Errorf("resumed %d keys at %d, want %d", len(got), m.Applied(), len(want))
 	}
 	if err := m.Close(); err != nil {

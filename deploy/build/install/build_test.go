@@ -10,14 +10,14 @@ import (
 // TestBuildTwice checks that rebuilding a release produces identical artifacts.
 func TestBuildTwice(t *testing.T) {
 	again := t.TempDir()
-	must(t, build(now, again))
+	must(t, build(newVersion, again))
 	all, err := os.ReadDir(again)
 	must(t, err)
 	if len(all) != 5 {
 		t.Errorf("the build wrote %d files, want 5", len(all))
 	}
 	for _, form := range all {
-		first, err := os.ReadFile(filepath.Join(os.Getenv(workshopVariable), "dist", form.Name()))
+		first, err := os.ReadFile(filepath.Join(os.Getenv(buildDirVariable), "dist", form.Name()))
 		must(t, err)
 		second, err := os.ReadFile(filepath.Join(again, form.Name()))
 		must(t, err)

@@ -25,7 +25,7 @@ type container struct {
 
 func newContainer(t *testing.T) container {
 	t.Helper()
-	path := built(t, "sojourn-"+now+"-image-*.tar")
+	path := artifactPath(t, "sojourn-"+newVersion+"-image-*.tar")
 	image, err := tarball.ImageFromPath(path, nil)
 	must(t, err)
 	about, err := image.ConfigFile()
@@ -75,7 +75,7 @@ func TestImage(t *testing.T) {
 	member.Stdout, member.Stderr = t.Output(), t.Output()
 	must(t, member.Start())
 	eventually(t, "the member is ready", func() (string, bool) {
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, server(8080)+"/json/health/ready", http.NoBody)
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, serverURL(8080)+"/json/health/ready", http.NoBody)
 		must(t, err)
 		answer, err := http.DefaultClient.Do(r)
 		if err != nil {

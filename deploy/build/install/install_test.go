@@ -18,26 +18,26 @@ const (
 	secret   = "/etc/sojourn/secret"
 )
 
-// server is the URL of the member at a port. All systems share one loopback network.
-func server(port int) string { return fmt.Sprintf("http://127.0.0.1:%d/am", port) }
+// serverURL is the URL of the member at a port. All systems share one loopback network.
+func serverURL(port int) string { return fmt.Sprintf("http://127.0.0.1:%d/am", port) }
 
-// administer runs a sojourn command as root in the system, against the member at a port.
-func (s *system) administer(t *testing.T, port int, args ...string) string {
+// runSojourn runs a sojourn command as root in the system, against the member at a port.
+func (s *system) runSojourn(t *testing.T, port int, args ...string) string {
 	t.Helper()
-	return s.run(t, "sojourn", append(args, "--secret", secret, "--server", server(port))...)
+	return s.run(t, "sojourn", append(args, "--secret", secret, "--server", serverURL(port))...)
 }
 
 // addUser stores alice. A new cluster has a journey that she can log in with.
 func (s *system) addUser(t *testing.T, port int) {
 	t.Helper()
 	s.write(t, "/root/password", password)
-	s.run(t, "sh", "-c", "sojourn users add alice --password-stdin --secret "+secret+" --server "+server(port)+" </root/password")
+	s.run(t, "sh", "-c", "sojourn users add alice --password-stdin --secret "+secret+" --server "+serverURL(port)+" </root/password")
 }
 
 // post sends a POST request to the member at a port, and decodes the JSON response into answer.
 func post(t *testing.T, port int, path string, header map[string]string, answer any) {
 	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, server(port)+path, http.NoBody)
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, serverURL(port)+path, http.NoBody)
 	must(t, err)
 	for name, value := range header {
 		r.Header.Set(name, value)
@@ -76,7 +76,7 @@ func TestPackage(t *testing.T) {
 	rests := func() string {
 		return s.run(t, "sh", "-c", "find / -xdev -iname '*sojourn*' -not -path '/proc/*'; grep -l sojourn /etc/passwd /etc/group /etc/shadow || true")
 	}
-	s.install(t, before)
+	s.install(t, oldVersion)
 	if _, err := os.Stat(filepath.Join(s.root, secret)); err == nil {
 		t.Error("a secret exists before the first start: machines created from one image would share it")
 	}
@@ -88,7 +88,7 @@ func TestPackage(t *testing.T) {
 	const configuration = "/etc/sojourn/sojourn.yaml"
 	s.write(t, configuration, s.read(t, configuration)+"\nlog: {format: json}\n")
 	s.run(t, "chmod", "644", configuration)
-	s.install(t, now)
+	s.install(t, newVersion)
 	stillIn(t, 8080, token)
 	if s.read(t, secret) != made {
 		t.Error("the upgrade replaced the cluster secret")
@@ -116,15 +116,15 @@ func TestRPM(t *testing.T) {
 	s := newSystem(t)
 	rpm := func(args ...string) {
 		t.Helper()
-		must(t, quietly("rpm", append([]string{"--root", s.root, "--nodeps"}, args...)...))
+		must(t, runQuietly("rpm", append([]string{"--root", s.root, "--nodeps"}, args...)...))
 		s.run(t, "systemctl", "daemon-reload")
 	}
-	rpm("--install", built(t, "sojourn-"+before+"-*.rpm"))
+	rpm("--install", artifactPath(t, "sojourn-"+oldVersion+"-*.rpm"))
 	s.run(t, "systemctl", "enable", "--now", "sojourn")
 	made := s.read(t, secret)
 	s.addUser(t, 8080)
 	token := login(t, 8080)
-	rpm("--upgrade", built(t, "sojourn-"+now+"-*.rpm"))
+	rpm("--upgrade", artifactPath(t, "sojourn-"+newVersion+"-*.rpm"))
 	s.run(t, "systemctl", "restart", "sojourn")
 	stillIn(t, 8080, token)
 	s.run(t, "systemctl", "disable", "--now", "sojourn")
@@ -144,7 +144,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	var servers []string
 	for n := range 3 {
 		s := newSystem(t)
-		s.install(t, before)
+		s.install(t, oldVersion)
 		s.write(t, "/etc/sojourn/sojourn.yaml", fmt.Sprintf(`name: m%d
 data: /var/lib/sojourn
 secretFile: /etc/sojourn/secret
@@ -161,7 +161,7 @@ limits: {minFreeDisk: 64MiB}
 			_, err := os.Stat(filepath.Join(s.root, secret))
 			return fmt.Sprint(err), err == nil
 		})
-		members, servers = append(members, s), append(servers, server(8081+n))
+		members, servers = append(members, s), append(servers, serverURL(8081+n))
 	}
 	for _, s := range members {
 		s.run(t, "systemctl", "start", "sojourn") // returns when it is ready
@@ -177,11 +177,11 @@ limits: {minFreeDisk: 64MiB}
 	must(t, load.Start())
 	begun := time.Now()
 	for n, s := range members {
-		s.administer(t, 8081+n, "members", "--wait")
-		s.install(t, now)
+		s.runSojourn(t, 8081+n, "members", "--wait")
+		s.install(t, newVersion)
 		t.Logf("after %v member %d runs the new package", time.Since(begun).Round(time.Millisecond), n+1)
 	}
-	members[0].administer(t, 8081, "members", "--wait")
+	members[0].runSojourn(t, 8081, "members", "--wait")
 	if time.Since(begun) > length {
 		t.Error("the load ended before the upgrade finished")
 	}

@@ -17,12 +17,12 @@ import (
 
 // The versions that are installed one after the other.
 const (
-	before = "1.0.0"
-	now    = "1.0.1"
+	oldVersion = "1.0.0"
+	newVersion = "1.0.1"
 )
 
-// workshopVariable passes the directory with the packages and the Debian root file system to the child process.
-const workshopVariable = "INSTALL_WORKSHOP"
+// buildDirVariable passes the directory with the packages and the Debian root file system to the child process.
+const buildDirVariable = "INSTALL_WORKSHOP"
 
 // TestMain builds the packages and the Debian system, and then runs the tests in a child process with its own
 // mount, network and PID namespaces. When the child exits, so does every process that the tests started.
@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	run := outside
-	if os.Getenv(workshopVariable) != "" {
+	if os.Getenv(buildDirVariable) != "" {
 		run = func() error { return inside(m) }
 	}
 	if err := run(); err != nil {
@@ -43,20 +43,20 @@ func TestMain(m *testing.M) {
 
 func outside() (err error) {
 	signal.Ignore(os.Interrupt) // the child gets the interrupt too; this process stays to clean up
-	workshop, err := os.MkdirTemp("", "sojourn-install-")
+	buildDir, err := os.MkdirTemp("", "sojourn-install-")
 	if err != nil {
 		return err
 	}
 	defer func() {
-		if gone := os.RemoveAll(workshop); err == nil {
+		if gone := os.RemoveAll(buildDir); err == nil {
 			err = gone
 		}
 	}()
-	if err := prepare(workshop); err != nil {
+	if err := prepare(buildDir); err != nil {
 		return err
 	}
 	child := exec.Command("/proc/self/exe", os.Args[1:]...)
-	child.Env = append(os.Environ(), workshopVariable+"="+workshop)
+	child.Env = append(os.Environ(), buildDirVariable+"="+buildDir)
 	child.Stdout, child.Stderr = os.Stdout, os.Stderr
 	child.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET | syscall.CLONE_NEWPID,
@@ -67,14 +67,14 @@ func outside() (err error) {
 }
 
 // prepare builds the packages of two versions, and a minimal Debian root file system.
-func prepare(workshop string) error {
+func prepare(buildDir string) error {
 	var both errgroup.Group
 	both.Go(func() error {
-		return quietly("debootstrap", "--variant=minbase", "--include=systemd-sysv", "bookworm", filepath.Join(workshop, "debian"))
+		return runQuietly("debootstrap", "--variant=minbase", "--include=systemd-sysv", "bookworm", filepath.Join(buildDir, "debian"))
 	})
 	both.Go(func() error {
-		for _, version := range []string{before, now} {
-			if err := build(version, filepath.Join(workshop, "dist")); err != nil {
+		for _, version := range []string{oldVersion, newVersion} {
+			if err := build(version, filepath.Join(buildDir, "dist")); err != nil {
 				return err
 			}
 		}
@@ -85,7 +85,7 @@ func prepare(workshop string) error {
 
 // build builds all release artifacts from the current source.
 func build(version, folder string) error {
-	return quietly("go", "run", "..", "--clone", "../../..", "--version", version, "--out", folder)
+	return runQuietly("go", "run", "..", "--clone", "../../..", "--version", version, "--out", folder)
 }
 
 func inside(m *testing.M) error {
@@ -97,7 +97,7 @@ func inside(m *testing.M) error {
 			return fmt.Errorf("mount %s: %w", target, err)
 		}
 	}
-	if err := quietly("ip", "link", "set", "lo", "up"); err != nil {
+	if err := runQuietly("ip", "link", "set", "lo", "up"); err != nil {
 		return err
 	}
 	if code := m.Run(); code != 0 {
@@ -106,7 +106,7 @@ func inside(m *testing.M) error {
 	return nil
 }
 
-func quietly(name string, args ...string) error {
+func runQuietly(name string, args ...string) error {
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s %v: %w\n%s", name, args, err, out)
 	}

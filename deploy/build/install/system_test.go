@@ -25,13 +25,13 @@ func newSystem(t *testing.T) *system {
 	for _, folder := range []string{changes, work, root} {
 		must(t, os.Mkdir(folder, 0o755))
 	}
-	mount(t, "overlay", root, "overlay", 0, fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", filepath.Join(os.Getenv(workshopVariable), "debian"), changes, work))
+	mount(t, "overlay", root, "overlay", 0, fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", filepath.Join(os.Getenv(buildDirVariable), "debian"), changes, work))
 
 	// Each system gets its own cgroup in every available hierarchy.
 	var groups []string
 	for _, hierarchy := range []string{"/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup"} {
 		if _, err := os.Stat(filepath.Join(hierarchy, "cgroup.procs")); err == nil {
-			groups = append(groups, filepath.Join(hierarchy, filepath.Base(os.Getenv(workshopVariable))+"-"+t.Name()+"-"+filepath.Base(dir)))
+			groups = append(groups, filepath.Join(hierarchy, filepath.Base(os.Getenv(buildDirVariable))+"-"+t.Name()+"-"+filepath.Base(dir)))
 			must(t, os.Mkdir(groups[len(groups)-1], 0o755))
 		}
 	}
@@ -107,10 +107,10 @@ func (s *system) try(command string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// built returns the path of the only release artifact whose name matches pattern.
-func built(t *testing.T, pattern string) string {
+// artifactPath returns the path of the only release artifact whose name matches pattern.
+func artifactPath(t *testing.T, pattern string) string {
 	t.Helper()
-	found, err := filepath.Glob(filepath.Join(os.Getenv(workshopVariable), "dist", pattern))
+	found, err := filepath.Glob(filepath.Join(os.Getenv(buildDirVariable), "dist", pattern))
 	must(t, err)
 	if len(found) != 1 {
 		t.Fatalf("want exactly one artifact that matches %s, got %v", pattern, found)
@@ -121,7 +121,7 @@ func built(t *testing.T, pattern string) string {
 // install installs the Debian package of a version.
 func (s *system) install(t *testing.T, version string) {
 	t.Helper()
-	text, err := os.ReadFile(built(t, "sojourn_"+version+"_*.deb"))
+	text, err := os.ReadFile(artifactPath(t, "sojourn_"+version+"_*.deb"))
 	must(t, err)
 	s.write(t, "/root/package.deb", string(text))
 	s.run(t, "dpkg", "--install", "/root/package.deb")

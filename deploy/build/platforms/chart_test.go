@@ -37,31 +37,31 @@ type objects struct {
 	configMaps []core.ConfigMap
 }
 
-// kubernetes is a fake Kubernetes cluster for Helm's lookup function. It contains at most one Secret.
-type kubernetes struct {
+// fakeKubernetes is a fake Kubernetes cluster for Helm's lookup function. It contains at most one Secret.
+type fakeKubernetes struct {
 	dynamic.NamespaceableResourceInterface
-	there *core.Secret
+	existing *core.Secret
 }
 
-func (k kubernetes) GetClientFor(apiVersion, kind string) (dynamic.NamespaceableResourceInterface, bool, error) {
+func (k fakeKubernetes) GetClientFor(apiVersion, kind string) (dynamic.NamespaceableResourceInterface, bool, error) {
 	if kind != "Secret" && kind != "StatefulSet" {
 		return nil, false, fmt.Errorf("the chart asks for %s %s", apiVersion, kind)
 	}
 	return k, true, nil
 }
 
-func (k kubernetes) Namespace(string) dynamic.ResourceInterface { return k }
+func (k fakeKubernetes) Namespace(string) dynamic.ResourceInterface { return k }
 
-func (k kubernetes) Get(_ context.Context, name string, _ meta.GetOptions, _ ...string) (*unstructured.Unstructured, error) {
-	if k.there == nil || k.there.Name != name {
+func (k fakeKubernetes) Get(_ context.Context, name string, _ meta.GetOptions, _ ...string) (*unstructured.Unstructured, error) {
+	if k.existing == nil || k.existing.Name != name {
 		return nil, errors.NewNotFound(core.Resource("secrets"), name)
 	}
-	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(k.there)
+	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(k.existing)
 	return &unstructured.Unstructured{Object: content}, err
 }
 
 // render renders the chart. A field that Kubernetes does not define is an error.
-func render(t *testing.T, k kubernetes, values map[string]any) objects {
+func render(t *testing.T, k fakeKubernetes, values map[string]any) objects {
 	t.Helper()
 	chart, err := loader.Load("../../chart")
 	if err != nil {
@@ -136,7 +136,7 @@ func (o *objects) configValue(name, key string) string {
 }
 
 func TestChart(t *testing.T) {
-	made := render(t, kubernetes{}, nil)
+	made := render(t, fakeKubernetes{}, nil)
 	pod := made.members.Spec.Template
 	if *made.members.Spec.Replicas != 3 || made.budget.Spec.MaxUnavailable.IntValue() != 1 || len(made.services) != 2 {
 		t.Errorf("%d replicas, maxUnavailable %v, %d services; want 3, 1 and 2", *made.members.Spec.Replicas, made.budget.Spec.MaxUnavailable, len(made.services))
@@ -192,32 +192,32 @@ func environment(o objects, name string) map[string]string {
 func TestChartMembers(t *testing.T) {
 	const three = "login-0,login-1,login-2"
 	for replicas, initial := range map[int]string{1: "login-0", 2: "login-0,login-1", 3: three, 5: three, 12: three} {
-		made := environment(render(t, kubernetes{}, map[string]any{"replicas": replicas}), "login-1")
+		made := environment(render(t, fakeKubernetes{}, map[string]any{"replicas": replicas}), "login-1")
 		if made["SOJOURN_CLUSTER_INITIAL_MEMBERS"] != initial || made["SOJOURN_CLUSTER_JOIN"] == "" {
 			t.Errorf("%d members: %v", replicas, made)
 		}
 		if want := "login-1.login-members.apps.svc.cluster.local:7946"; made["SOJOURN_CLUSTER_ADVERTISE"] != want {
 			t.Errorf("the advertised address is %q, want %q", made["SOJOURN_CLUSTER_ADVERTISE"], want)
 		}
-		accepted(t, made)
+		requireValidConfig(t, made)
 	}
 }
 
 // TestChartSecret checks that each installation generates its own cluster secret, and that an upgrade keeps it.
 func TestChartSecret(t *testing.T) {
-	first := render(t, kubernetes{}, nil).secret
+	first := render(t, fakeKubernetes{}, nil).secret
 	raw, err := base64.StdEncoding.DecodeString(string(first.Data["secret"]))
 	if err != nil || len(raw) != 32 {
 		t.Fatalf("the secret has %d bytes, %v", len(raw), err)
 	}
-	if again := render(t, kubernetes{}, nil).secret; string(again.Data["secret"]) == string(first.Data["secret"]) {
+	if again := render(t, fakeKubernetes{}, nil).secret; string(again.Data["secret"]) == string(first.Data["secret"]) {
 		t.Error("two installations have the same secret")
 	}
-	upgraded := render(t, kubernetes{there: &first}, nil).secret
+	upgraded := render(t, fakeKubernetes{existing: &first}, nil).secret
 	if string(upgraded.Data["secret"]) != string(first.Data["secret"]) {
 		t.Error("an upgrade replaces the cluster secret")
 	}
-	own := render(t, kubernetes{}, map[string]any{"existingSecret": "mine"})
+	own := render(t, fakeKubernetes{}, map[string]any{"existingSecret": "mine"})
 	if own.secret.Name != "" || own.members.Spec.Template.Spec.Volumes[0].Secret.SecretName != "mine" {
 		t.Error("existingSecret is not used instead of a generated secret")
 	}
@@ -225,10 +225,10 @@ func TestChartSecret(t *testing.T) {
 
 // TestChartMountsCustomCA checks that custom CA certificates are mounted at the path in SOJOURN_CA.
 func TestChartMountsCustomCA(t *testing.T) {
-	if made := environment(render(t, kubernetes{}, nil), "login-0"); made["SOJOURN_CA"] != "" {
+	if made := environment(render(t, fakeKubernetes{}, nil), "login-0"); made["SOJOURN_CA"] != "" {
 		t.Errorf("without custom CA certificates, SOJOURN_CA is %s, want it unset", made["SOJOURN_CA"])
 	}
-	own := render(t, kubernetes{}, map[string]any{"authorities": "company"})
+	own := render(t, fakeKubernetes{}, map[string]any{"authorities": "company"})
 	pod := own.members.Spec.Template.Spec
 	volume := slices.IndexFunc(pod.Volumes, func(v core.Volume) bool { return v.ConfigMap != nil && v.ConfigMap.Name == "company" })
 	if volume < 0 || !slices.ContainsFunc(pod.Containers[0].VolumeMounts, func(m core.VolumeMount) bool {
@@ -240,9 +240,9 @@ func TestChartMountsCustomCA(t *testing.T) {
 
 // TestChartPreStopHook checks that the preStop hook succeeds when no other member is down.
 func TestChartPreStopHook(t *testing.T) {
-	hook := render(t, kubernetes{}, nil).members.Spec.Template.Spec.Containers[0].Lifecycle.PreStop.Exec.Command
+	hook := render(t, fakeKubernetes{}, nil).members.Spec.Template.Spec.Containers[0].Lifecycle.PreStop.Exec.Command
 	address, secret := serve(t)
-	program, err := program()
+	program, err := buildBinary()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,10 +23,10 @@ func readValues(t *testing.T, name string) (values map[string]any) {
 func TestReplicasDoNotChangePods(t *testing.T) {
 	for _, name := range []string{"production.yaml", "standby.yaml", "values-0.3.0.yaml"} {
 		values := readValues(t, name)
-		want := render(t, kubernetes{}, values).members.Spec.Template
+		want := render(t, fakeKubernetes{}, values).members.Spec.Template
 		for _, replicas := range []int{0, 1, 2, 3, 12} {
 			values["replicas"] = replicas
-			if got := render(t, kubernetes{}, values).members.Spec.Template; !reflect.DeepEqual(got, want) {
+			if got := render(t, fakeKubernetes{}, values).members.Spec.Template; !reflect.DeepEqual(got, want) {
 				t.Errorf("%s: the pod template changes with %d replicas", name, replicas)
 			}
 		}
@@ -36,7 +36,7 @@ func TestReplicasDoNotChangePods(t *testing.T) {
 func TestConfigChangeRestartsPods(t *testing.T) {
 	annotations := func(level string) map[string]string {
 		values := map[string]any{"config": map[string]any{"log": map[string]any{"level": level}}}
-		return render(t, kubernetes{}, values).members.Spec.Template.Annotations
+		return render(t, fakeKubernetes{}, values).members.Spec.Template.Annotations
 	}
 	if reflect.DeepEqual(annotations("info"), annotations("debug")) {
 		t.Error("the pod template does not depend on the configuration file")
@@ -44,7 +44,7 @@ func TestConfigChangeRestartsPods(t *testing.T) {
 }
 
 func TestOldImageGetsNoNewSettings(t *testing.T) {
-	env := environment(render(t, kubernetes{}, map[string]any{"image": map[string]any{"tag": "0.3.0"}}), "login-0")
+	env := environment(render(t, fakeKubernetes{}, map[string]any{"image": map[string]any{"tag": "0.3.0"}}), "login-0")
 	for name := range env {
 		if strings.Contains(name, "ZONE") || strings.Contains(name, "INITIAL") {
 			t.Errorf("0.3.0 would reject %s", name)
@@ -56,14 +56,14 @@ func TestOldImageGetsNoNewSettings(t *testing.T) {
 }
 
 func TestOperatorControlsBootstrap(t *testing.T) {
-	env := environment(render(t, kubernetes{}, map[string]any{"settings": map[string]any{"SOJOURN_CLUSTER_EXPECT": 1}}), "login-0")
+	env := environment(render(t, fakeKubernetes{}, map[string]any{"settings": map[string]any{"SOJOURN_CLUSTER_EXPECT": 1}}), "login-0")
 	if env["SOJOURN_CLUSTER_EXPECT"] != "1" || env["SOJOURN_CLUSTER_INITIAL_MEMBERS"] != "" {
 		t.Errorf("environment: %v", env)
 	}
 }
 
 func TestStandbyValues(t *testing.T) {
-	made := render(t, kubernetes{}, readValues(t, "standby.yaml"))
+	made := render(t, fakeKubernetes{}, readValues(t, "standby.yaml"))
 	if path := made.members.Spec.Template.Spec.Containers[0].ReadinessProbe.HTTPGet.Path; !strings.HasSuffix(path, "/live") {
 		t.Errorf("a standby pod never passes the probe %s", path)
 	}
@@ -71,13 +71,13 @@ func TestStandbyValues(t *testing.T) {
 	if env["SOJOURN_CLUSTER_STANDBY"] != "true" || !strings.Contains(env["SOJOURN_CLUSTER_JOIN"], "primary.example") || env["SOJOURN_CLUSTER_INITIAL_MEMBERS"] != "" {
 		t.Errorf("environment: %v", env)
 	}
-	accepted(t, env)
+	requireValidConfig(t, env)
 }
 
 // TestMountedFiles checks a member's configuration with the files that Kubernetes would mount, and
 // runs the preStop hook with it.
 func TestMountedFiles(t *testing.T) {
-	made, root := render(t, kubernetes{}, readValues(t, "production.yaml")), t.TempDir()
+	made, root := render(t, fakeKubernetes{}, readValues(t, "production.yaml")), t.TempDir()
 	files := map[string]string{
 		"/config/sojourn.yaml":   strings.ReplaceAll(made.configValue("login-config", "sojourn.yaml"), "/secrets/", root+"/secrets/"),
 		"/secrets/smtp/password": "one", "/secrets/ldap/password": "two", "/zone/zone": "eu-west-1a",
@@ -91,7 +91,7 @@ func TestMountedFiles(t *testing.T) {
 	env := environment(made, "login-0")
 	delete(env, "SOJOURN_CA")
 	env["SOJOURN_CONFIG"], env["SOJOURN_CLUSTER_ZONE_FILE"] = root+env["SOJOURN_CONFIG"], root+env["SOJOURN_CLUSTER_ZONE_FILE"]
-	accepted(t, env)
+	requireValidConfig(t, env)
 	if out := runBinary(t, []string{"SOJOURN_CLUSTER_ZONE_FILE=" + env["SOJOURN_CLUSTER_ZONE_FILE"], "SOJOURN_DATA=data", "SOJOURN_SECRET_FILE=secret"}, "config", "show"); !strings.Contains(out, "eu-west-1a") {
 		t.Errorf("the zone is not read from the file:\n%s", out)
 	}
@@ -101,7 +101,7 @@ func TestMountedFiles(t *testing.T) {
 }
 
 func TestScheduledBackup(t *testing.T) {
-	made := render(t, kubernetes{}, readValues(t, "production.yaml"))
+	made := render(t, fakeKubernetes{}, readValues(t, "production.yaml"))
 	pod := made.backup.Spec.JobTemplate.Spec.Template
 	if pod.Labels["app.kubernetes.io/name"] == made.members.Spec.Template.Labels["app.kubernetes.io/name"] {
 		t.Error("the members' Services select backup pods")
@@ -124,7 +124,7 @@ func TestScheduledBackup(t *testing.T) {
 // runBinary runs sojourn with only the given environment, and returns its output.
 func runBinary(t *testing.T, env []string, args ...string) string {
 	t.Helper()
-	binary, err := program()
+	binary, err := buildBinary()
 	must(t, err)
 	cmd := exec.Command(binary, args...)
 	cmd.Env = env

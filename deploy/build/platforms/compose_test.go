@@ -27,6 +27,6 @@ func TestCompose(t *testing.T) {
 		if environment["SOJOURN_CLUSTER_ADVERTISE"] != name+":7946" || member.Hostname != name || !member.ReadOnly {
 			t.Errorf("service %s has the host name %s and advertises %s; want its own name for both, and a read-only file system", name, member.Hostname, environment["SOJOURN_CLUSTER_ADVERTISE"])
 		}
-		accepted(t, environment)
+		requireValidConfig(t, environment)
 	}
 }

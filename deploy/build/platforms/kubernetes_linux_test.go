@@ -29,10 +29,10 @@ func TestKubernetes(t *testing.T) {
 		t.Skipf("set %s to a directory with etcd, kube-apiserver and helm", kubernetesVariable)
 	}
 	if os.Getpid() != 1 {
-		binary, err := program()
+		binary, err := buildBinary()
 		must(t, err)
 		inside := exec.Command("/proc/self/exe", "-test.run=^TestKubernetes$", "-test.v")
-		inside.Env = append(os.Environ(), programVariable+"="+binary, "PATH="+os.Getenv("PATH")+":/usr/sbin")
+		inside.Env = append(os.Environ(), binaryVariable+"="+binary, "PATH="+os.Getenv("PATH")+":/usr/sbin")
 		inside.Stdout, inside.Stderr = t.Output(), t.Output()
 		inside.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWPID, Pdeathsig: syscall.SIGKILL}
 		if os.Geteuid() != 0 {

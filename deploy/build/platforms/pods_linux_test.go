@@ -22,10 +22,10 @@ func TestPods(t *testing.T) {
 		testPods(t)
 		return
 	}
-	program, err := program()
+	program, err := buildBinary()
 	must(t, err)
 	inside := exec.Command("/proc/self/exe", "-test.run=^TestPods$", "-test.v")
-	inside.Env = append(os.Environ(), programVariable+"="+program)
+	inside.Env = append(os.Environ(), binaryVariable+"="+program)
 	inside.Stdout, inside.Stderr = t.Output(), t.Output()
 	inside.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWNET | syscall.CLONE_NEWPID}
 	must(t, inside.Run())
@@ -108,7 +108,7 @@ type network struct {
 
 func newNetwork(t *testing.T) *network {
 	t.Helper()
-	n := &network{dir: t.TempDir(), made: render(t, kubernetes{}, nil), pods: make([]*exec.Cmd, 3), addresses: make([]string, 3)}
+	n := &network{dir: t.TempDir(), made: render(t, fakeKubernetes{}, nil), pods: make([]*exec.Cmd, 3), addresses: make([]string, 3)}
 	must(t, syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""))
 	must(t, syscall.Mount("proc", "/proc", "proc", 0, ""))
 	must(t, syscall.Mount("tmpfs", "/run", "tmpfs", 0, ""))
@@ -117,7 +117,7 @@ func newNetwork(t *testing.T) *network {
 	run(t, "ip link add pods type bridge")
 	run(t, "ip addr add 10.77.0.254/24 dev pods")
 	run(t, "ip link set pods up")
-	run(t, os.Getenv(programVariable)+" keys new "+n.file("secret"))
+	run(t, os.Getenv(binaryVariable)+" keys new "+n.file("secret"))
 	return n
 }
 
@@ -149,7 +149,7 @@ func (n *network) place(t *testing.T, i int) {
 // command returns a command that runs the binary in a pod, with the environment of its container.
 func (n *network) command(i int, args ...string) *exec.Cmd {
 	host := "host" + strings.TrimPrefix(n.addresses[i], "10.77.0.")
-	cmd := exec.Command("ip", append([]string{"netns", "exec", host, os.Getenv(programVariable)}, args...)...)
+	cmd := exec.Command("ip", append([]string{"netns", "exec", host, os.Getenv(binaryVariable)}, args...)...)
 	name := fmt.Sprint("login-", i)
 	container := environment(n.made, name)
 	container["SOJOURN_SECRET_FILE"], container["SOJOURN_DATA"] = n.file("secret"), n.file(name)

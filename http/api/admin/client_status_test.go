@@ -12,8 +12,8 @@ import (
 )
 
 func TestClientStatusesArePagedAndSearched(t *testing.T) {
-	rig := apitest.New(t)
-	server := httptest.NewServer(rig.Handler)
+	fixture := apitest.New(t)
+	server := httptest.NewServer(fixture.Handler)
 	defer server.Close()
 	c, err := client.New(client.Config{Base: server.URL + "/am", Operator: apitest.OperatorToken})
 	if err != nil {
@@ -29,8 +29,8 @@ func TestClientStatusesArePagedAndSearched(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	rig.Clients.RecordRefusal(clientstatus.Key{Realm: "/alpha", ID: "z", StableID: stableID},
-		clientstatus.Refusal{Endpoint: "authorize", Code: "redirect_uri_mismatch", RedirectURI: "https://books.example.com/new"}, rig.Now.Add(time.Second))
+	fixture.Clients.RecordRefusal(clientstatus.Key{Realm: "/alpha", ID: "z", StableID: stableID},
+		clientstatus.Refusal{Endpoint: "authorize", Code: "redirect_uri_mismatch", RedirectURI: "https://books.example.com/new"}, fixture.Now.Add(time.Second))
 	expect := func(q client.ClientQuery, total int, want ...string) string {
 		t.Helper()
 		page, err := c.OAuthClientStatuses(t.Context(), "/alpha", q)

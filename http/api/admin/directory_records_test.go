@@ -19,25 +19,25 @@ func newDirectoryRecord(in realm.Name, name, device string, marker identity.Revo
 	return identity.Identity{Realm: identity.DirectoryRecords(in), Name: "id-" + name, Attributes: attributes}
 }
 
-func (s *scene) storeRecords(records ...identity.Identity) {
+func (f *restoreFixture) storeRecords(records ...identity.Identity) {
 	for _, record := range records {
-		if _, err := s.Users.PutIdentity(s.T.Context(), record, false); err != nil {
-			s.T.Fatal(err)
+		if _, err := f.Users.PutIdentity(f.T.Context(), record, false); err != nil {
+			f.T.Fatal(err)
 		}
 	}
 }
 
-func (s *scene) requireRecords(when string, want ...identity.Identity) {
-	s.T.Helper()
+func (f *restoreFixture) requireRecords(when string, want ...identity.Identity) {
+	f.T.Helper()
 	for _, record := range want {
-		if got := s.Users.All[record.Realm][record.Name]; !reflect.DeepEqual(got, record) {
-			s.T.Fatalf("%s: got %+v, want %+v", when, got, record)
+		if got := f.Users.All[record.Realm][record.Name]; !reflect.DeepEqual(got, record) {
+			f.T.Fatalf("%s: got %+v, want %+v", when, got, record)
 		}
 	}
 }
 
 func TestRestoreDirectoryRecords(t *testing.T) {
-	s := newScene(t)
+	s := newRestoreFixture(t)
 	then := identity.Revocation{}.Next(apitest.Noon, identity.Digest{}, false)
 	now := then.Next(apitest.Noon.Add(time.Hour), identity.Digest{}, false)
 	deleted := newDirectoryRecord("/alpha/eu", "bob", "old", then)

@@ -44,8 +44,8 @@ func mustImport(t *testing.T, c *client.Client, name string, export []byte, o cl
 }
 
 func TestPreviewJourney(t *testing.T) {
-	rig, ctx := apitest.New(t), t.Context()
-	c := rig.Client(t)
+	fixture, ctx := apitest.New(t), t.Context()
+	c := fixture.Client(t)
 	const stored = `"hostName":"a.example","password":"s3cret"`
 	mustImport(t, c, "Other", journeyWithMail("Other", stored), client.JourneyOptions{})
 	mustImport(t, c, "Gate", journeyWithMail("Gate", stored), client.JourneyOptions{MustNotExist: true})
@@ -53,7 +53,7 @@ func TestPreviewJourney(t *testing.T) {
 	wantStatus(t, "creating an existing journey", err, http.StatusPreconditionFailed, "")
 	_, revision, _ := c.ExportJourney(ctx, "/alpha", "Gate")
 
-	rig.Docs.FromFiles = realm.RealmScopedKinds()
+	fixture.Docs.FromFiles = realm.RealmScopedKinds()
 	for attributes, wanted := range map[string][]string{
 		`"hostName":"a.example","password":null`:      {`"version":0`, `"objects":[]`, `"unchanged":true`},
 		`"hostName":"a.example","password":"s3cret2"`: {`"version":0`, `{"path":"password","secret":true}`},
@@ -73,8 +73,8 @@ func TestPreviewJourney(t *testing.T) {
 }
 
 func TestPruneDeletesOnlyUnusedNodes(t *testing.T) {
-	rig := apitest.New(t)
-	c := rig.Client(t)
+	fixture := apitest.New(t)
+	c := fixture.Client(t)
 	const stored = `"hostName":"a.example","password":"s3cret"`
 	mustImport(t, c, "Other", journeyWithMail("Other", stored), client.JourneyOptions{})
 	for i, step := range []struct {
@@ -83,7 +83,7 @@ func TestPruneDeletesOnlyUnusedNodes(t *testing.T) {
 	}{{"Gate", true, false}, {"Other", false, false}, {"Other", true, true}} {
 		mustImport(t, c, step.journey, journeyWithMail(step.journey, stored), client.JourneyOptions{})
 		result := mustImport(t, c, step.journey, journeyWithMail(step.journey, ""), client.JourneyOptions{Prune: step.prune})
-		_, err := rig.Docs.Document(t.Context(), realm.KindNode, "/alpha", mailNodeID)
+		_, err := fixture.Docs.Document(t.Context(), realm.KindNode, "/alpha", mailNodeID)
 		if errors.Is(err, realm.ErrNoDocument) != step.deleted || len(result.Warnings) == 1 != step.deleted {
 			t.Errorf("step %d: the node's state is %v, with the warnings %q", i, err, result.Warnings)
 		}
@@ -91,13 +91,13 @@ func TestPruneDeletesOnlyUnusedNodes(t *testing.T) {
 }
 
 func TestLockoutConcernsOnlyRealmsWithAdministrators(t *testing.T) {
-	rig, ctx := apitest.New(t), t.Context()
-	c := rig.Client(t)
+	fixture, ctx := apitest.New(t), t.Context()
+	c := fixture.Client(t)
 	mustImport(t, c, "Login", journeyWithMail("Login", ""), client.JourneyOptions{})
 	if lockout, err := c.PreviewJourneyDeletion(ctx, "/alpha", "Login"); err != nil || lockout.Journeys != nil {
 		t.Errorf("without administrators: %+v, %v", lockout, err)
 	}
-	if _, err := rig.Users.PutIdentity(ctx, identity.Identity{Realm: "/alpha", Name: "local", Status: identity.Active}.WithAdmin(true), false); err != nil {
+	if _, err := fixture.Users.PutIdentity(ctx, identity.Identity{Realm: "/alpha", Name: "local", Status: identity.Active}.WithAdmin(true), false); err != nil {
 		t.Fatal(err)
 	}
 	want := changelog.Lockout{Journeys: []string{"Login"}, Problems: []string{`journey "Login" would not exist`}, Certain: true, UndoVersion: 1}

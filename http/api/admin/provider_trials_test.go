@@ -15,14 +15,14 @@ import (
 )
 
 func TestTrialStateIsBoundToCallerProviderAndTime(t *testing.T) {
-	rig := apitest.New(t)
-	for _, settings := range rig.Realms {
+	fixture := apitest.New(t)
+	for _, settings := range fixture.Realms {
 		settings.IdentityProviders = realm.IdentityProviders{{Name: "office", Disabled: true}, {Name: "other"}}
 	}
 	callers := map[string]apitest.Request{"operator": {Header: apitest.Bearer(apitest.OperatorToken)}}
 	for _, name := range []string{"ann", "bob"} {
-		rig.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: name}.WithAdmin(true), false)
-		token, _ := rig.Login("/", name)
+		fixture.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: name}.WithAdmin(true), false)
+		token, _ := fixture.Login("/", name)
 		callers[name] = apitest.Request{Cookie: token}
 	}
 	const office = "/realm-config/services/SocialIdentityProviders/oidcConfig/office"
@@ -30,7 +30,7 @@ func TestTrialStateIsBoundToCallerProviderAndTime(t *testing.T) {
 		request := callers[caller]
 		request.Path = office + "?_action=startTrial"
 		var trial wire.ProviderTrial
-		json.Unmarshal(rig.Do(request).Body.Bytes(), &trial)
+		json.Unmarshal(fixture.Do(request).Body.Bytes(), &trial)
 		location, _ := url.Parse(trial.URL)
 		return location.Query().Get("state")
 	}
@@ -38,7 +38,7 @@ func TestTrialStateIsBoundToCallerProviderAndTime(t *testing.T) {
 		t.Helper()
 		request := callers[caller]
 		request.Path, request.Body = path+"?_action=finishTrial", `{"parameters":{"code":"1","state":"`+state+`"}}`
-		if got := rig.Do(request); got.Code != want {
+		if got := fixture.Do(request); got.Code != want {
 			t.Errorf("%s: got %d %s, want %d", description, got.Code, got.Body, want)
 		}
 	}
@@ -53,6 +53,6 @@ func TestTrialStateIsBoundToCallerProviderAndTime(t *testing.T) {
 	finish("another realm", "ann", "/realms/alpha"+office, state, http.StatusBadRequest)
 	finish("a later expiry", "ann", office, strings.Replace(state, ".1", ".2", 1), http.StatusBadRequest)
 	finish("no state", "ann", office, "", http.StatusBadRequest)
-	rig.Now = rig.Now.Add(10 * time.Minute)
+	fixture.Now = fixture.Now.Add(10 * time.Minute)
 	finish("expired", "ann", office, state, http.StatusBadRequest)
 }

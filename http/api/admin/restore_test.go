@@ -88,9 +88,9 @@ func (c *cut) Writable(realm.DocumentKind) error {
 	return nil
 }
 
-// scene is a test rig with a backup, and with realms that have changed since the backup was taken.
-type scene struct {
-	*apitest.Rig
+// restoreFixture is a test fixture with a backup, and with realms that have changed since the backup was taken.
+type restoreFixture struct {
+	*apitest.Fixture
 
 	backup *apitest.Backup
 	cut    *cut
@@ -100,15 +100,15 @@ func document(kind realm.DocumentKind, in realm.Name, id, body string) realm.Doc
 	return realm.Document{Kind: kind, Realm: in, ID: id, Body: []byte(body)}
 }
 
-func newScene(t *testing.T) *scene {
+func newRestoreFixture(t *testing.T) *restoreFixture {
 	t.Helper()
-	s := &scene{backup: &apitest.Backup{Documents: []realm.Document{
+	s := &restoreFixture{backup: &apitest.Backup{Documents: []realm.Document{
 		document(realm.KindNode, "/alpha", "n", `{"a":1}`),
 		document(realm.KindRealm, "/", "/alpha", `{"aliases":["customers"]}`), document(realm.KindRealm, "/", "/alpha/eu", `{}`), document(realm.KindRealm, "/", "/beta", `{}`),
 		document(realm.KindSettings, "/alpha", "gone", `{}`), document(realm.KindSettings, "/alpha", "same", `{}`), document(realm.KindSettings, "/beta", "x", `{"of":"then"}`),
 		document(realm.KindKeys, "/", "k", `{}`),
 	}}, cut: &cut{left: 1 << 30}}
-	s.Rig = apitest.New(t, func(c *apitest.Config) {
+	s.Fixture = apitest.New(t, func(c *apitest.Config) {
 		s.cut.Users, _ = c.Admin.Users.(*apitest.Users)
 		s.cut.kept, _ = c.Admin.Documents.(*apitest.Documents)
 		c.Admin.Users, c.Admin.Documents, c.Admin.Archive = s.cut, s.cut, s.backup
@@ -149,15 +149,15 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
-func (s *scene) restore(query string) (status int, body string) {
-	w := s.Do(apitest.Request{Path: "/global-config/sojourn/backup?_action=restoreRealm&" + query, Header: apitest.Bearer(apitest.OperatorToken), Body: "x"})
+func (f *restoreFixture) restore(query string) (status int, body string) {
+	w := f.Do(apitest.Request{Path: "/global-config/sojourn/backup?_action=restoreRealm&" + query, Header: apitest.Bearer(apitest.OperatorToken), Body: "x"})
 	return w.Code, w.Body.String()
 }
 
 // bodies returns the bodies of all stored documents, by key.
-func (s *scene) bodies() map[string]string {
+func (f *restoreFixture) bodies() map[string]string {
 	all := map[string]string{}
-	for key, d := range s.Docs.All {
+	for key, d := range f.Docs.All {
 		all[fmt.Sprint(key)] = string(d.Body)
 	}
 	return all
@@ -165,14 +165,14 @@ func (s *scene) bodies() map[string]string {
 
 const restoredCounts = `"realms":{"back":1,"changed":1,"gone":1},"users":{"back":11,"changed":22,"gone":4},"documents":{"back":1,"changed":1,"gone":1}}`
 
-// back checks that /alpha was restored and that nothing else has changed.
-func (s *scene) back(t *testing.T, beta map[string]identity.Identity) {
+// checkRestored checks that /alpha was restored and that nothing else has changed.
+func (f *restoreFixture) checkRestored(t *testing.T, beta map[string]identity.Identity) {
 	t.Helper()
-	for _, was := range s.backup.Users {
+	for _, was := range f.backup.Users {
 		if was.Realm != "/alpha" {
 			continue
 		}
-		is := s.Users.All["/alpha"][identity.Key(was.Name)]
+		is := f.Users.All["/alpha"][identity.Key(was.Name)]
 		if is.Hash != was.Hash || !reflect.DeepEqual(is.Profile(), was.Attributes) || is.Status != was.Status {
 			t.Fatalf("%s is %+v", was.Name, is)
 		}
@@ -181,20 +181,20 @@ func (s *scene) back(t *testing.T, beta map[string]identity.Identity) {
 			t.Fatalf("%s has the revocation marker %+v", was.Name, is.Revocation())
 		}
 	}
-	if len(s.Users.All["/alpha"]) != 1100 || len(s.Users.All["/alpha/new"]) > 0 || !reflect.DeepEqual(s.Users.All["/beta"], beta) {
-		t.Errorf("/alpha has %d users and /alpha/new has %d, want 1100 and 0; or the users of /beta changed", len(s.Users.All["/alpha"]), len(s.Users.All["/alpha/new"]))
+	if len(f.Users.All["/alpha"]) != 1100 || len(f.Users.All["/alpha/new"]) > 0 || !reflect.DeepEqual(f.Users.All["/beta"], beta) {
+		t.Errorf("/alpha has %d users and /alpha/new has %d, want 1100 and 0; or the users of /beta changed", len(f.Users.All["/alpha"]), len(f.Users.All["/alpha/new"]))
 	}
 	want := map[string]string{
 		"{realm / /alpha}": `{"aliases":["customers"]}`, "{realm / /alpha/eu}": `{}`, "{realm / /beta}": `{}`, "{node /alpha n}": `{"a":1}`,
 		"{version /alpha v}": `{}`, "{settings /alpha gone}": `{}`, "{settings /alpha same}": `{}`, "{settings /beta x}": `{"of":"now"}`,
 	}
-	if got := s.bodies(); !maps.Equal(got, want) {
+	if got := f.bodies(); !maps.Equal(got, want) {
 		t.Errorf("documents %v", got)
 	}
 }
 
 func TestRestoreRealm(t *testing.T) {
-	s := newScene(t)
+	s := newRestoreFixture(t)
 	_, same := s.Login("/alpha", "User0000")
 	_, mail := s.Login("/alpha", "user0009")
 	s.Login("/alpha", "user0008")
@@ -207,7 +207,7 @@ func TestRestoreRealm(t *testing.T) {
 	if status, body := s.restore("realm=/alpha&yes=true"); status != 200 || !strings.HasSuffix(body, `"done":true,`+restoredCounts) {
 		t.Fatalf("%d %s", status, body)
 	}
-	s.back(t, beta)
+	s.checkRestored(t, beta)
 	if got, want := slices.Collect(maps.Keys(s.Store.All)), []session.ID{same.ID, mail.ID, other.ID}; len(got) != 3 || slices.ContainsFunc(want, func(id session.ID) bool { return !slices.Contains(got, id) }) {
 		t.Errorf("%d sessions are left, want exactly the 3 that the restore must not end", len(got))
 	}
@@ -220,7 +220,7 @@ func TestRestoreRealm(t *testing.T) {
 // must end.
 func TestRestoreRealmAfterAnInterruption(t *testing.T) {
 	for writes := 0; writes < 90; writes += 3 {
-		s := newScene(t)
+		s := newRestoreFixture(t)
 		s.Login("/alpha", "user0008")
 		beta := maps.Clone(s.Users.All["/beta"])
 		s.cut.left = writes
@@ -229,7 +229,7 @@ func TestRestoreRealmAfterAnInterruption(t *testing.T) {
 		if again, body := s.restore("realm=/alpha&yes=true"); again != 200 {
 			t.Fatalf("restore after an interruption at %d writes (status %d): %d %s", writes, status, again, body)
 		}
-		s.back(t, beta)
+		s.checkRestored(t, beta)
 		if len(s.Store.All) > 0 {
 			t.Errorf("interrupted after %d writes: a session that should have ended remains", writes)
 		}
@@ -240,7 +240,7 @@ func TestRestoreRealmAfterAnInterruption(t *testing.T) {
 }
 
 func TestRestoreOneUser(t *testing.T) {
-	s := newScene(t)
+	s := newRestoreFixture(t)
 	before := s.bodies()
 	for _, name := range []string{"USER0007", "user0008"} {
 		if status, body := s.restore("realm=/alpha&yes=true&user=" + name); status != 200 || !strings.Contains(body, `"gone":0}`) || s.Users.All["/alpha"][identity.Key(name)].Hash != "then" {
@@ -258,7 +258,7 @@ func TestRestoreOneUser(t *testing.T) {
 func TestRestoreRealmRefuses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		query  string
-		edit   func(*scene)
+		edit   func(*restoreFixture)
 		status int
 		says   string
 	}{
@@ -266,16 +266,16 @@ func TestRestoreRealmRefuses(t *testing.T) {
 		"an empty name": {"realm=&yes=true", nil, 400, "must be a realm path"},
 		"not in it":     {"realm=/alpha/new&yes=true", nil, 409, "The backup has no realm /alpha/new; it has /, /alpha, /alpha/eu, /beta"},
 		"an alias":      {"realm=customers&yes=true", nil, 409, "has no realm /customers"},
-		"nothing above it": {"realm=/alpha/eu", func(s *scene) {
+		"nothing above it": {"realm=/alpha/eu", func(s *restoreFixture) {
 			delete(s.Docs.All, apitest.DocumentKey{Kind: realm.KindRealm, Realm: "/", ID: "/alpha"})
 		}, 409, "parent realm /alpha does not exist"},
-		"an alias that another realm has now": {"realm=/alpha&yes=true", func(s *scene) {
+		"an alias that another realm has now": {"realm=/alpha&yes=true", func(s *restoreFixture) {
 			s.Docs.All[apitest.DocumentKey{Kind: realm.KindRealm, Realm: "/", ID: "/beta"}] = document(realm.KindRealm, "/", "/beta", `{"aliases":["Customers"]}`)
 		}, 409, "now belongs to the realm /beta"},
-		"from a folder": {"realm=/alpha&yes=true", func(s *scene) { s.cut.from = "/etc/realms" }, 409, "/etc/realms"},
+		"from a folder": {"realm=/alpha&yes=true", func(s *restoreFixture) { s.cut.from = "/etc/realms" }, 409, "/etc/realms"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t)
+			s := newRestoreFixture(t)
 			if tc.edit != nil {
 				tc.edit(s)
 			}
@@ -285,7 +285,7 @@ func TestRestoreRealmRefuses(t *testing.T) {
 			}
 		})
 	}
-	s := newScene(t)
+	s := newRestoreFixture(t)
 	token, _ := s.Login("/alpha", "chief")
 	s.Users.All["/alpha"]["chief"] = identity.Identity{Realm: "/alpha", Name: "chief", RealmAdmin: true}
 	if w := s.Do(apitest.Request{Path: "/global-config/sojourn/backup?_action=restoreRealm&realm=/alpha", Cookie: token, Body: "x"}); w.Code != 403 {

@@ -8,19 +8,19 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// Clients implements admin.ClientStatuses for the clients in a rig's documents.
+// Clients implements admin.ClientStatuses for the clients in a fixture's documents.
 type Clients struct {
 	*clientstatus.Recorder
 
 	// MissingMembers is reported with all activity.
 	MissingMembers []string
 
-	rig *Rig
+	fixture *Fixture
 }
 
 // AllClients decodes the realm's clients.
 func (c *Clients) AllClients(ctx context.Context, r realm.Name) ([]*realm.Client, error) {
-	docs, err := c.rig.Docs.Documents(ctx, realm.KindClient, r)
+	docs, err := c.fixture.Docs.Documents(ctx, realm.KindClient, r)
 	all := make([]*realm.Client, len(docs))
 	for i, d := range docs {
 		all[i], _ = settings.DecodeStoredClient(d.ID, d.Body) // invalid attributes keep their defaults, as in the server
@@ -30,7 +30,7 @@ func (c *Clients) AllClients(ctx context.Context, r realm.Name) ([]*realm.Client
 
 // Activity returns what the test has recorded.
 func (c *Clients) Activity(_ context.Context, keys []clientstatus.Key) (clientstatus.Report, error) {
-	report := c.Report(keys, c.rig.Now)
+	report := c.Report(keys, c.fixture.Now)
 	report.MissingMembers = c.MissingMembers
 	return report, nil
 }

@@ -16,15 +16,15 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// groupsConfig returns the configuration of the groups API module on the rig's users and documents.
-func (r *Rig) groupsConfig(editor *account.Editor) groupsapi.Config {
-	store := groupStore{r.Docs, r.Users}
+// groupsConfig returns the configuration of the groups API module on the fixture's users and documents.
+func (f *Fixture) groupsConfig(editor *account.Editor) groupsapi.Config {
+	store := groupStore{f.Docs, f.Users}
 	return groupsapi.Config{
 		Groups: &groups.Service{
-			Store: store, EditUser: editor.Apply, Rand: rand.Reader, Now: func() time.Time { return r.Now },
+			Store: store, EditUser: editor.Apply, Rand: rand.Reader, Now: func() time.Time { return f.Now },
 			CheckRealm: func(realm.Name) error { return nil }, OnChange: func(context.Context, groups.Event) {},
 		},
-		User: r.Users.Identity, Clients: store.clients,
+		User: f.Users.Identity, Clients: store.clients,
 	}
 }
 

@@ -33,11 +33,11 @@ type Request struct {
 	Cookie             session.TokenID
 }
 
-// Do sends a request to the rig's handler and returns the recorded response.
-func (r *Rig) Do(req Request) *httptest.ResponseRecorder {
-	r.T.Helper()
+// Do sends a request to the fixture's handler and returns the recorded response.
+func (f *Fixture) Do(req Request) *httptest.ResponseRecorder {
+	f.T.Helper()
 	req.Method = cmp.Or(req.Method, http.MethodPost)
-	httpReq := httptest.NewRequestWithContext(r.T.Context(), req.Method, "/am/json"+req.Path, strings.NewReader(req.Body))
+	httpReq := httptest.NewRequestWithContext(f.T.Context(), req.Method, "/am/json"+req.Path, strings.NewReader(req.Body))
 	if req.Body != "" {
 		httpReq.Header.Set("Content-Type", "application/json")
 	}
@@ -52,7 +52,7 @@ func (r *Rig) Do(req Request) *httptest.ResponseRecorder {
 		httpReq.Header.Set(name, value)
 	}
 	w := httptest.NewRecorder()
-	r.ServeHTTP(w, httpReq)
+	f.ServeHTTP(w, httpReq)
 	return w
 }
 
@@ -64,11 +64,11 @@ func MaskRevisions(body string) string {
 
 // Expect sends a request and fails the test unless the response has exactly the given status and
 // body.
-func (r *Rig) Expect(name string, req Request, status int, body string) {
-	r.T.Helper()
-	w := r.Do(req)
+func (f *Fixture) Expect(name string, req Request, status int, body string) {
+	f.T.Helper()
+	w := f.Do(req)
 	if w.Code != status || MaskRevisions(w.Body.String()) != body {
-		r.T.Errorf("%s:\n got %d %s\nwant %d %s", name, w.Code, w.Body, status, body)
+		f.T.Errorf("%s:\n got %d %s\nwant %d %s", name, w.Code, w.Body, status, body)
 	}
 }
 
@@ -82,14 +82,14 @@ type Step struct {
 }
 
 // RunSteps runs each step in order as a subtest and checks its response.
-func (r *Rig) RunSteps(t *testing.T, steps []Step) {
+func (f *Fixture) RunSteps(t *testing.T, steps []Step) {
 	t.Helper()
 	for _, s := range steps {
 		t.Run(s.Name, func(t *testing.T) {
-			r.T = t
+			f.T = t
 			header := Bearer(OperatorToken)
 			maps.Copy(header, s.Header)
-			w := r.Do(Request{Method: s.Method, Path: s.Path, Body: s.Body, Header: header})
+			w := f.Do(Request{Method: s.Method, Path: s.Path, Body: s.Body, Header: header})
 			if w.Code != s.Status || (s.Want != "" && MaskRevisions(w.Body.String()) != s.Want) {
 				t.Errorf("\n got %d %s\nwant %d %s", w.Code, w.Body, s.Status, s.Want)
 			}
@@ -114,16 +114,16 @@ func Bearer(token string) map[string]string {
 	return map[string]string{"Authorization": "Bearer " + token}
 }
 
-// Client starts a real HTTP server for the rig's API and returns a client with the operator token.
+// Client starts a real HTTP server for the fixture's API and returns a client with the operator token.
 // The server stops when the test ends.
-func (r *Rig) Client(t testing.TB) *client.Client {
+func (f *Fixture) Client(t testing.TB) *client.Client {
 	t.Helper()
 	s, err := server.Listen(server.Config{
 		Address: "127.0.0.1:0", ContextPath: "/am", Log: slog.New(slog.DiscardHandler),
 		Mounts: []server.Mount{
-			{Path: "/json/", Handler: r.Handler},
-			{Path: "/json/health/", Handler: r.Handler, Essential: true},
-			{Path: "/json/global-config/sojourn/backup", Handler: r.Handler, Streaming: true},
+			{Path: "/json/", Handler: f.Handler},
+			{Path: "/json/health/", Handler: f.Handler, Essential: true},
+			{Path: "/json/global-config/sojourn/backup", Handler: f.Handler, Streaming: true},
 		},
 	})
 	if err != nil {

@@ -30,14 +30,14 @@ func (m Realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*
 
 // Sessions is a simple in-memory session store. If Fail is set, calls return that error.
 type Sessions struct {
-	mu       sync.Mutex
-	All      map[session.ID]session.Session
-	Fail     error
-	Expelled []string
+	mu           sync.Mutex
+	All          map[session.ID]session.Session
+	Fail         error
+	DeletedUsers []string
 	// RevokedCookies records the remember-me cookies that were revoked.
 	RevokedCookies []string
-	// Stuck is the ID of a session that EndByHandle fails to end, to simulate a partial failure.
-	Stuck session.ID
+	// FailingSession is the ID of a session that EndByHandle fails to end, to simulate a partial failure.
+	FailingSession session.ID
 }
 
 var testKeys = session.NewTokenKeys([]byte("a secret for tests, 32 bytes long"), []byte("a mark for tests, 32 bytes long..")) //nolint:gochecknoglobals // never modified; shared so that parsing reuses the HMAC pools
@@ -46,20 +46,20 @@ func newSessions() *Sessions { return &Sessions{All: map[session.ID]session.Sess
 
 // Login creates a session for a user without running a journey, and returns the token and the
 // session. The edit functions can change the session before it is stored.
-func (r *Rig) Login(realmName realm.Name, name string, edit ...func(*session.Session)) (session.TokenID, session.Session) {
-	r.T.Helper()
-	n := r.logins.Add(1)
+func (f *Fixture) Login(realmName realm.Name, name string, edit ...func(*session.Session)) (session.TokenID, session.Session) {
+	f.T.Helper()
+	n := f.logins.Add(1)
 	var journeyID [16]byte
 	binary.BigEndian.PutUint64(journeyID[8:], n)
 	s := session.New(
 		session.Policy{MaxSession: 2 * time.Hour, MaxIdle: 30 * time.Minute, TouchInterval: time.Minute},
-		session.Principal{Realm: realmName, Username: name, UniversalID: realmName.UniversalID(name, "dc=example")}, r.Now)
+		session.Principal{Realm: realmName, Username: name, UniversalID: realmName.UniversalID(name, "dc=example")}, f.Now)
 	s.Journey, s.ID = journeyID, testKeys.SessionID(journeyID)
 	s.Properties = map[string]string{"AMCtxId": "ctx-" + name}
 	for _, e := range edit {
 		e(&s)
 	}
-	r.Store.put(s)
+	f.Store.put(s)
 	return testKeys.NewToken(journeyID, n, "01"), s
 }
 
@@ -71,13 +71,13 @@ func (m *Sessions) FailWith(err error) {
 }
 
 // EndedToken returns a well-formed token whose session no longer exists.
-func (r *Rig) EndedToken() session.TokenID {
-	token, s := r.Login("/alpha", "gone")
-	delete(r.Store.All, s.ID)
+func (f *Fixture) EndedToken() session.TokenID {
+	token, s := f.Login("/alpha", "gone")
+	delete(f.Store.All, s.ID)
 	return token
 }
 
-// AsAdmin marks a session as an administrator's. Pass it to Rig.Login.
+// AsAdmin marks a session as an administrator's. Pass it to Fixture.Login.
 func AsAdmin(s *session.Session) { s.Admin = true }
 
 func (m *Sessions) put(s session.Session) {
@@ -145,7 +145,7 @@ func (m *Sessions) EndByHandle(_ context.Context, _ session.Cause, handles ...se
 	ended := make([]bool, len(handles))
 	for i, handle := range handles {
 		id, err := handle.ID()
-		ended[i] = m.Fail == nil && (err != nil || m.Stuck != id)
+		ended[i] = m.Fail == nil && (err != nil || m.FailingSession != id)
 		if ended[i] {
 			delete(m.All, id)
 		}
@@ -187,7 +187,7 @@ func (m *Sessions) AllEndedSince(context.Context, realm.Name, string, time.Time)
 func (m *Sessions) EndForDeletedAccounts(ctx context.Context, cause session.Cause, realmName realm.Name, usernames ...string) error {
 	for _, username := range usernames {
 		m.mu.Lock()
-		m.Expelled = append(m.Expelled, username+" by "+cause.By)
+		m.DeletedUsers = append(m.DeletedUsers, username+" by "+cause.By)
 		m.mu.Unlock()
 		if err := m.EndAllForUser(ctx, cause, realmName, username, session.ID{}); err != nil {
 			return err
@@ -280,12 +280,12 @@ func (m *Sessions) ByHandle(_ context.Context, handle session.Handle) (session.S
 }
 
 // WithSecondFactor marks a session as authenticated with a password and a security key. Pass it to
-// Rig.Login.
+// Fixture.Login.
 func WithSecondFactor(s *session.Session) {
 	s.Properties[session.PropertyMethods] = account.Methods{}.With(account.Password, s.Created).With(account.SecurityKey, s.Created).String()
 }
 
-// WithPassword marks a session as authenticated with only a password. Pass it to Rig.Login.
+// WithPassword marks a session as authenticated with only a password. Pass it to Fixture.Login.
 func WithPassword(s *session.Session) {
 	s.Properties[session.PropertyMethods] = account.Methods{}.With(account.Password, s.Created).String()
 }

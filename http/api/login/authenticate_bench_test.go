@@ -24,11 +24,11 @@ func (d *discard) Write(b []byte) (int, error) { d.bytes += len(b); return len(b
 
 func benchmark(b *testing.B, reply journey.Reply, body string, status int, edits ...func(*http.Request)) {
 	b.Helper()
-	s := newStand(b)
-	s.room.Sealer = newSealer(b, 1)
+	s := newFixture(b)
+	s.loginConfig.Sealer = newSealer(b, 1)
 	s.api.Log = slog.New(slog.DiscardHandler)
-	s.replies(reply, nil)
-	h, err := api.New(s.api, s.room)
+	s.setReply(reply, nil)
+	h, err := api.New(s.api, s.loginConfig)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -49,41 +49,41 @@ func benchmark(b *testing.B, reply journey.Reply, body string, status int, edits
 	}
 }
 
-func BenchmarkStart(b *testing.B) { benchmark(b, step(), "", http.StatusOK) }
+func BenchmarkStart(b *testing.B) { benchmark(b, stepReply(), "", http.StatusOK) }
 
 func BenchmarkSuccess(b *testing.B) {
-	body := `{"authId":"` + string(signed(b, ref())) + `","callbacks":[` +
+	body := `{"authId":"` + string(signAuthID(b, ref())) + `","callbacks":[` +
 		`{"type":"NameCallback","output":[{"name":"prompt","value":"User Name"}],"input":[{"name":"IDToken1","value":"bjensen"}],"_id":0},` +
 		`{"type":"PasswordCallback","output":[{"name":"prompt","value":"Password"}],"input":[{"name":"IDToken2","value":"hunter2"}],"_id":1}],` +
 		`"stage":"UsernamePassword","status":200,"ok":true}`
-	benchmark(b, done(journey.Done{Success: true, URL: "/am/console"}), body, http.StatusOK)
+	benchmark(b, doneReply(journey.Done{Success: true, URL: "/am/console"}), body, http.StatusOK)
 }
 
 // BenchmarkStep measures one step of a login that is stored in memory. BenchmarkCarried measures one step of a
 // client-side login with a state of typical size.
 func BenchmarkStep(b *testing.B) { benchmarkStep(b, ref()) }
 
-func BenchmarkCarried(b *testing.B) { benchmarkStep(b, carriedRef(strings.Repeat("state ", 100))) }
+func BenchmarkCarried(b *testing.B) { benchmarkStep(b, clientSideRef(strings.Repeat("state ", 100))) }
 
 func benchmarkStep(b *testing.B, r journey.Ref) {
 	b.Helper()
-	s := newStand(b)
-	s.room.Sealer = newSealer(b, 1)
-	reply := step()
+	s := newFixture(b)
+	s.loginConfig.Sealer = newSealer(b, 1)
+	reply := stepReply()
 	reply.Ref = r
-	s.replies(reply, nil)
+	s.setReply(reply, nil)
 	text := authIDIn(b, s.do(s.request(start, "")).Body.Bytes())
 	benchmark(b, reply, `{"authId":"`+text+`"}`, http.StatusOK)
 }
 
 func BenchmarkFailure(b *testing.B) {
-	benchmark(b, done(journey.Done{}), "", http.StatusUnauthorized)
+	benchmark(b, doneReply(journey.Done{}), "", http.StatusUnauthorized)
 }
 
 // BenchmarkBrowserStep is a step with the headers that a browser sends, all of which are
 // searched for credentials of other realms.
 func BenchmarkBrowserStep(b *testing.B) {
-	benchmark(b, step(), `{"authId":"`+string(signed(b, ref()))+`"}`, http.StatusOK,
+	benchmark(b, stepReply(), `{"authId":"`+string(signAuthID(b, ref()))+`"}`, http.StatusOK,
 		header("User-Agent", "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36"),
 		header("Sec-Ch-Ua", `"Chromium";v="140", "Not=A?Brand";v="24", "Google Chrome";v="140"`),
 		header("Accept", "application/json"),

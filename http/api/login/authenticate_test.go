@@ -23,8 +23,8 @@ import (
 )
 
 func TestStepResponse(t *testing.T) {
-	s := newStand(t)
-	s.replies(step(), nil)
+	s := newFixture(t)
+	s.setReply(stepReply(), nil)
 	w := s.do(s.request(start, "{}"))
 	reply, err := wire.DecodeReply(w.Body.Bytes())
 	if err != nil || reply.Step == nil {
@@ -54,7 +54,7 @@ func TestStepResponse(t *testing.T) {
 	var resumed journey.ResumeRequest
 	s.journeys.resume = func(_ context.Context, r journey.ResumeRequest) (journey.Reply, error) {
 		resumed = r
-		return done(journey.Done{}), nil
+		return doneReply(journey.Done{}), nil
 	}
 	body := strings.Replace(w.Body.String(), `"IDToken1","value":""`, `"IDToken1","value":"bjensen"`, 1)
 	body = strings.Replace(body, `"IDToken2","value":""`, `"IDToken2","value":"hunter2"`, 1)
@@ -74,7 +74,7 @@ func TestStepResponse(t *testing.T) {
 func TestSuccessResponse(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		set     func(*stand)
+		set     func(*fixture)
 		done    journey.Done
 		want    string
 		cookies []string
@@ -116,7 +116,7 @@ func TestSuccessResponse(t *testing.T) {
 		},
 		{
 			name: "cookies with every mark, for two domains",
-			set: func(s *stand) {
+			set: func(s *fixture) {
 				s.api.ProcessSettings.Cookies = realm.Cookies{
 					Name: "sid", Secure: true, HTTPOnly: true, SameSite: "none",
 					Domains: []string{"a.example", "b.example"}, LBName: "lb", LBValue: "02",
@@ -133,11 +133,11 @@ func TestSuccessResponse(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStand(t)
+			s := newFixture(t)
 			if c.set != nil {
 				c.set(s)
 			}
-			s.replies(done(c.done), nil)
+			s.setReply(doneReply(c.done), nil)
 			w := s.do(s.request(start, ""))
 			if w.Code != http.StatusOK || w.Body.String() != c.want {
 				t.Errorf("got  %d %s\nwant %s", w.Code, w.Body, c.want)
@@ -164,7 +164,7 @@ func TestExistingSessionShortCut(t *testing.T) {
 		{name: "token as parameter", mark: true, parameter: true, tells: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStand(t)
+			s := newFixture(t)
 			s.api.ProcessSettings.Cookies.HTTPOnly = c.mark
 			s.realms["/alpha"].HidesTokenID = c.hides
 			token := s.login("/alpha", "bjensen")
@@ -181,12 +181,12 @@ func TestExistingSessionShortCut(t *testing.T) {
 			if c.parameter {
 				path, edit = start+"?sessionUpgradeSSOTokenId="+string(token), header("Cookie")
 			}
-			told := ""
+			reported := ""
 			if c.tells {
-				told = string(token)
+				reported = string(token)
 			}
 			w := s.do(s.request(path, "", edit))
-			if want := `{"tokenId":"` + told + `","successUrl":"/am/console","realm":"/alpha"}`; w.Body.String() != want {
+			if want := `{"tokenId":"` + reported + `","successUrl":"/am/console","realm":"/alpha"}`; w.Body.String() != want {
 				t.Errorf("got  %s\nwant %s", w.Body, want)
 			}
 			if got := w.Header()["Set-Cookie"]; len(got) != 1 || !strings.HasPrefix(got[0], "amlbcookie=") {
@@ -216,12 +216,12 @@ func TestExistingSessionReachesJourney(t *testing.T) {
 		}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStand(t)
+			s := newFixture(t)
 			alpha, root := s.login("/alpha", "alice"), s.login(realm.Root, "root")
 			dead := s.login("/alpha", "ghost")
 			for id, x := range s.sessions.known {
 				if x.Principal.Username == "ghost" {
-					x.LastAccess = at.Add(-2 * time.Hour)
+					x.LastAccess = testTime.Add(-2 * time.Hour)
 					s.sessions.known[id] = x
 				}
 			}
@@ -230,10 +230,10 @@ func TestExistingSessionReachesJourney(t *testing.T) {
 				if r.Session != nil {
 					got = r.Session.Principal.Username
 				}
-				if told := r.Request.Session[node.PropertyUser]; told != got {
-					t.Errorf("nodes see %q as the signed-in user, want %q", told, got)
+				if reported := r.Request.Session[node.PropertyUser]; reported != got {
+					t.Errorf("nodes see %q as the signed-in user, want %q", reported, got)
 				}
-				return step(), nil
+				return stepReply(), nil
 			}
 			if w := s.do(s.request(start, "", c.edit(string(alpha), string(root), string(dead)))); w.Code != http.StatusOK {
 				t.Errorf("%d %s", w.Code, w.Body)
@@ -334,12 +334,12 @@ func TestStartRequest(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStand(t)
+			s := newFixture(t)
 			started := false
 			s.journeys.start = func(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
 				started = true
 				c.check(t, r)
-				return step(), nil
+				return stepReply(), nil
 			}
 			if c.edit == nil {
 				c.edit = func(*http.Request) {}
@@ -353,10 +353,10 @@ func TestStartRequest(t *testing.T) {
 
 // Zero-page headers count only when the request starts a journey.
 func TestZeroPageOnlyAtTheStart(t *testing.T) {
-	s := newStand(t)
-	s.replies(step(), nil)
+	s := newFixture(t)
+	s.setReply(stepReply(), nil)
 	edit := header("X-OpenAM-Username", "\xff")
-	if w := s.do(s.request(start, `{"authId":"`+string(signed(t, ref()))+`"}`, edit)); w.Code != http.StatusOK {
+	if w := s.do(s.request(start, `{"authId":"`+string(signAuthID(t, ref()))+`"}`, edit)); w.Code != http.StatusOK {
 		t.Errorf("resume: %d %s", w.Code, w.Body)
 	}
 	if w := s.do(s.request(start, "{}", edit)); w.Code != http.StatusBadRequest {
@@ -367,12 +367,12 @@ func TestZeroPageOnlyAtTheStart(t *testing.T) {
 // An advice that moves a login to another realm must be in the URL of each step. Without it, or with an advice for
 // a different realm, the authId is rejected as forged.
 func TestCrossRealmAdviceIsRequiredOnEachStep(t *testing.T) {
-	s := newStand(t)
-	s.replies(step(), nil)
+	s := newFixture(t)
+	s.setReply(stepReply(), nil)
 	var resumed []journey.ResumeRequest
 	s.journeys.resume = func(_ context.Context, r journey.ResumeRequest) (journey.Reply, error) {
 		resumed = append(resumed, r)
-		return step(), nil
+		return stepReply(), nil
 	}
 	of := ref()
 	of.Realm = "/alpha/eu"
@@ -381,7 +381,7 @@ func TestCrossRealmAdviceIsRequiredOnEachStep(t *testing.T) {
 		return start + "?authIndexType=composite_advice&authIndexValue=" + url.QueryEscape("<Advices><AttributeValuePair>"+
 			"<Attribute name=\"AuthenticateToRealmConditionAdvice\"/><Value>"+in+"</Value></AttributeValuePair></Advices>")
 	}
-	body := `{"authId":"` + string(signed(t, of)) + `"}`
+	body := `{"authId":"` + string(signAuthID(t, of)) + `"}`
 	w := s.do(s.request(advice("/alpha/eu"), body, header("Cookie", "iPlanetDirectoryPro="+string(token))))
 	if w.Code != http.StatusOK || len(resumed) != 1 || resumed[0].Ref.Realm != "/alpha/eu" {
 		t.Fatalf("with the advice: %d %s", w.Code, w.Body)
@@ -395,7 +395,7 @@ func TestCrossRealmAdviceIsRequiredOnEachStep(t *testing.T) {
 		}
 	}
 	of.Realm = "/off"
-	if w := s.do(s.request(advice("/off"), `{"authId":"`+string(signed(t, of))+`"}`)); w.Code == http.StatusOK {
+	if w := s.do(s.request(advice("/off"), `{"authId":"`+string(signAuthID(t, of))+`"}`)); w.Code == http.StatusOK {
 		t.Errorf("a login resumed in a disabled realm: %d %s", w.Code, w.Body)
 	}
 	if len(resumed) != 1 {
@@ -406,13 +406,13 @@ func TestCrossRealmAdviceIsRequiredOnEachStep(t *testing.T) {
 // When admission control rejects new logins, none starts, even with zero-page credentials. Logins in progress
 // continue.
 func TestOverloadRejectsOnlyNewLogins(t *testing.T) {
-	s := newStand(t)
-	s.room.AdmitLogin = func(context.Context) bool { return false }
-	s.replies(step(), nil)
+	s := newFixture(t)
+	s.loginConfig.AdmitLogin = func(context.Context) bool { return false }
+	s.setReply(stepReply(), nil)
 	begun := 0
 	s.journeys.start = func(context.Context, journey.StartRequest) (journey.Reply, error) {
 		begun++
-		return step(), nil
+		return stepReply(), nil
 	}
 	for _, body := range []string{"", "{}"} {
 		w := s.do(s.request(start, body, header("X-OpenAM-Username", "bjensen")))
@@ -424,19 +424,19 @@ func TestOverloadRejectsOnlyNewLogins(t *testing.T) {
 	if begun > 0 {
 		t.Errorf("%d logins started, want none", begun)
 	}
-	if w := s.do(s.request(start, `{"authId":"`+string(signed(t, ref()))+`"}`)); w.Code != http.StatusOK {
+	if w := s.do(s.request(start, `{"authId":"`+string(signAuthID(t, ref()))+`"}`)); w.Code != http.StatusOK {
 		t.Errorf("resume: %d %s", w.Code, w.Body)
 	}
 }
 
 // The trace travels inside authId and comes back as it was.
 func TestTraceRoundTripsInAuthID(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	want := ref()
 	want.Trace = bytes.Repeat([]byte{0xfe, 0}, wire.MaxTrace/2)
-	reply := step()
+	reply := stepReply()
 	reply.Ref = want
-	s.replies(reply, nil)
+	s.setReply(reply, nil)
 	w := s.do(s.request(start, ""))
 	var body struct{ AuthID string }
 	if err := json.Unmarshal(w.Body.Bytes(), &body); err != nil {
@@ -445,7 +445,7 @@ func TestTraceRoundTripsInAuthID(t *testing.T) {
 	var got journey.Ref
 	s.journeys.resume = func(_ context.Context, r journey.ResumeRequest) (journey.Reply, error) {
 		got = r.Ref
-		return step(), nil
+		return stepReply(), nil
 	}
 	s.do(s.request(start, `{"authId":"`+body.AuthID+`"}`))
 	if !reflect.DeepEqual(got, want) {
@@ -454,13 +454,13 @@ func TestTraceRoundTripsInAuthID(t *testing.T) {
 }
 
 func TestConcurrentRequests(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.journeys.start = func(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
-		reply := done(journey.Done{Success: true, URL: "/" + r.Tree})
+		reply := doneReply(journey.Done{Success: true, URL: "/" + r.Tree})
 		reply.Realm = r.Realm
 		return reply, nil
 	}
-	h, err := api.New(s.api, s.room)
+	h, err := api.New(s.api, s.loginConfig)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,11 +12,11 @@ import (
 // If no public URL is configured, goto may point to the host of the request. Otherwise that host must be a realm
 // alias.
 func TestGotoToRequestHost(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	var got map[string][]string
 	s.journeys.start = func(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
 		got = r.Request.Parameters
-		return step(), nil
+		return stepReply(), nil
 	}
 	ours := func(_ context.Context, text string) (realm.Name, bool, error) {
 		return "/alpha", text == "alias.example.com", nil

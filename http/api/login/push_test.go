@@ -13,19 +13,19 @@ import (
 	"sojourn/internal/users/factor/phonetest"
 )
 
-// phones is a fake push service that records the arguments of the last call.
-type phones struct {
-	told string
-	fail error
+// fakePushService is a fake push service that records the arguments of the last call.
+type fakePushService struct {
+	lastCall string
+	fail     error
 }
 
-func (p *phones) HandleResponse(_ context.Context, r realm.Name, registers bool, id, token string) error {
-	p.told = fmt.Sprintln(r, registers, id, token)
+func (p *fakePushService) HandleResponse(_ context.Context, r realm.Name, registers bool, id, token string) error {
+	p.lastCall = fmt.Sprintln(r, registers, id, token)
 	return p.fail
 }
 
-func (p *phones) UpdateDeviceToken(_ context.Context, r realm.Name, user, mechanism, token string) error {
-	p.told = fmt.Sprintln(r, user, mechanism, token)
+func (p *fakePushService) UpdateDeviceToken(_ context.Context, r realm.Name, user, mechanism, token string) error {
+	p.lastCall = fmt.Sprintln(r, user, mechanism, token)
 	return p.fail
 }
 
@@ -35,7 +35,7 @@ func TestPush(t *testing.T) {
 		action, body string
 		fail         error
 		status       int
-		told         string
+		wantCall     string
 	}{
 		{"register", answer, nil, http.StatusOK, "/ true m t\n"},
 		{"authenticate", answer, nil, http.StatusOK, "/ false m t\n"},
@@ -46,12 +46,12 @@ func TestPush(t *testing.T) {
 		{"authenticate", `[`, nil, http.StatusBadRequest, ""},
 		{"authenticate", `{"jwt":"` + strings.Repeat("t", 2*factor.MaxTokenBytes) + `"}`, nil, http.StatusRequestEntityTooLarge, ""},
 	} {
-		s := newStand(t)
-		s.phones.fail = tt.fail
+		s := newFixture(t)
+		s.push.fail = tt.fail
 		out := s.do(s.request("/am/json/push/sns/message?_action="+tt.action, tt.body, func(r *http.Request) { r.Header.Set("Accept-API-Version", phonetest.APIVersion) }))
 
-		if out.Code != tt.status || s.phones.told != tt.told {
-			t.Errorf("%s %.40s, %v: %d %s, the push service received %q", tt.action, tt.body, tt.fail, out.Code, out.Body, s.phones.told)
+		if out.Code != tt.status || s.push.lastCall != tt.wantCall {
+			t.Errorf("%s %.40s, %v: %d %s, the push service received %q", tt.action, tt.body, tt.fail, out.Code, out.Body, s.push.lastCall)
 		}
 	}
 }

@@ -12,15 +12,15 @@ import (
 // When a client sends several session cookies, a login clears the old ones before it sets the new one. The order
 // matters to clients that identify cookies only by name.
 func TestLoginClearsOldSessionCookies(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	s.api.ProcessSettings.Cookies.Domains = []string{"old.example", "example.com"}
-	s.replies(done(journey.Done{Success: true}), nil)
+	s.setReply(doneReply(journey.Done{Success: true}), nil)
 	set := func(cookies string) []string {
 		for _, settings := range s.realms {
 			settings.Deployment = s.api.ProcessSettings
 			settings.Deployment.Cookies.Domains = []string{"example.com"}
 		}
-		h, err := api.New(s.api, s.room)
+		h, err := api.New(s.api, s.loginConfig)
 		if err != nil {
 			t.Fatal(err)
 		}

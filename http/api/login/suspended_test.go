@@ -24,7 +24,7 @@ func TestSuspendedID(t *testing.T) {
 		code  int
 		want  string
 	}{
-		"goes on": {reply: step(), code: http.StatusOK, want: `"NameCallback"`},
+		"goes on": {reply: stepReply(), code: http.StatusOK, want: `"NameCallback"`},
 		"opens nothing": {
 			err: journey.ErrCannotResume, code: http.StatusUnauthorized,
 			want: "SuspendedAuthSessionException: Token not found. It may have expired.",
@@ -34,9 +34,9 @@ func TestSuspendedID(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStand(t)
+			s := newFixture(t)
 			calls := 0
-			s.journeys.back = func(_ context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error) {
+			s.journeys.resumeSuspended = func(_ context.Context, r journey.ResumeSuspendedRequest) (journey.Reply, error) {
 				calls++
 				if r.ID != id || r.Realm != "/alpha" || len(r.Request.Parameters) != 1 || r.Request.Parameters["x"][0] != "1" {
 					t.Errorf("asked for %q in %s with %v", string(r.ID), r.Realm, r.Request.Parameters)
@@ -57,12 +57,12 @@ func TestSuspendedID(t *testing.T) {
 // When new logins are rejected, suspended logins are not looked up either, because a made-up ID costs as much as a
 // new login. The link stays valid.
 func TestSuspendedIDDuringOverload(t *testing.T) {
-	s := newStand(t)
-	s.room.AdmitLogin = func(context.Context) bool { return false }
+	s := newFixture(t)
+	s.loginConfig.AdmitLogin = func(context.Context) bool { return false }
 	calls := 0
-	s.journeys.back = func(context.Context, journey.ResumeSuspendedRequest) (journey.Reply, error) {
+	s.journeys.resumeSuspended = func(context.Context, journey.ResumeSuspendedRequest) (journey.Reply, error) {
 		calls++
-		return step(), nil
+		return stepReply(), nil
 	}
 	w := s.do(s.request(start+"?suspendedId=AAAAAAAAAAAAAAAAAAAAAAAAAAA", "{}"))
 	if w.Code != http.StatusServiceUnavailable || w.Header().Get("Retry-After") != "1" || calls != 0 {
@@ -72,12 +72,12 @@ func TestSuspendedIDDuringOverload(t *testing.T) {
 
 // A step that suspends the login is returned like any other step, including the cookie that it sets.
 func TestSuspendedStep(t *testing.T) {
-	s := newStand(t)
+	s := newFixture(t)
 	held := journey.Reply{Realm: "/", Ref: ref(), Ask: &journey.Ask{
 		Callbacks: []callback.Callback{callback.NewSuspendedText("Look")},
 		Cookies:   []node.Cookie{{Name: "sojourn-resume-01", Value: "v", SameSite: "lax", HTTPOnly: true, MaxAge: time.Minute}},
 	}}
-	s.replies(held, nil)
+	s.setReply(held, nil)
 	w := s.do(s.request(start, "{}"))
 	const want = `"callbacks":[{"type":"SuspendedTextOutputCallback","output":[{"name":"message","value":"Look"},{"name":"messageType","value":"0"}]}]`
 	if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), want) || !strings.HasPrefix(w.Body.String(), `{"authId":`) {

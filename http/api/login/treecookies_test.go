@@ -54,13 +54,13 @@ func TestCookiesSetByJourneys(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			s := newStand(t)
+			s := newFixture(t)
 			s.api.ProcessSettings.Cookies = tt.server
 			for name, reply := range map[string]journey.Reply{
-				"step":    {Ref: ref(), Ask: &journey.Ask{Callbacks: step().Ask.Callbacks, Cookies: []node.Cookie{tt.cookie}}, Realm: "/alpha"},
-				"success": done(journey.Done{Success: true, URL: "/", Cookies: []node.Cookie{tt.cookie}}),
+				"step":    {Ref: ref(), Ask: &journey.Ask{Callbacks: stepReply().Ask.Callbacks, Cookies: []node.Cookie{tt.cookie}}, Realm: "/alpha"},
+				"success": doneReply(journey.Done{Success: true, URL: "/", Cookies: []node.Cookie{tt.cookie}}),
 			} {
-				s.replies(reply, nil)
+				s.setReply(reply, nil)
 				w := s.do(s.request(start, ""))
 				if w.Code != http.StatusOK {
 					t.Fatalf("%s: %d %s", name, w.Code, w.Body)
@@ -75,12 +75,12 @@ func TestCookiesSetByJourneys(t *testing.T) {
 			}
 		})
 	}
-	s := newStand(t)
-	s.replies(done(journey.Done{Message: "no", Cookies: []node.Cookie{{Name: "a", Value: "b"}}}), nil)
+	s := newFixture(t)
+	s.setReply(doneReply(journey.Done{Message: "no", Cookies: []node.Cookie{{Name: "a", Value: "b"}}}), nil)
 	if w := s.do(s.request(start, "")); w.Code != http.StatusUnauthorized || len(w.Header()["Set-Cookie"]) > 0 {
 		t.Errorf("a failed login sets %q", w.Header()["Set-Cookie"])
 	}
-	s.replies(step(), nil)
+	s.setReply(stepReply(), nil)
 	if w := s.do(s.request(start, "")); !slices.Equal(w.Header()["Set-Cookie"], []string{lb}) {
 		t.Errorf("cookies of an earlier response appear in a later one: %q", w.Header()["Set-Cookie"])
 	}

@@ -300,7 +300,7 @@ func TestLogoutByHandleReportsEachResult(t *testing.T) {
 		Path: "/sessions?_action=logoutByHandle", Header: apitest.Bearer(apitest.OperatorToken),
 		Body: fmt.Sprintf(`{"sessionHandles":[%q,%q]}`, first.ID.Handle(), second.ID.Handle()),
 	}
-	r.Store.Stuck = second.ID
+	r.Store.FailingSession = second.ID
 	r.Expect("one is stuck", a, 200, fmt.Sprintf(`{"result":{%q:true,%q:false}}`, first.ID.Handle(), second.ID.Handle()))
 	a.Body = fmt.Sprintf(`{"sessionHandles":[%q]}`, second.ID.Handle())
 	r.Expect("nothing but it", a, 503, strings.Replace(apitest.Unavailable, `"message":"Service Unavailable"`, `"message":"stuck"`, 1))

@@ -42,7 +42,7 @@ func echoJSON(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(body)
 }
 
-func benchmark(b *testing.B, h http.Handler, r *apitest.Rig) {
+func benchmark(b *testing.B, h http.Handler, r *apitest.Fixture) {
 	b.Helper()
 	token, _ := r.Login("/", "demo")
 	body := []byte(bodyOf(token))

@@ -19,13 +19,13 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// listening is a client of a notification stream, for use in a synctest bubble.
-type listening struct {
+// streamClient is a client of a notification stream, for use in a synctest bubble.
+type streamClient struct {
 	t      *testing.T
 	status int
 	header http.Header
 	lines  chan string // the received events and comments, one per element
-	leave  context.CancelFunc
+	cancel context.CancelFunc
 	done   chan struct{} // closed when the handler has returned
 }
 
@@ -41,11 +41,11 @@ func (p *pipe) WriteHeader(status int)      { p.began(status) }
 func (p *pipe) Write(b []byte) (int, error) { return p.w.Write(b) }
 func (p *pipe) Flush()                      {}
 
-// listen opens a notification stream on a rig from changesRig.
-func listen(t *testing.T, r *apitest.Rig, path string, header map[string]string) *listening {
+// openStream opens a notification stream on a fixture from newFeedFixture.
+func openStream(t *testing.T, r *apitest.Fixture, path string, header map[string]string) *streamClient {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	l := &listening{t: t, header: http.Header{}, lines: make(chan string, 1000), leave: cancel, done: make(chan struct{})}
+	l := &streamClient{t: t, header: http.Header{}, lines: make(chan string, 1000), cancel: cancel, done: make(chan struct{})}
 	q := httptest.NewRequestWithContext(ctx, http.MethodGet, "/am/json"+path+"/sessions/notifications", nil)
 	for name, value := range header {
 		q.Header.Set(name, value)
@@ -80,12 +80,12 @@ func listen(t *testing.T, r *apitest.Rig, path string, header map[string]string)
 	return l
 }
 
-// heard returns the events received since the last call, followed by "END" if the stream has ended.
-func (l *listening) heard() (all []string) {
+// received returns the events received since the last call, followed by "END" if the stream has ended.
+func (c *streamClient) received() (all []string) {
 	synctest.Wait()
 	for {
 		select {
-		case line, open := <-l.lines:
+		case line, open := <-c.lines:
 			if !open {
 				return append(all, "END")
 			}
@@ -96,11 +96,11 @@ func (l *listening) heard() (all []string) {
 	}
 }
 
-func (l *listening) want(what string, want ...string) {
-	l.t.Helper()
-	got := l.heard()
+func (c *streamClient) want(what string, want ...string) {
+	c.t.Helper()
+	got := c.received()
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
-		l.t.Errorf("%s: received\n%s\nwant\n%s", what, strings.Join(got, "\n"), strings.Join(want, "\n"))
+		c.t.Errorf("%s: received\n%s\nwant\n%s", what, strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
@@ -109,8 +109,8 @@ const beat = 15 * time.Second
 
 const hello = ": sojourn|retry: 2000"
 
-// changesRig returns a rig and its feed of session events, which retains the last kept events.
-func changesRig(t *testing.T, kept int, edits ...func(*apitest.Config)) (*apitest.Rig, *sessions.Feed) {
+// newFeedFixture returns a fixture and its feed of session events, which retains the last kept events.
+func newFeedFixture(t *testing.T, kept int, edits ...func(*apitest.Config)) (*apitest.Fixture, *sessions.Feed) {
 	t.Helper()
 	f := sessions.NewFeed(kept)
 	r := apitest.New(t, append([]func(*apitest.Config){func(c *apitest.Config) {
@@ -127,12 +127,12 @@ func endOf(index uint64, s session.Session, why session.EndReason) session.Event
 
 func TestNotificationsOfARealm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, f := changesRig(t, 100)
+		r, f := newFeedFixture(t, 100)
 		_, alpha := r.Login("/alpha", "bjensen")
 		_, root := r.Login("/", "scarter")
 		admin, own := r.Login("/", "admin", apitest.AsAdmin)
-		operator := listen(t, r, "/realms/root/realms/alpha", apitest.Bearer(apitest.OperatorToken))
-		administrator := listen(t, r, "/realms/root/realms/alpha", map[string]string{"iPlanetDirectoryPro": string(admin)})
+		operator := openStream(t, r, "/realms/root/realms/alpha", apitest.Bearer(apitest.OperatorToken))
+		administrator := openStream(t, r, "/realms/root/realms/alpha", map[string]string{"iPlanetDirectoryPro": string(admin)})
 		if operator.status != 200 || operator.header.Get("Content-Type") != "text/event-stream" || operator.header.Get("Cache-Control") != "no-store" {
 			t.Errorf("the stream began with %d, %v", operator.status, operator.header)
 		}
@@ -146,9 +146,9 @@ func TestNotificationsOfARealm(t *testing.T) {
 				`"username":"bjensen","universalId":"id=bjensen,ou=user,o=alpha,ou=services,dc=example","timestamp":"2026-03-01T12:00:00Z"}`
 			second = `event: ended|id: 9.0|data: {"reason":"DESTROY","sessionHandle":"shandle:AQIDAAAAAAAAAAAAAAAAAA","timestamp":"2026-03-01T12:00:00Z"}`
 		)
-		told := []string{hello, strings.Replace(first, "shandle:HANDLE", string(alpha.ID.Handle()), 1), second}
-		operator.want("the operator", told...)
-		administrator.want("an administrator", told...)
+		wantEvents := []string{hello, strings.Replace(first, "shandle:HANDLE", string(alpha.ID.Handle()), 1), second}
+		operator.want("the operator", wantEvents...)
+		administrator.want("an administrator", wantEvents...)
 		time.Sleep(beat + time.Second)
 		operator.want("in a quiet time", ": still here")
 		f.Publish(endOf(10, own, session.Logout))
@@ -163,14 +163,14 @@ func TestNotificationsOfARealm(t *testing.T) {
 // A user with a role is notified about all sessions, until the role is removed.
 func TestNotificationsByRole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, f := changesRig(t, 100)
+		r, f := newFeedFixture(t, 100)
 		_, alpha := r.Login("/alpha", "bjensen")
 		token, _ := r.Login("/alpha", "wall")
 		r.Users.All["/alpha"] = map[string]identity.Identity{"wall": {Realm: "/alpha", Name: "wall", Attributes: map[string][]string{identity.AttributeRole: {"reader"}}}}
-		l := listen(t, r, "/realms/root/realms/alpha", map[string]string{"iPlanetDirectoryPro": string(token)})
+		l := openStream(t, r, "/realms/root/realms/alpha", map[string]string{"iPlanetDirectoryPro": string(token)})
 		time.Sleep(2 * time.Second)
 		f.Publish(endOf(1, alpha, session.Logout))
-		if got := l.heard(); len(got) != 2 || !strings.Contains(got[1], "bjensen") {
+		if got := l.received(); len(got) != 2 || !strings.Contains(got[1], "bjensen") {
 			t.Errorf("a reader received %q, want the event for bjensen's session", got)
 		}
 		delete(r.Users.All["/alpha"], "wall")
@@ -183,10 +183,10 @@ func TestNotificationsByRole(t *testing.T) {
 // A user without a role is notified only about the session that opened the stream.
 func TestNotificationsWithoutRoleCoverOwnSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, f := changesRig(t, 100)
+		r, f := newFeedFixture(t, 100)
 		token, own := r.Login("/alpha", "bjensen")
 		_, other := r.Login("/alpha", "bjensen")
-		l := listen(t, r, "/realms/root/realms/alpha", map[string]string{"Cookie": "iPlanetDirectoryPro=" + string(token)})
+		l := openStream(t, r, "/realms/root/realms/alpha", map[string]string{"Cookie": "iPlanetDirectoryPro=" + string(token)})
 		f.Publish(endOf(1, other, session.Logout))
 		f.Publish(endOf(2, session.Session{ID: session.ID{9}}, session.Logout))
 		l.want("of others", hello)
@@ -194,15 +194,15 @@ func TestNotificationsWithoutRoleCoverOwnSession(t *testing.T) {
 		l.want("of oneself", hello[:0]+`event: ended|id: 3.0|data: {"reason":"DESTROY","sessionHandle":"`+string(own.ID.Handle())+`","timestamp":"2026-03-01T12:00:00Z"}`,
 			`event: over|data: {"reason":"the session has ended"}`, "END")
 		kept, holder := r.Login("/alpha", "bjensen", func(s *session.Session) { s.ClientSide = true })
-		l = listen(t, r, "/realms/root/realms/alpha", map[string]string{"Cookie": "iPlanetDirectoryPro=" + string(kept)})
+		l = openStream(t, r, "/realms/root/realms/alpha", map[string]string{"Cookie": "iPlanetDirectoryPro=" + string(kept)})
 		f.Publish(endOf(4, session.Session{ID: holder.ID}, session.Destroyed))
 		short := string(holder.ID.Handle()[:len(holder.ID.Handle())-1])
-		if got := strings.Join(l.heard(), ""); !strings.Contains(got, `"sessionHandle":"`+string(holder.Handle())+`"`) || !strings.HasPrefix(string(holder.Handle()), short) {
+		if got := strings.Join(l.received(), ""); !strings.Contains(got, `"sessionHandle":"`+string(holder.Handle())+`"`) || !strings.HasPrefix(string(holder.Handle()), short) {
 			t.Errorf("the client-side session %s received %s, want an event with its handle", holder.Handle(), got)
 		}
 		for name, header := range map[string]map[string]string{"a stranger": nil, "a wrong bearer": apitest.Bearer("wrong"), "a dead token": {"iPlanetDirectoryPro": "x"}} {
-			if w := listen(t, r, "", header); w.status != 401 {
-				t.Errorf("%s: %d %q", name, w.status, w.heard())
+			if w := openStream(t, r, "", header); w.status != 401 {
+				t.Errorf("%s: %d %q", name, w.status, w.received())
 			}
 		}
 	})
@@ -212,27 +212,27 @@ func TestNotificationsWithoutRoleCoverOwnSession(t *testing.T) {
 // verify the session.
 func TestNotificationStreamEndsWithItsSession(t *testing.T) {
 	for name, tt := range map[string]struct {
-		spoil func(*apitest.Rig, session.Session)
+		spoil func(*apitest.Fixture, session.Session)
 		why   string
 	}{
-		"the session is gone": {func(r *apitest.Rig, s session.Session) { _, _ = r.Store.End(t.Context(), session.Cause{}, s) }, "the session has ended"},
-		"its time is over":    {func(*apitest.Rig, session.Session) { time.Sleep(31 * time.Minute) }, "the session has ended"},
-		"nothing is known": {func(r *apitest.Rig, _ session.Session) {
+		"the session is gone": {func(r *apitest.Fixture, s session.Session) { _, _ = r.Store.End(t.Context(), session.Cause{}, s) }, "the session has ended"},
+		"its time is over":    {func(*apitest.Fixture, session.Session) { time.Sleep(31 * time.Minute) }, "the session has ended"},
+		"nothing is known": {func(r *apitest.Fixture, _ session.Session) {
 			r.Store.FailWith(&unavailable.Error{Reason: "no lease"})
 		}, "the member is unavailable"},
-		"the member is ill": {func(r *apitest.Rig, _ session.Session) {
+		"the member is ill": {func(r *apitest.Fixture, _ session.Session) {
 			r.NotReady.Store(true)
 		}, "the member is unavailable"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r, _ := changesRig(t, 100)
+				r, _ := newFeedFixture(t, 100)
 				token, s := r.Login("/alpha", "bjensen")
-				l := listen(t, r, "/realms/root/realms/alpha", map[string]string{"iPlanetDirectoryPro": string(token)})
+				l := openStream(t, r, "/realms/root/realms/alpha", map[string]string{"iPlanetDirectoryPro": string(token)})
 				l.want("at first", hello)
 				tt.spoil(r, s)
 				time.Sleep(beat)
-				got := l.heard()
+				got := l.received()
 				if n := len(got); n < 2 || got[n-1] != "END" || got[n-2] != `event: over|data: {"reason":"`+tt.why+`"}` {
 					t.Errorf("received %q, want the stream to end with the reason", got)
 				}
@@ -244,16 +244,16 @@ func TestNotificationStreamEndsWithItsSession(t *testing.T) {
 // Property changes are reported, with the property names, if the realm enables these notifications.
 func TestNotificationsOfProperties(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, f := changesRig(t, 100)
+		r, f := newFeedFixture(t, 100)
 		_, s := r.Login("/alpha", "bjensen")
 		settings := r.Realms["/alpha"]
-		l := listen(t, r, "/realms/root/realms/alpha", apitest.Bearer(apitest.OperatorToken))
+		l := openStream(t, r, "/realms/root/realms/alpha", apitest.Bearer(apitest.OperatorToken))
 		l.want("at first", hello)
 		index := uint64(0)
 		change := func(names ...string) int {
 			index++
 			f.Publish(session.Event{Kind: session.EventChanged, Session: s, Changed: names, Index: index, At: apitest.Noon})
-			got := l.heard()
+			got := l.received()
 			for _, line := range got {
 				if !strings.HasPrefix(line, "event: changed|") || !strings.Contains(line, `"properties":["`+strings.Join(names, `","`)+`"]`) {
 					t.Errorf("a change of %q was reported as %s", names, line)
@@ -279,19 +279,19 @@ func TestNotificationsOfProperties(t *testing.T) {
 // is notified if its missed events cannot be replayed, or if it is too slow.
 func TestNotificationsResume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, f := changesRig(t, 3)
+		r, f := newFeedFixture(t, 3)
 		_, s := r.Login("/alpha", "bjensen")
 		for i := range uint64(5) {
 			f.Publish(endOf(10+i, s, session.Logout))
 		}
-		after := func(id string) *listening {
+		after := func(id string) *streamClient {
 			header := apitest.Bearer(apitest.OperatorToken)
 			header["Last-Event-ID"] = id
-			return listen(t, r, "/realms/root/realms/alpha", header)
+			return openStream(t, r, "/realms/root/realms/alpha", header)
 		}
-		ids := func(l *listening) string {
+		ids := func(l *streamClient) string {
 			var all []string
-			for _, line := range l.heard() {
+			for _, line := range l.received() {
 				name, rest, _ := strings.Cut(line, "|")
 				id, _, _ := strings.Cut(rest, "|")
 				all = append(all, strings.TrimPrefix(name, "event: ")+" "+strings.TrimPrefix(id, "id: "))
@@ -310,7 +310,7 @@ func TestNotificationsResume(t *testing.T) {
 			}
 		}
 		f.MarkGap()
-		slow := listen(t, r, "/realms/root/realms/alpha", apitest.Bearer(apitest.OperatorToken))
+		slow := openStream(t, r, "/realms/root/realms/alpha", apitest.Bearer(apitest.OperatorToken))
 		f.MarkGap()
 		if got, want := ids(slow), begin+", missed data: {}, retry: 2000 , over data: {\"reason\":\"the client is too slow\"}, END "; got != want {
 			t.Errorf("a client that missed events: got %s, want %s", got, want)
@@ -321,10 +321,10 @@ func TestNotificationsResume(t *testing.T) {
 // A stream beyond the server's limit is rejected with 503.
 func TestNotificationsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, _ := changesRig(t, 3, func(c *apitest.Config) {
+		r, _ := newFeedFixture(t, 3, func(c *apitest.Config) {
 			c.Session.BeginStream = func(context.Context, bool) (context.Context, error) { return nil, errors.New("too many") }
 		})
-		l := listen(t, r, "", apitest.Bearer(apitest.OperatorToken))
+		l := openStream(t, r, "", apitest.Bearer(apitest.OperatorToken))
 		if l.status != 503 || l.header.Get("Retry-After") == "" {
 			t.Errorf("a stream over the limit: got %d, %v; want 503 with Retry-After", l.status, l.header)
 		}
@@ -336,7 +336,7 @@ func TestNotificationsAreLimited(t *testing.T) {
 func TestNotificationsOfOneSessionAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var preferred []bool
-		r, _ := changesRig(t, 3, func(c *apitest.Config) {
+		r, _ := newFeedFixture(t, 3, func(c *apitest.Config) {
 			c.Session.BeginStream = func(ctx context.Context, first bool) (context.Context, error) {
 				preferred = append(preferred, first)
 				return ctx, nil
@@ -345,18 +345,20 @@ func TestNotificationsOfOneSessionAreLimited(t *testing.T) {
 		token, _ := r.Login("/alpha", "bjensen")
 		another, _ := r.Login("/alpha", "bjensen")
 		admin, _ := r.Login("/", "admin", apitest.AsAdmin)
-		open := func(header map[string]string) *listening { return listen(t, r, "/realms/root/realms/alpha", header) }
+		open := func(header map[string]string) *streamClient {
+			return openStream(t, r, "/realms/root/realms/alpha", header)
+		}
 		of := func(token session.TokenID) map[string]string {
 			return map[string]string{"iPlanetDirectoryPro": string(token)}
 		}
-		var last *listening
+		var last *streamClient
 		for range 4 {
 			last = open(of(token))
 		}
 		if l := open(of(token)); last.status != 200 || l.status != 503 || l.header.Get("Retry-After") == "" {
 			t.Errorf("the last allowed stream got %d and the next got %d, %v; want 200, then 503 with Retry-After", last.status, l.status, l.header)
 		}
-		last.leave()
+		last.cancel()
 		<-last.done
 		if l := open(of(token)); l.status != 200 {
 			t.Errorf("a new stream after one was closed: got status %d, want 200", l.status)

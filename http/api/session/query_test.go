@@ -251,7 +251,7 @@ func TestDisablingOrDeletingAccountEndsSessions(t *testing.T) {
 	}
 	// An import ends sessions both before and after the change, in case it is interrupted.
 	want := []string{"demo by operator", "demo by operator", "gone by operator", "again by operator", "again by operator"}
-	if fmt.Sprint(r.Store.Expelled) != fmt.Sprint(want) {
-		t.Errorf("ended the sessions of %v, want %v", r.Store.Expelled, want)
+	if fmt.Sprint(r.Store.DeletedUsers) != fmt.Sprint(want) {
+		t.Errorf("ended the sessions of %v, want %v", r.Store.DeletedUsers, want)
 	}
 }

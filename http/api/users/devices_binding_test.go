@@ -9,7 +9,7 @@ import (
 
 // Ping's SDKs remove a bound key by the user's universal ID and the key's ID.
 func TestUnbindAsSDK(t *testing.T) {
-	r := withDevices(t)
+	r := newDevicesFixture(t)
 	attributes := r.Users.All["/alpha"]["bjensen"].Attributes
 	attributes["boundDevices"] = []string{`{"uuid":"b1","key":{"kid":"k1"}}`}
 	owner, _ := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)

@@ -21,9 +21,9 @@ import (
 
 const devicesPath = "/realms/root/realms/alpha/users/bjensen/devices/"
 
-// withDevices returns a rig with a user who has passkeys, an authenticator app, a bound device and a device
+// newDevicesFixture returns a fixture with a user who has passkeys, an authenticator app, a bound device and a device
 // profile.
-func withDevices(t *testing.T, edit ...func(*apitest.Config)) *apitest.Rig {
+func newDevicesFixture(t *testing.T, edit ...func(*apitest.Config)) *apitest.Fixture {
 	t.Helper()
 	r := apitest.New(t, edit...)
 	who := identity.Identity{Realm: "/alpha", Name: "bjensen", Status: identity.Active, Attributes: map[string][]string{
@@ -55,7 +55,7 @@ func TestDevices(t *testing.T) {
 		tablet = `{"_id":"b1","_rev":"#","createdDate":0,"deviceId":"d","deviceName":"Tablet","lastAccessDate":0,"uuid":"b1"}`
 		laptop = `{"_id":"p1","_rev":"#","alias":"Laptop","identifier":"p1","lastSelectedDate":3000,"metadata":{"platform":"Linux"}}`
 	)
-	r := withDevices(t)
+	r := newDevicesFixture(t)
 	token, _ := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	for _, s := range []struct {
 		name, method, path, body string
@@ -105,7 +105,7 @@ func TestDevices(t *testing.T) {
 
 // New recovery codes are shown once. They replace those of all devices.
 func TestRecoveryCodes(t *testing.T) {
-	r := withDevices(t)
+	r := newDevicesFixture(t)
 	token, _ := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	w := r.Do(apitest.Request{Path: devicesPath + "2fa/webauthn/w1?_action=recoveryCodes", Cookie: token})
 	var answer wire.RecoveryCodes
@@ -156,7 +156,7 @@ func (b *beaten) Update(ctx context.Context, in realm.Name, name string, c ident
 // Concurrent changes to a user's devices do not overwrite each other.
 func TestConcurrentDeviceChanges(t *testing.T) {
 	var store beaten
-	r := withDevices(t, func(c *apitest.Config) {
+	r := newDevicesFixture(t, func(c *apitest.Config) {
 		store.Users, _ = c.Users.Store.(*apitest.Users)
 		c.Users.Editor.(*account.Editor).Users = &store
 	})
@@ -183,7 +183,7 @@ const weakLogin = `{"code":403,"reason":"Forbidden","message":"This operation re
 
 // Users need a recent login with their second factor to change their own authenticators.
 func TestDeviceChangesRequireRecentLogin(t *testing.T) {
-	r := withDevices(t)
+	r := newDevicesFixture(t)
 	token, own := r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	byCookie := func(s *session.Session) {
 		s.Properties[session.PropertyAuthTime] = r.Now.Add(-time.Hour).Format(time.RFC3339)
@@ -216,7 +216,7 @@ func TestDeviceChangesRequireRecentLogin(t *testing.T) {
 		`{"_id":"w1","_rev":"#","createdDate":1000,"credentialId":"AQ","deviceName":"Phone","lastAccessDate":0,"recoveryCodesLeft":1,"uuid":"w1"}`)
 	r.Now = own.Created.Add(15*time.Minute - time.Second)
 	ask("in time", token, http.StatusOK, "")
-	r = withDevices(t, func(c *apitest.Config) {
+	r = newDevicesFixture(t, func(c *apitest.Config) {
 		settings := realm.DefaultSettings()
 		settings.Account.MaxAuthAge = 0
 		c.API.Realms = apitest.Realms{"/": &settings, "/alpha": &settings}
@@ -224,7 +224,7 @@ func TestDeviceChangesRequireRecentLogin(t *testing.T) {
 	token, own = r.Login("/alpha", "bjensen", apitest.WithSecondFactor)
 	r.Now = own.Created.Add(20 * time.Minute)
 	ask("where no fresh login is asked for", token, http.StatusOK, "")
-	r = withDevices(t)
+	r = newDevicesFixture(t)
 	r.Realms["/alpha"].Account.StrongestLogin = false
 	remembered, _ = r.Login("/alpha", "bjensen", byCookie)
 	ask("remembered, where any login is strong enough", remembered, http.StatusForbidden, staleLogin)
@@ -233,7 +233,7 @@ func TestDeviceChangesRequireRecentLogin(t *testing.T) {
 	ask("too late, where any login is strong enough", token, http.StatusForbidden, staleLogin)
 	r.Now = own.Created
 	ask("where any login is strong enough", token, http.StatusOK, "")
-	r = withDevices(t)
+	r = newDevicesFixture(t)
 	admin, own := r.Login("/", "amadmin", apitest.AsAdmin)
 	r.Now = own.Created.Add(20 * time.Minute)
 	ask("by an administrator", admin, http.StatusOK, "")
@@ -242,7 +242,7 @@ func TestDeviceChangesRequireRecentLogin(t *testing.T) {
 // The shared secret of an authenticator app is never returned, and is preserved when an administrator writes a
 // profile back without it.
 func TestTOTPSecretIsHiddenAndPreserved(t *testing.T) {
-	r := withDevices(t)
+	r := newDevicesFixture(t)
 	ask := func(method, path, body string) string {
 		t.Helper()
 		w := r.Do(apitest.Request{Method: method, Path: "/realms/root/realms/alpha/users" + path, Body: body, Version: "4.0", Header: apitest.Bearer(apitest.OperatorToken)})
@@ -270,7 +270,7 @@ func TestTOTPSecretIsHiddenAndPreserved(t *testing.T) {
 // that release apply until the last member is upgraded.
 func TestDeviceChangesInMixedVersionCluster(t *testing.T) {
 	mixed := true
-	r := withDevices(t, func(c *apitest.Config) { c.API.MixedCluster = func() bool { return mixed } })
+	r := newDevicesFixture(t, func(c *apitest.Config) { c.API.MixedCluster = func() bool { return mixed } })
 	token, own := r.Login("/alpha", "bjensen")
 	remove := func(id string) apitest.Request {
 		return apitest.Request{Method: "DELETE", Path: devicesPath + "2fa/webauthn/" + id, Cookie: token}

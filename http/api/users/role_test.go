@@ -12,8 +12,8 @@ import (
 
 const alpha = "/realms/root/realms/alpha/users/"
 
-// desk returns a rig with the user ann, and the session token of a user with the support role.
-func desk(t *testing.T, ann identity.Identity) (*apitest.Rig, session.TokenID) {
+// newSupportFixture returns a fixture with the user ann, and the session token of a user with the support role.
+func newSupportFixture(t *testing.T, ann identity.Identity) (*apitest.Fixture, session.TokenID) {
 	t.Helper()
 	r := apitest.New(t)
 	ann.Realm, ann.Name = "/alpha", "ann"
@@ -54,7 +54,7 @@ func TestSupportRolePermissions(t *testing.T) {
 		`{"oathDeviceProfiles":[]}`:                 403,
 		`{"userpassword":"a","password":"Other-1"}`: 403,
 	} {
-		r, token := desk(t, identity.Identity{Hash: "hash of old", Attributes: map[string][]string{"mail": {"ann@example.com"}, "sn": {"A"}}})
+		r, token := newSupportFixture(t, identity.Identity{Hash: "hash of old", Attributes: map[string][]string{"mail": {"ann@example.com"}, "sn": {"A"}}})
 		theirs, _ := r.Login("/alpha", "ann")
 		a := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: body, Cookie: token, Header: map[string]string{"If-Match": "*"}})
 		if a.Code != want {
@@ -72,7 +72,7 @@ func TestSupportRolePermissions(t *testing.T) {
 
 // The support role cannot reset an agent's password, because applications depend on it.
 func TestSupportCannotResetAgentPassword(t *testing.T) {
-	r, token := desk(t, identity.Identity{Hash: "hash of old", Attributes: map[string][]string{"agentType": {"WebAgent"}}})
+	r, token := newSupportFixture(t, identity.Identity{Hash: "hash of old", Attributes: map[string][]string{"agentType": {"WebAgent"}}})
 	a := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`, Cookie: token})
 	if now := r.Users.All["/alpha"]["ann"]; a.Code != 403 || now.Hash != "hash of old" || now.MustChangePassword() {
 		t.Errorf("got %d %s and the stored agent %+v, want 403 and no change", a.Code, a.Body, now)
@@ -82,7 +82,7 @@ func TestSupportCannotResetAgentPassword(t *testing.T) {
 // The realm's settings, not the support user's request, decide whether sessions survive a password reset.
 func TestSessionsAfterSupportPasswordReset(t *testing.T) {
 	const body = `{"userpassword":"Spring-Horse-8","pwdReset":"TRUE"}`
-	r, token := desk(t, identity.Identity{})
+	r, token := newSupportFixture(t, identity.Identity{})
 	theirs, _ := r.Login("/alpha", "ann")
 	r.Expect("asked to keep them", apitest.Request{Method: "PUT", Path: alpha + "ann?keepSessions=true", Body: body, Cookie: token}, 403, apitest.MissingRoleBody("administrator", "in the realm /alpha"))
 	r.Realms["/alpha"].Passwords.KeepSessions = true
@@ -106,13 +106,13 @@ func TestSupportUnlocksButCannotEnableAccounts(t *testing.T) {
 		"an administrator":   {identity.Identity{Status: identity.Inactive, Failures: identity.Failures{Count: 4, Locks: 1}}, 403},
 		"one who has a role": {identity.Identity{Attributes: map[string][]string{identity.AttributeRole: {"reader"}}}, 403},
 	} {
-		r, token := desk(t, tt.ann)
+		r, token := newSupportFixture(t, tt.ann)
 		w := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Active"}`, Cookie: token})
 		if now := r.Users.All["/alpha"]["ann"]; w.Code != tt.want || now.Locked(r.Now) != (tt.want == 403 && tt.ann.Locked(r.Now)) {
 			t.Errorf("%s: %d %s, the stored user is %+v", name, w.Code, w.Body, now)
 		}
 	}
-	r, token := desk(t, identity.Identity{Status: identity.Inactive, Failures: identity.Failures{Count: 5, Locks: 1}})
+	r, token := newSupportFixture(t, identity.Identity{Status: identity.Inactive, Failures: identity.Failures{Count: 5, Locks: 1}})
 	if w := r.Do(apitest.Request{Method: "PUT", Path: alpha + "ann", Body: `{"inetUserStatus":"Inactive"}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 		t.Fatalf("%d %s", w.Code, w.Body)
 	}
@@ -129,7 +129,7 @@ func TestReadersSeeNoSensitiveAttributes(t *testing.T) {
 		"oathDeviceProfiles": {`{"uuid":"2","sharedSecret":"s","recoveryCodes":["r"]}`},
 		"deviceProfiles":     {`{"identifier":"d","alias":"Phone","location":{"latitude":51},"metadata":{"platform":{"locale":"en"}},"lastSelectedDate":1}`},
 	}}
-	r, support := desk(t, ann)
+	r, support := newSupportFixture(t, ann)
 	r.Expect("a user", apitest.Request{Method: "GET", Path: alpha + "ann", Cookie: support}, 200,
 		`{"_id":"ann","_rev":"#","realm":"/alpha","username":"ann","mail":["ann@example.com"],"inetUserStatus":["Active"]}`)
 	find := func(filter string) string {
@@ -150,7 +150,7 @@ func TestReadersSeeNoSensitiveAttributes(t *testing.T) {
 // If the caller's role cannot be looked up, the response is 503. The caller is not treated as a user without a
 // role.
 func TestFailedRoleLookupReturns503(t *testing.T) {
-	r, token := desk(t, identity.Identity{})
+	r, token := newSupportFixture(t, identity.Identity{})
 	r.Users.Fail = identity.ErrUnavailable
 	for _, a := range []apitest.Request{
 		{Method: "GET", Path: alpha + "ann"},

@@ -9,7 +9,7 @@ import (
 )
 
 func TestSearchAndAccountState(t *testing.T) {
-	rig, token := desk(t, identity.Identity{Attributes: map[string][]string{"sn": {"Lee"}, "apiKey": {"hidden"}}})
+	rig, token := newSupportFixture(t, identity.Identity{Attributes: map[string][]string{"sn": {"Lee"}, "apiKey": {"hidden"}}})
 	for _, tc := range []struct {
 		query  string
 		status int

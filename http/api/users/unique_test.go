@@ -11,8 +11,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// rigWithIDs returns a rig with two users: ann, who has an ID and a link, and old, an account of release 0.1.0.
-func rigWithIDs(t *testing.T, edit ...func(*apitest.Config)) *apitest.Rig {
+// rigWithIDs returns a fixture with two users: ann, who has an ID and a link, and old, an account of release 0.1.0.
+func rigWithIDs(t *testing.T, edit ...func(*apitest.Config)) *apitest.Fixture {
 	t.Helper()
 	r := apitest.New(t, edit...)
 	r.Users.All[realm.Root] = map[string]identity.Identity{
@@ -53,7 +53,7 @@ func TestIDsAndLinksStayUnique(t *testing.T) {
 	}
 }
 
-func importLines(r *apitest.Rig, lines ...string) string {
+func importLines(r *apitest.Fixture, lines ...string) string {
 	return r.Do(apitest.Request{Path: "/users?_action=import&overwrite=true", Body: strings.Join(lines, "\n"), Header: apitest.Bearer(apitest.OperatorToken)}).Body.String()
 }
 

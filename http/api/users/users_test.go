@@ -115,7 +115,7 @@ func TestPersonalDataIsNotCacheable(t *testing.T) {
 func TestResponsesContainNoPasswordHashes(t *testing.T) {
 	r := apitest.New(t)
 	const hash = "$2b$04$abcdefghijklmnopqrstuuV6b1k1iRTRjnJvOeEfr8dtTPKfy2nOO"
-	var told strings.Builder
+	var output strings.Builder
 	for _, a := range []apitest.Request{
 		{Path: "/users?_action=create", Body: `{"username":"a","userpassword":"Ch4ng31t"}`},
 		{Path: "/users?_action=create", Body: `{"username":"b","_hash":"` + hash + `"}`},
@@ -130,11 +130,11 @@ func TestResponsesContainNoPasswordHashes(t *testing.T) {
 		if w.Code >= 300 {
 			t.Errorf("%s %s: %d %s", a.Method, a.Path, w.Code, w.Body)
 		}
-		told.WriteString(w.Body.String())
+		output.WriteString(w.Body.String())
 	}
 	for _, secret := range []string{"Ch4ng31t", "hash of", "$2b$", "_hash", "userpassword"} {
-		if strings.Contains(told.String(), secret) {
-			t.Errorf("a response contains %q: %s", secret, told.String())
+		if strings.Contains(output.String(), secret) {
+			t.Errorf("a response contains %q: %s", secret, output.String())
 		}
 	}
 	if got := r.Users.All["/"]["a"].Hash; string(got) != "hash of Ch4ng31t2" {

@@ -12,7 +12,7 @@ import (
 
 func newServer(t *testing.T, scene string) *consoletest.Server {
 	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{cluster.Screen()}})
-	s.SetScene(scene)
+	s.AddSampleData(scene)
 	return s
 }
 

@@ -34,7 +34,7 @@ type Config struct {
 // Server is a console with the realms "/" and "/alpha". Its users are "chief" (administrator),
 // "helper" (support) and "wall" (reader) in "/", and "local" (administrator) in "/alpha".
 type Server struct {
-	*apitest.Rig
+	*apitest.Fixture
 
 	// Mux serves the console and the REST API under /am.
 	Mux *http.ServeMux
@@ -47,7 +47,7 @@ type Server struct {
 func New(t testing.TB, cfg Config) *Server {
 	t.Helper()
 	s := &Server{Mux: http.NewServeMux()}
-	s.Rig = apitest.New(t, func(c *apitest.Config) {
+	s.Fixture = apitest.New(t, func(c *apitest.Config) {
 		c.API.Now, c.API.Observer, c.Ops.Logins = time.Now, requestCounter{&s.AuditedRequests}, &s.History
 		c.Ops.Traffic = s.History.countTraffic
 		c.API.ClientIP = func(r *http.Request) string { return strings.Split(r.RemoteAddr, ":")[0] }

@@ -15,7 +15,7 @@ import (
 )
 
 // importYAML stores the only journey of a YAML file.
-func (p publisher) importYAML(text string) {
+func (p publishFixture) importYAML(text string) {
 	p.T.Helper()
 	raw, _, err := shortform.Expand([]byte(text))
 	p.must(err)
@@ -33,27 +33,27 @@ const builtInLoginYAML = `journeys:
 
 func TestReviewWarnsAboutASkippedSecondFactor(t *testing.T) {
 	const warning = "users who have a second factor can sign in without it"
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	p.importYAML(builtInLoginYAML)
 	expectNoText(t, p.review("Login"), warning)
-	createDraft(p.chief, "Copy", "Login")
+	createDraft(p.admin, "Copy", "Login")
 	p.review("Copy").Expect(http.StatusOK, warning)
 
 	p.importYAML(strings.NewReplacer("Login", "Strict", "true: success", "true: Code").Replace(builtInLoginYAML) +
 		"      Code: {type: OathTokenVerifierNode, then: {successOutcome: success, failureOutcome: failure, notRegisteredOutcome: failure}}")
 	expectNoText(t, p.review("Strict"), warning)
 
-	p.chief.Get("/journeys/rollback?name=Login&version=1").Expect(http.StatusOK, "stops being a built-in journey")
+	p.admin.Get("/journeys/rollback?name=Login&version=1").Expect(http.StatusOK, "stops being a built-in journey")
 }
 
 func TestChosenScriptDoesNotOverwriteANewerVersion(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	storeRisk := func(line string) {
 		p.store(realm.KindScript, riskScriptID, `{"name":"Risk","language":"JAVASCRIPT","script":["`+line+`","outcome = 'true';"]}`)
 	}
 	chooseRisk := func(name string) consoletest.Page {
-		createDraft(p.chief, name, "")
-		return addNode(t, p.chief, p.chief.Get(editorPath(name, "")), "Add a node at the start", "Scripted Decision").
+		createDraft(p.admin, name, "")
+		return addNode(t, p.admin, p.admin.Get(editorPath(name, "")), "Add a node at the start", "Scripted Decision").
 			Submit("Apply", url.Values{"attribute-script": {riskScriptID}, "next-1": {nodeID("failure")}})
 	}
 	chooseRisk("Chosen")
@@ -63,16 +63,16 @@ func TestChosenScriptDoesNotOverwriteANewerVersion(t *testing.T) {
 		t.Errorf("the script was overwritten: %s", published)
 	}
 
-	p.chief.Get(findLink(t, chooseRisk("Edited"), "Edit the script")).Submit("Apply to the draft", url.Values{"source": {"var mine;"}})
+	p.admin.Get(findLink(t, chooseRisk("Edited"), "Edit the script")).Submit("Apply to the draft", url.Values{"source": {"var mine;"}})
 	review := p.review("Edited").Expect(http.StatusOK, `replaces the realm's script "Risk"`, "Removed: var newer;")
 	storeRisk("var newest;")
 	review.Submit("Publish", checkBoxes("accept-findings")).Expect(http.StatusPreconditionFailed, "Removed: var newest;")
 }
 
 func TestDraftIsRedundantAfterItsDownloadIsImported(t *testing.T) {
-	p := newPublisher(t)
-	addNode(t, p.chief, p.chief.Get(editorPath("Password", "")), "Add a node at the start", "Password Collector")
-	p.importYAML(p.chief.Get("/journeys/download?draft=1&name=Password").HTML)
+	p := newPublishFixture(t)
+	addNode(t, p.admin, p.admin.Get(editorPath("Password", "")), "Add a node at the start", "Password Collector")
+	p.importYAML(p.admin.Get("/journeys/download?draft=1&name=Password").HTML)
 	p.review("Password").Expect(http.StatusOK, "The draft equals the published journey").Submit("Close the draft", nil)
 	if p.readDraft("Password") != nil {
 		t.Error("the draft remains")
@@ -80,15 +80,15 @@ func TestDraftIsRedundantAfterItsDownloadIsImported(t *testing.T) {
 }
 
 func TestUnreadableDraftIsNotReplaced(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	for _, name := range []string{"Login", "Unpublished"} {
 		_, err := p.api.PutJourneyDraft(t.Context(), "/", name, "", json.RawMessage(`{"format":2}`))
 		p.must(err)
-		p.chief.Get(editorPath(name, "")).Expect(http.StatusConflict, "format version 2", "journeys drafts discard "+name)
+		p.admin.Get(editorPath(name, "")).Expect(http.StatusConflict, "format version 2", "journeys drafts discard "+name)
 	}
-	createDraft(p.chief, "Unpublished", "").Expect(http.StatusBadRequest, "A draft with this name already exists")
-	p.chief.Get("/journeys").Expect(http.StatusOK)
-	p.chief.Get("/journeys/view?name=Login").Expect(http.StatusOK, "Continue editing")
+	createDraft(p.admin, "Unpublished", "").Expect(http.StatusBadRequest, "A draft with this name already exists")
+	p.admin.Get("/journeys").Expect(http.StatusOK)
+	p.admin.Get("/journeys/view?name=Login").Expect(http.StatusOK, "Continue editing")
 }
 
 // frodo reads the script of each such node, and exports nothing if the attribute is missing.

@@ -22,15 +22,15 @@ import (
 
 const riskScriptID = "cccccccc-0000-4000-8000-000000000001"
 
-// publisher is a server whose journey Login calls Password, and whose journeys Staff and Guest share a script.
-type publisher struct {
+// publishFixture is a server whose journey Login calls Password, and whose journeys Staff and Guest share a script.
+type publishFixture struct {
 	server
 
-	chief *consoletest.Browser
+	admin *consoletest.Browser
 	api   *client.Client
 }
 
-func newPublisher(t *testing.T) publisher {
+func newPublishFixture(t *testing.T) publishFixture {
 	s, chief := newServer(t)
 	s.storeJourney("Factor", true, node{"Deny", "RetryLimitDecisionNode", "", map[string]string{"Retry": "failure", "Reject": "failure"}})
 	s.storeJourney("Password", true,
@@ -44,17 +44,17 @@ func newPublisher(t *testing.T) publisher {
 			node{name + " risk", "ScriptedDecisionNode", `"script":"` + riskScriptID + `","outcomes":["true","false"],`, map[string]string{"true": name + " mail", "false": "failure"}},
 			node{name + " mail", "OneTimePasswordSmtpSenderNode", `"hostName":"a.example","fromEmailAddress":"a@example.com","password":"s3cret",`, map[string]string{"outcome": "success"}})
 	}
-	return publisher{s, chief, s.Client(t)}
+	return publishFixture{s, chief, s.Client(t)}
 }
 
-func (p publisher) must(err error) {
+func (p publishFixture) must(err error) {
 	p.T.Helper()
 	if err != nil {
 		p.T.Fatal(err)
 	}
 }
 
-func (p publisher) export(name string) (json.RawMessage, string) {
+func (p publishFixture) export(name string) (json.RawMessage, string) {
 	p.T.Helper()
 	raw, revision, err := p.api.ExportJourney(p.T.Context(), "/", name)
 	p.must(err)
@@ -62,7 +62,7 @@ func (p publisher) export(name string) (json.RawMessage, string) {
 }
 
 // replaceDraft stores a draft of the published journey after edit has changed it, and opens its review.
-func (p publisher) replaceDraft(name string, edit func(*draft.Draft)) consoletest.Page {
+func (p publishFixture) replaceDraft(name string, edit func(*draft.Draft)) consoletest.Page {
 	p.T.Helper()
 	raw, revision := p.export(name)
 	export, err := tree.DecodeExport(raw)
@@ -77,12 +77,12 @@ func (p publisher) replaceDraft(name string, edit func(*draft.Draft)) consoletes
 	return p.review(name)
 }
 
-func (p publisher) review(name string) consoletest.Page {
+func (p publishFixture) review(name string) consoletest.Page {
 	p.T.Helper()
-	return p.chief.Get("/journeys/publish?draft=1&name=" + url.QueryEscape(name)).Expect(http.StatusOK)
+	return p.admin.Get("/journeys/publish?draft=1&name=" + url.QueryEscape(name)).Expect(http.StatusOK)
 }
 
-func (p publisher) edit(name string, change func(tree.Journey)) consoletest.Page {
+func (p publishFixture) edit(name string, change func(tree.Journey)) consoletest.Page {
 	p.T.Helper()
 	return p.replaceDraft(name, func(d *draft.Draft) {
 		j := d.Journey()
@@ -121,12 +121,12 @@ func expectNoText(t *testing.T, page consoletest.Page, texts ...string) {
 }
 
 func TestPublishWeakerInnerJourney(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	review := p.edit("Password", reconnect("Again", "Reject", "success")).Expect(http.StatusOK,
 		"New In Password , a path to success verifies no credential. Ask Check false Again Reject Success", "New In Login , a path",
 		"Again node modified connections Removed: Reject → Failure Added: Reject → Success Retry → Ask",
 		"Administrators sign in with Login.", "sojourn journeys rollback Password 1 --force --secret SECRET_FILE")
-	p.chief.Get(findLink(t, review, "Login / Call")).Expect(http.StatusOK, "Call Close")
+	p.admin.Get(findLink(t, review, "Login / Call")).Expect(http.StatusOK, "Call Close")
 	review.Submit("Publish", checkBoxes("acknowledged")).Expect(http.StatusBadRequest, "Check this box")
 	review.Submit("Publish", checkBoxes("accept-findings")).Expect(http.StatusBadRequest, "Check this box")
 
@@ -134,7 +134,7 @@ func TestPublishWeakerInnerJourney(t *testing.T) {
 	accepted.Set("note", "<b>lenient")
 	review.Submit("Publish", accepted).Expect(http.StatusOK, "Version 2 was published", "rollback Password 1", "Version 2, current")
 	review.Submit("Publish", accepted).Expect(http.StatusOK, "already has the content of the draft")
-	p.chief.Get("/journeys/history?name=Password").Expect(http.StatusOK, "Version 2 Current <b>lenient")
+	p.admin.Get("/journeys/history?name=Password").Expect(http.StatusOK, "Version 2 Current <b>lenient")
 	if p.readDraft("Password") != nil {
 		t.Error("the published draft remains")
 	}
@@ -142,7 +142,7 @@ func TestPublishWeakerInnerJourney(t *testing.T) {
 }
 
 func TestAcknowledgmentAppliesOnlyToItsReview(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	accepted := checkBoxes("accept-findings", "acknowledged")
 	for _, interfere := range []func(){
 		func() { p.edit("Password", reconnect("Again", "Reject", "success")) }, // another revision with the same risks
@@ -158,7 +158,7 @@ func TestAcknowledgmentAppliesOnlyToItsReview(t *testing.T) {
 }
 
 func TestStoredTestsDecideWhatToAcknowledge(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	p.storeJourney("Login", true,
 		node{"Name", "UsernameCollectorNode", "", map[string]string{"outcome": "Secret"}},
 		node{"Secret", "PasswordCollectorNode", "", map[string]string{"outcome": "Verify"}},
@@ -177,7 +177,7 @@ func TestStoredTestsDecideWhatToAcknowledge(t *testing.T) {
 }
 
 func TestLockoutIsRefused(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	review := p.edit("Password", reconnect("Check", "true", "failure")).Expect(http.StatusOK, `journey "Login" would have no path`, "sojourn journeys import Password.json")
 	expectNoText(t, review, ">Publish<")
 	p.edit("Password", func(j tree.Journey) { j.Tree.Enabled = false }).Expect(http.StatusOK, "would lock administrators out", `Login / Call : the inner journey "Password" is disabled`)
@@ -188,20 +188,20 @@ func TestLockoutIsRefused(t *testing.T) {
 		p.must(err)
 	}
 	const rollback = "/journeys/rollback?name=Login&version=2"
-	p.chief.Get(rollback).Expect(http.StatusUnprocessableEntity, "would be disabled", "sojourn journeys rollback Login 2")
-	p.chief.Post(rollback, checkBoxes("acknowledged")).Expect(http.StatusUnprocessableEntity)
+	p.admin.Get(rollback).Expect(http.StatusUnprocessableEntity, "would be disabled", "sojourn journeys rollback Login 2")
+	p.admin.Post(rollback, checkBoxes("acknowledged")).Expect(http.StatusUnprocessableEntity)
 }
 
 func TestErrorsBlockPublishing(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	review := p.edit("Factor", changeAttribute("Deny", "retryLimit", `"many"`)).Expect(http.StatusOK, "error Deny :", "The draft has errors")
 	expectNoText(t, review, ">Publish<")
 	review = p.edit("Staff", func(j tree.Journey) { j.Tree.Entry = "" }).Expect(http.StatusOK, "no entry node")
-	p.chief.Post(review.Path, nil).Expect(http.StatusPreconditionFailed)
+	p.admin.Post(review.Path, nil).Expect(http.StatusPreconditionFailed)
 }
 
 func TestPublishSharedScriptAndSecrets(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	stored := func(kind realm.DocumentKind, id string) (realm.Document, error) {
 		return p.Docs.Document(t.Context(), kind, realm.Root, id)
 	}
@@ -234,7 +234,7 @@ func TestPublishSharedScriptAndSecrets(t *testing.T) {
 }
 
 func TestPublishAfterAnotherChange(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	publishLimit := func(limit string) {
 		raw, _ := p.export("Password")
 		_, err := p.api.ImportJourney(t.Context(), "/", "Password", bytes.Replace(raw, []byte(`"retryLimit":7`), []byte(`"retryLimit":`+limit), 1), client.JourneyOptions{Note: "theirs"})
@@ -257,7 +257,7 @@ func TestPublishAfterAnotherChange(t *testing.T) {
 }
 
 func TestPublishNewJourney(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	p.edit("Factor", changeAttribute("Deny", "retryLimit", "2"))
 	p.must(p.api.DeleteTree(t.Context(), "/", "Factor"))
 	p.review("Factor").Expect(http.StatusOK, "has been deleted").Submit("Update the draft", nil).Expect(http.StatusOK, "Deny node created").
@@ -265,12 +265,12 @@ func TestPublishNewJourney(t *testing.T) {
 }
 
 func TestReviewInRealmFromFiles(t *testing.T) {
-	p := newPublisher(t)
+	p := newPublishFixture(t)
 	form := p.edit("Factor", changeAttribute("Deny", "retryLimit", "2"))
 	p.Docs.FromFiles = realm.RealmScopedKinds()
 	review := p.review("Factor").Expect(http.StatusOK, "Added: 2", "managed from files")
 	expectNoText(t, review, ">Publish<")
-	if file := p.chief.Get(findLink(t, review, ">Download<")); !strings.Contains(file.HTML, "retryLimit: 2") {
+	if file := p.admin.Get(findLink(t, review, ">Download<")); !strings.Contains(file.HTML, "retryLimit: 2") {
 		t.Errorf("downloaded %s", file.HTML)
 	}
 	form.Submit("Publish", nil).Expect(http.StatusConflict, "loaded from files")
@@ -292,7 +292,7 @@ func TestPublishingWithoutAChangeExportsTheSameJourney(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := newPublisher(t)
+		p := newPublishFixture(t)
 		for _, j := range export.Journeys {
 			p.must(manage.Store(t.Context(), p.api, "/", j, true))
 		}
@@ -302,19 +302,19 @@ func TestPublishingWithoutAChangeExportsTheSameJourney(t *testing.T) {
 	}
 }
 
-func (p publisher) republish(name string) {
+func (p publishFixture) republish(name string) {
 	before, revision := p.export(name)
 	versions, err := p.api.JourneyVersions(p.T.Context(), "/", name)
 	p.must(err)
 	opened := p.review(name).Expect(http.StatusOK, "The draft equals the published journey", "No new findings")
-	p.chief.Post(opened.Path, nil).Expect(http.StatusOK, "already has the content")
+	p.admin.Post(opened.Path, nil).Expect(http.StatusOK, "already has the content")
 	p.replaceDraft(name, func(d *draft.Draft) {
 		j := d.Journey()
 		j.Tree.Description += " changed"
 		p.must(d.Commit("edit", j))
 		p.must(d.Undo())
 	}).Expect(http.StatusOK, "The draft equals the published journey")
-	p.chief.Post(opened.Path, nil).Expect(http.StatusOK, "already has the content")
+	p.admin.Post(opened.Path, nil).Expect(http.StatusOK, "already has the content")
 
 	// The page skips the write for such a draft, so prove that the write would change nothing either.
 	j := p.readDraft(name).Journey()

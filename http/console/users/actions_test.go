@@ -20,7 +20,7 @@ func newServer(t *testing.T) *consoletest.Server {
 	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{users.Screen(rand.Reader)}})
 	s.AddLockedUser("anna")
 	s.AddUser("/", "annabel", "")
-	s.SetScene("")
+	s.AddSampleData("")
 	return s
 }
 

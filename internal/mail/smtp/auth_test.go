@@ -29,7 +29,7 @@ func TestTLSIsNotOptional(t *testing.T) {
 			if err := sender.Send(message("a1")); err != nil {
 				t.Fatal(err)
 			}
-			until(t, func() bool { return strings.Contains(out.String(), "will retry") })
+			waitFor(t, func() bool { return strings.Contains(out.String(), "will retry") })
 			server.mu.Lock()
 			defer server.mu.Unlock()
 			if len(server.mails) > 0 {
@@ -72,7 +72,7 @@ func TestRejectedPasswordIsNotRetriedAtOnce(t *testing.T) {
 					return ""
 				}
 			})
-			sender, out := newSender(t, server, robot(authorities))
+			sender, out := newSender(t, server, withRobotAuth(authorities))
 			const mails = 6
 			for i := range mails {
 				send(t, sender, message(fmt.Sprint("a", i)))
@@ -98,8 +98,8 @@ func TestRejectedPasswordIsNotRetriedAtOnce(t *testing.T) {
 	}
 }
 
-// robot configures the sender to authenticate as the user robot, over STARTTLS.
-func robot(authorities *x509.CertPool) func(*smtp.Config) {
+// withRobotAuth configures the sender to authenticate as the user robot, over STARTTLS.
+func withRobotAuth(authorities *x509.CertPool) func(*smtp.Config) {
 	return func(c *smtp.Config) {
 		c.TLS, c.RootCAs, c.User, c.Password = smtp.StartTLS, authorities, "robot", "s3cret"
 	}
@@ -145,7 +145,7 @@ func TestAuthMechanismFallback(t *testing.T) {
 				}
 			})
 			sender, out := newSender(t, server, func(c *smtp.Config) {
-				robot(authorities)(c)
+				withRobotAuth(authorities)(c)
 				if tt.works == "NTLM" {
 					c.User = `CORP\robot`
 				}

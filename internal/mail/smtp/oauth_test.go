@@ -66,13 +66,13 @@ func TestOAuth(t *testing.T) {
 		for i := range 6 {
 			send(t, sender, message(fmt.Sprint("a", i)))
 		}
-		until(t, func() bool { return sender.Metrics().Sent == 6 })
+		waitFor(t, func() bool { return sender.Metrics().Sent == 6 })
 		if got := fmt.Sprint(endpoint.sent("grant_type"), endpoint.sent("scope"), endpoint.sent("client_secret")); got != "[client_credentials] [mail] [client-s3cret]" {
 			t.Errorf("the token requests had %s", got)
 		}
 		time.Sleep(20 * time.Minute)
 		send(t, sender, message("b"))
-		until(t, func() bool { return len(endpoint.sent("scope")) == 2 })
+		waitFor(t, func() bool { return len(endpoint.sent("scope")) == 2 })
 	})
 	inBubble(t, "a rejected token is replaced, with the rotated refresh token", func(t *testing.T) {
 		endpoint := new(tokenEndpoint)
@@ -89,7 +89,7 @@ func TestOAuth(t *testing.T) {
 		server, configure := newOAuthServer(t, "t1", endpoint, "")
 		sender, out := newSender(t, server, configure)
 		send(t, sender, message("a"))
-		until(t, func() bool { return strings.Contains(out.String(), "will retry") })
+		waitFor(t, func() bool { return strings.Contains(out.String(), "will retry") })
 		if text := out.String(); !strings.Contains(text, "level=ERROR") || !strings.Contains(text, "AADSTS7000222: [redacted] has expired.): check mail.oauthClientID") {
 			t.Errorf("the log has %s", text)
 		}
@@ -118,8 +118,8 @@ func TestDisabledPasswordsPointToOAuth(t *testing.T) {
 				return map[string]string{"AUTH": "550 5.7.30 Basic authentication is not supported for Client Submission."}[verb]
 			}
 		})
-		sender, out := newSender(t, server, robot(authorities))
+		sender, out := newSender(t, server, withRobotAuth(authorities))
 		send(t, sender, message("a"))
-		until(t, func() bool { return strings.Contains(out.String(), "mail.oauthClientID") })
+		waitFor(t, func() bool { return strings.Contains(out.String(), "mail.oauthClientID") })
 	})
 }

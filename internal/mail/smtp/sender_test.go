@@ -82,7 +82,7 @@ func TestSend(t *testing.T) {
 		"STARTTLS": {
 			func(s *server) { s.tls, s.user = security, "robot s3cret" },
 			func(c *smtp.Config) {
-				robot(authorities)(c)
+				withRobotAuth(authorities)(c)
 			}, "robot s3cret",
 		},
 		"TLS": {
@@ -154,17 +154,17 @@ func TestOnlyTemporaryRejectionsAreRetried(t *testing.T) {
 		sender, out := newSender(t, server, func(*smtp.Config) {})
 		send(t, sender, message("a1"))
 		server.wait()
-		until(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1} })
+		waitFor(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1} })
 		if text := out.String(); !strings.Contains(text, "code 451 4.7.1") || strings.Contains(text, "ann@") {
 			t.Errorf("want the reply code in the log, without the recipient: %s", text)
 		}
-		calls := server.called()
+		calls := server.connectionCount()
 		m := message("a2")
 		m.To = "nobody@example.org"
 		send(t, sender, m)
-		until(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1, Failed: 1} })
+		waitFor(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1, Failed: 1} })
 		time.Sleep(time.Hour)
-		if n := server.called() - calls; n != 1 {
+		if n := server.connectionCount() - calls; n != 1 {
 			t.Errorf("got %d attempts for an unknown recipient, want 1", n)
 		}
 		if text := out.String(); !strings.Contains(text, "the recipient: refused with code 550 5.1.1") || strings.Contains(text, "nobody@") {
@@ -285,7 +285,7 @@ func TestRejectionCauseIsLogged(t *testing.T) {
 			})
 			sender, out := newSender(t, server, func(*smtp.Config) {})
 			send(t, sender, message("a1"))
-			until(t, func() bool { return strings.Contains(out.String(), want) })
+			waitFor(t, func() bool { return strings.Contains(out.String(), want) })
 		})
 	}
 }
@@ -343,7 +343,7 @@ func TestAddressesAreConvertedForServer(t *testing.T) {
 			m.To = tt.to
 			send(t, sender, m)
 			if tt.rcpt == "" {
-				until(t, func() bool { return sender.Metrics() == smtp.Metrics{Failed: 1} })
+				waitFor(t, func() bool { return sender.Metrics() == smtp.Metrics{Failed: 1} })
 				if text := out.String(); !strings.Contains(text, "level=ERROR") || strings.Contains(text, "example") {
 					t.Errorf("want an error in the log, without the address: %s", text)
 				}
@@ -372,7 +372,7 @@ func TestDeferredEmailsDoNotBlockQueue(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		until(t, func() bool { return strings.Count(out.String(), "will retry") == 2*put })
+		waitFor(t, func() bool { return strings.Count(out.String(), "will retry") == 2*put })
 		if m := sender.Metrics(); m != (smtp.Metrics{Waiting: put}) {
 			t.Errorf("got the metrics %+v, want all deferred emails to be waiting", m)
 		}
@@ -385,7 +385,7 @@ func TestDeferredEmailsDoNotBlockQueue(t *testing.T) {
 		for range put {
 			server.wait()
 		}
-		until(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: put + 1} })
+		waitFor(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: put + 1} })
 	})
 }
 
@@ -397,7 +397,7 @@ func TestCloseDoesNotWaitForDeferredEmails(t *testing.T) {
 		if err := sender.Send(message("a1")); err != nil {
 			t.Fatal(err)
 		}
-		until(t, func() bool { return strings.Count(out.String(), "will retry") == 2 })
+		waitFor(t, func() bool { return strings.Count(out.String(), "will retry") == 2 })
 		begun := time.Now()
 		sender.Close()
 		if took := time.Since(begun); took > 3*time.Second || !strings.Contains(out.String(), "mails=1") {
@@ -481,7 +481,7 @@ func send(t *testing.T, s *smtp.Sender, m mail.Message) {
 	}
 }
 
-func until(t *testing.T, reached func() bool) {
+func waitFor(t *testing.T, reached func() bool) {
 	t.Helper()
 	deadline := time.After(time.Hour)
 	tick := time.NewTicker(5 * time.Millisecond)

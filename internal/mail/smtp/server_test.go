@@ -168,7 +168,7 @@ func (s *server) serve(conn net.Conn) {
 			m.data = data.String()
 			reply := s.quirk("taken", "")
 			if reply == "" || strings.HasPrefix(reply, "250") {
-				s.take(m)
+				s.record(m)
 			}
 			if reply == hangUp {
 				return
@@ -184,14 +184,14 @@ func (s *server) serve(conn net.Conn) {
 	}
 }
 
-// called returns the number of connections so far.
-func (s *server) called() int {
+// connectionCount returns the number of connections so far.
+func (s *server) connectionCount() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.calls
 }
 
-func (s *server) take(m received) {
+func (s *server) record(m received) {
 	s.mu.Lock()
 	s.mails = append(s.mails, m)
 	s.mu.Unlock()

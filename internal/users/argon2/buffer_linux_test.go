@@ -19,11 +19,11 @@ func TestMemoryLimit(t *testing.T) {
 	} {
 		debug.SetMemoryLimit(tt.limit)
 		m := newBufferPool(2)
-		one := take(t, m, size/blockSize)
+		one := mustGetBuffer(t, m, size/blockSize)
 		if got := debug.SetMemoryLimit(-1); got != tt.one {
 			t.Errorf("from an initial limit of %d, one buffer leaves %d, want %d", tt.limit, got, tt.one)
 		}
-		two := take(t, m, size/blockSize)
+		two := mustGetBuffer(t, m, size/blockSize)
 		if got := debug.SetMemoryLimit(-1); got != tt.two {
 			t.Errorf("from an initial limit of %d, two buffers leave %d, want %d", tt.limit, got, tt.two)
 		}

@@ -12,7 +12,7 @@ func (m *bufferPool) pieces() int {
 	return len(m.free)
 }
 
-func take(t *testing.T, m *bufferPool, blocks int) *buffer {
+func mustGetBuffer(t *testing.T, m *bufferPool, blocks int) *buffer {
 	t.Helper()
 	p, err := m.get(blocks)
 	if err != nil {
@@ -30,12 +30,12 @@ func take(t *testing.T, m *bufferPool, blocks int) *buffer {
 func TestBuffersAreReusedAndFreedWhenIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newBufferPool(2)
-		first, second := take(t, m, 64), take(t, m, 64)
+		first, second := mustGetBuffer(t, m, 64), mustGetBuffer(t, m, 64)
 		m.put(first)
 		m.put(second)
 		for range 3 {
 			time.Sleep(bufferIdleTimeout / 2)
-			p := take(t, m, 32)
+			p := mustGetBuffer(t, m, 32)
 			if p != second {
 				t.Error("the pool did not return the most recently used buffer")
 			}
@@ -56,12 +56,12 @@ func TestBuffersAreReusedAndFreedWhenIdle(t *testing.T) {
 func TestLargeBuffersAreNotPooled(t *testing.T) {
 	m := newBufferPool(1)
 	defer m.close()
-	m.put(take(t, m, 64))
-	m.put(take(t, m, maxPooledBlocks)) // replaces the small buffer
+	m.put(mustGetBuffer(t, m, 64))
+	m.put(mustGetBuffer(t, m, maxPooledBlocks)) // replaces the small buffer
 	if n := m.pieces(); n != 1 {
 		t.Errorf("the pool has %d buffers, want 1", n)
 	}
-	m.put(take(t, m, maxPooledBlocks+1))
+	m.put(mustGetBuffer(t, m, maxPooledBlocks+1))
 	if n := m.pieces(); n != 0 {
 		t.Errorf("the pool has %d buffers, want 0", n)
 	}
@@ -69,7 +69,7 @@ func TestLargeBuffersAreNotPooled(t *testing.T) {
 
 func TestClosedPoolFreesBuffers(t *testing.T) {
 	m := newBufferPool(2)
-	used, unused := take(t, m, 64), take(t, m, 64)
+	used, unused := mustGetBuffer(t, m, 64), mustGetBuffer(t, m, 64)
 	m.put(unused)
 	m.close()
 	m.put(used)

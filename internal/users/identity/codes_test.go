@@ -28,19 +28,19 @@ func TestCodePolicy(t *testing.T) {
 }
 
 // settleWrong reports a wrong guess as this release does: the failure is counted immediately.
-func (g *guesser) settleWrong(s *store, p realm.Lockout, run uint64) SettlePermit {
-	c := SettlePermit{Journey: g.journey, CheckID: run, Outcome: Wrong, Count: &CountFailure{At: noon(), Policy: p}}
-	s.update(Once{Key: g.key, Change: c})
+func (a *loginAttempt) settleWrong(s *store, p realm.Lockout, run uint64) SettlePermit {
+	c := SettlePermit{Journey: a.journey, CheckID: run, Outcome: Wrong, Count: &CountFailure{At: noon(), Policy: p}}
+	s.update(Once{Key: a.key, Change: c})
 	return c
 }
 
 // A wrong guess turns its permit into a failure, once, so an abandoned login holds no permit.
 func TestSettleCountsAWrongGuessOnce(t *testing.T) {
-	s, policy, g := newStore(), realm.Lockout{Enabled: true, Failures: 3}, guesser{journey: Digest{1}, key: Digest{1}}
+	s, policy, g := newStore(), realm.Lockout{Enabled: true, Failures: 3}, loginAttempt{journey: Digest{1}, key: Digest{1}}
 	g.reserve(s, policy, 1, noon())
 	for range 2 {
-		if c := g.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || s.now.Permits != nil || !c.WasCounted(s.now) {
-			t.Errorf("stored %+v, want one counted failure and no permits", s.now)
+		if c := g.settleWrong(s, policy, 1); s.user.Failures.Count != 1 || s.user.Permits != nil || !c.WasCounted(s.user) {
+			t.Errorf("stored %+v, want one counted failure and no permits", s.user)
 		}
 	}
 	if p := g.reserve(s, policy, 2, noon()); p != KnownWrong {
@@ -51,21 +51,21 @@ func TestSettleCountsAWrongGuessOnce(t *testing.T) {
 // A guess whose permit has expired still counts, and does not release the permit of a later check.
 func TestSettleAfterThePermitExpired(t *testing.T) {
 	s, policy := newStore(), realm.Lockout{Enabled: true, Failures: 3}
-	slow, next := guesser{journey: Digest{1}, key: Digest{1}}, guesser{journey: Digest{1}, key: Digest{2}, attempt: Attempt{Step: 2}}
+	slow, next := loginAttempt{journey: Digest{1}, key: Digest{1}}, loginAttempt{journey: Digest{1}, key: Digest{2}, attempt: Attempt{Step: 2}}
 	slow.reserve(s, policy, 1, noon().Add(-2*PermitTTL))
 	next.reserve(s, policy, 2, noon())
-	if slow.settleWrong(s, policy, 1); s.now.Failures.Count != 1 || len(s.now.Permits) != 1 || s.now.Permits[0].CheckID != 2 {
-		t.Errorf("stored %+v, want one failure and the later check's permit", s.now)
+	if slow.settleWrong(s, policy, 1); s.user.Failures.Count != 1 || len(s.user.Permits) != 1 || s.user.Permits[0].CheckID != 2 {
+		t.Errorf("stored %+v, want one failure and the later check's permit", s.user)
 	}
 }
 
 // A Raft leader of release 0.3.0 ignores Count. WasCounted must then return false, so that the caller counts the
 // guess another way.
 func TestSettleAtAnOlderLeader(t *testing.T) {
-	s, g := newStore(), guesser{journey: Digest{1}, key: Digest{1}}
+	s, g := newStore(), loginAttempt{journey: Digest{1}, key: Digest{1}}
 	g.reserve(s, realm.Lockout{Enabled: true, Failures: 3}, 1, noon())
-	if g.settle(s, 1, Wrong); (SettlePermit{Journey: g.journey}).WasCounted(s.now) {
-		t.Errorf("WasCounted is true although no failure was counted: %+v", s.now)
+	if g.settle(s, 1, Wrong); (SettlePermit{Journey: g.journey}).WasCounted(s.user) {
+		t.Errorf("WasCounted is true although no failure was counted: %+v", s.user)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestSettleAtAnOlderLeader(t *testing.T) {
 func TestEachWrongGuessCounts(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s, policy := newStore(), realm.Lockout{Enabled: true, Failures: rapid.IntRange(1, 5).Draw(rt, "limit"), Duration: time.Hour}
-		running, checks, run := map[byte]*guesser{}, 0, uint64(0)
+		running, checks, run := map[byte]*loginAttempt{}, 0, uint64(0)
 		move := func(login byte) {
 			if g := running[login]; g != nil {
 				g.settleWrong(s, policy, g.runs[0])
@@ -81,7 +81,7 @@ func TestEachWrongGuessCounts(t *testing.T) {
 				return
 			}
 			run++
-			g := &guesser{journey: Digest{login}, key: Digest{byte(run)}, attempt: Attempt{Step: uint32(run)}, runs: []uint64{run}}
+			g := &loginAttempt{journey: Digest{login}, key: Digest{byte(run)}, attempt: Attempt{Step: uint32(run)}, runs: []uint64{run}}
 			if g.reserve(s, policy, run, noon()) == PermitGranted {
 				running[login] = g
 				checks++
@@ -96,8 +96,8 @@ func TestEachWrongGuessCounts(t *testing.T) {
 		for range 2 * policy.Failures {
 			move(1)
 		}
-		if checks != policy.Failures || !s.now.Locked(noon()) || s.now.Permits != nil {
-			rt.Fatalf("got %d checks with a limit of %d; stored %+v", checks, policy.Failures, s.now)
+		if checks != policy.Failures || !s.user.Locked(noon()) || s.user.Permits != nil {
+			rt.Fatalf("got %d checks with a limit of %d; stored %+v", checks, policy.Failures, s.user)
 		}
 	})
 }

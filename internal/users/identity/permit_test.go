@@ -14,28 +14,28 @@ import (
 // store is a minimal model of the user store. It applies changes in order, and records the result of each Once
 // change for replays.
 type store struct {
-	now  Identity
-	made map[Digest][]byte
+	user    Identity
+	results map[Digest][]byte
 }
 
-func newStore() *store { return &store{now: Identity{Name: "demo"}, made: map[Digest][]byte{}} }
+func newStore() *store { return &store{user: Identity{Name: "demo"}, results: map[Digest][]byte{}} }
 
 func (s *store) update(c Change) Identity {
 	once, keyed := c.(Once)
-	if kept, made := s.made[once.Key]; keyed && made {
-		if i, ok := once.Replay(s.now, kept); ok {
+	if kept, made := s.results[once.Key]; keyed && made {
+		if i, ok := once.Replay(s.user, kept); ok {
 			return i
 		}
 	}
-	s.now = Apply(s.now, c)
-	if kept, ok := once.RecordResult(s.now); keyed && ok {
-		s.made[once.Key] = kept
+	s.user = Apply(s.user, c)
+	if kept, ok := once.RecordResult(s.user); keyed && ok {
+		s.results[once.Key] = kept
 	}
-	return s.now
+	return s.user
 }
 
-// guesser is a login with one password guess, which may be checked any number of times.
-type guesser struct {
+// loginAttempt is a login with one password guess, which may be checked any number of times.
+type loginAttempt struct {
 	journey, key Digest
 	attempt      Attempt
 	right        bool
@@ -43,20 +43,20 @@ type guesser struct {
 	ended        bool
 }
 
-func (g *guesser) reserve(s *store, p realm.Lockout, run uint64, at time.Time) ReserveResult {
-	c := ReservePermit{Journey: g.journey, Attempt: g.attempt, CheckID: run, At: at, Policy: p}
-	return c.Result(s.update(Once{Key: g.key, Change: c}))
+func (a *loginAttempt) reserve(s *store, p realm.Lockout, run uint64, at time.Time) ReserveResult {
+	c := ReservePermit{Journey: a.journey, Attempt: a.attempt, CheckID: run, At: at, Policy: p}
+	return c.Result(s.update(Once{Key: a.key, Change: c}))
 }
 
-func (g *guesser) settle(s *store, run uint64, verdict CheckResult) {
-	s.update(Once{Key: g.key, Change: SettlePermit{Journey: g.journey, CheckID: run, Outcome: verdict, Until: noon().Add(time.Hour)}})
+func (a *loginAttempt) settle(s *store, run uint64, verdict CheckResult) {
+	s.update(Once{Key: a.key, Change: SettlePermit{Journey: a.journey, CheckID: run, Outcome: verdict, Until: noon().Add(time.Hour)}})
 }
 
-func (g *guesser) fail(s *store, p realm.Lockout, at time.Time) {
-	key := g.key
+func (a *loginAttempt) fail(s *store, p realm.Lockout, at time.Time) {
+	key := a.key
 	key[15] = 'f'
-	s.update(Once{Key: key, Change: CountFailure{At: at, Policy: p, Journey: g.journey}})
-	g.ended = true
+	s.update(Once{Key: key, Change: CountFailure{At: at, Policy: p, Journey: a.journey}})
+	a.ended = true
 }
 
 // Even if checks are repeated and their verdicts are lost or late, wrong passwords are checked no more often than
@@ -68,9 +68,9 @@ func TestChecksNeverExceedTheLimit(t *testing.T) {
 			policy.Duration = 30 * time.Minute
 		}
 		s, at := newStore(), noon()
-		journeys := make([]*guesser, 8)
+		journeys := make([]*loginAttempt, 8)
 		for i := range journeys {
-			journeys[i] = &guesser{journey: Digest{byte(i)}, key: Digest{byte(i), 1}}
+			journeys[i] = &loginAttempt{journey: Digest{byte(i)}, key: Digest{byte(i), 1}}
 		}
 		checked, run := 0, uint64(0)
 		for range rapid.IntRange(1, 60).Draw(rt, "steps") {
@@ -96,12 +96,12 @@ func TestChecksNeverExceedTheLimit(t *testing.T) {
 			case what == 4 && len(g.runs) > 0: // the verdict is lost or late
 				g.fail(s, policy, at)
 			}
-			if held := s.now.Failures.Count + countChecks(s.now.Permits); s.now.Failures.Until.IsZero() && held > policy.Failures {
-				rt.Fatalf("failures and permits add up to %d with a limit of %d: %+v", held, policy.Failures, s.now)
+			if held := s.user.Failures.Count + countChecks(s.user.Permits); s.user.Failures.Until.IsZero() && held > policy.Failures {
+				rt.Fatalf("failures and permits add up to %d with a limit of %d: %+v", held, policy.Failures, s.user)
 			}
 		}
 		if checked > policy.Failures {
-			rt.Fatalf("%d checks under a limit of %d: %+v", checked, policy.Failures, s.now)
+			rt.Fatalf("%d checks under a limit of %d: %+v", checked, policy.Failures, s.user)
 		}
 	})
 }
@@ -111,11 +111,11 @@ func TestCorrectPasswordsAllGetPermits(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		policy := realm.Lockout{Enabled: true, Failures: rapid.IntRange(1, 4).Draw(rt, "limit")}
 		s := newStore()
-		waiting := make([]*guesser, 12)
+		waiting := make([]*loginAttempt, 12)
 		for i := range waiting {
-			waiting[i] = &guesser{journey: Digest{byte(i)}, key: Digest{byte(i), 1}, right: true}
+			waiting[i] = &loginAttempt{journey: Digest{byte(i)}, key: Digest{byte(i), 1}, right: true}
 		}
-		var checking []*guesser
+		var checking []*loginAttempt
 		for run := uint64(1); len(waiting)+len(checking) > 0; run++ {
 			if len(waiting) > 0 && (len(checking) == 0 || rapid.Bool().Draw(rt, "asks")) {
 				n := rapid.IntRange(0, len(waiting)-1).Draw(rt, "who")
@@ -134,15 +134,15 @@ func TestCorrectPasswordsAllGetPermits(t *testing.T) {
 			checking[n].settle(s, checking[n].runs[0], Correct)
 			checking = append(checking[:n:n], checking[n+1:]...)
 		}
-		if !reflect.DeepEqual(s.now, Identity{Name: "demo"}) {
-			rt.Fatalf("left behind: %+v", s.now)
+		if !reflect.DeepEqual(s.user, Identity{Name: "demo"}) {
+			rt.Fatalf("left behind: %+v", s.user)
 		}
 	})
 }
 
 func TestPermits(t *testing.T) {
 	policy := realm.Lockout{Enabled: true, Failures: 2, Window: 5 * time.Minute}
-	one, other := &guesser{journey: Digest{1}, key: Digest{1, 1}}, &guesser{journey: Digest{2}, key: Digest{2, 1}}
+	one, other := &loginAttempt{journey: Digest{1}, key: Digest{1, 1}}, &loginAttempt{journey: Digest{2}, key: Digest{2, 1}}
 	expect := func(t *testing.T, got, want ReserveResult) {
 		t.Helper()
 		if got != want {
@@ -154,18 +154,18 @@ func TestPermits(t *testing.T) {
 		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		one.settle(s, 1, Wrong)
 		expect(t, other.reserve(s, policy, 2, noon()), PermitGranted)
-		next := &guesser{journey: one.journey, key: Digest{1, 2}, attempt: Attempt{Step: 1}}
+		next := &loginAttempt{journey: one.journey, key: Digest{1, 2}, attempt: Attempt{Step: 1}}
 		expect(t, next.reserve(s, policy, 3, noon()), PermitGranted)
 		next.settle(s, 3, Correct)
-		if len(s.now.Permits) != 1 {
-			t.Errorf("permits = %+v", s.now.Permits)
+		if len(s.user.Permits) != 1 {
+			t.Errorf("permits = %+v", s.user.Permits)
 		}
 	})
 	t.Run("the next guess pays for what is lost of it", func(t *testing.T) {
 		s := newStore()
 		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		one.settle(s, 1, Wrong)
-		next := &guesser{journey: one.journey, key: Digest{1, 2}, attempt: Attempt{Step: 1}}
+		next := &loginAttempt{journey: one.journey, key: Digest{1, 2}, attempt: Attempt{Step: 1}}
 		expect(t, next.reserve(s, policy, 2, noon()), PermitGranted)
 		expect(t, other.reserve(s, policy, 3, noon()), PermitGranted)
 		expect(t, next.reserve(s, policy, 4, noon()), PermitsExhausted)
@@ -174,41 +174,41 @@ func TestPermits(t *testing.T) {
 		s := newStore()
 		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		one.settle(s, 1, Wrong)
-		same := &guesser{journey: one.journey, key: Digest{1, 2}}
+		same := &loginAttempt{journey: one.journey, key: Digest{1, 2}}
 		expect(t, same.reserve(s, policy, 2, noon()), PermitGranted)
 		same.settle(s, 2, Wrong)
-		if countChecks(s.now.Permits) != 1 {
-			t.Errorf("the same answers hold more than one check: %+v", s.now.Permits)
+		if countChecks(s.user.Permits) != 1 {
+			t.Errorf("the same answers hold more than one check: %+v", s.user.Permits)
 		}
-		beside := &guesser{journey: one.journey, key: Digest{1, 3}, attempt: Attempt{Answers: Digest{1}}}
+		beside := &loginAttempt{journey: one.journey, key: Digest{1, 3}, attempt: Attempt{Answers: Digest{1}}}
 		expect(t, beside.reserve(s, policy, 3, noon()), PermitGranted)
 		beside.settle(s, 3, Wrong)
 		expect(t, one.reserve(s, policy, 4, noon()), KnownWrong)
 		expect(t, other.reserve(s, policy, 5, noon()), PermitsExhausted)
 		one.fail(s, policy, noon())
 		beside.fail(s, policy, noon())
-		if s.now.Status != Inactive || s.now.Permits != nil {
-			t.Errorf("after both have failed: %+v", s.now)
+		if s.user.Status != Inactive || s.user.Permits != nil {
+			t.Errorf("after both have failed: %+v", s.user)
 		}
 	})
 	t.Run("three wrong guesses of a journey are one failure", func(t *testing.T) {
 		s := newStore()
 		for n := range byte(3) {
-			g := &guesser{journey: Digest{1}, key: Digest{1, n + 1}, attempt: Attempt{Step: uint32(n)}}
+			g := &loginAttempt{journey: Digest{1}, key: Digest{1, n + 1}, attempt: Attempt{Step: uint32(n)}}
 			expect(t, g.reserve(s, policy, uint64(n)+1, noon()), PermitGranted)
 			g.settle(s, uint64(n)+1, Wrong)
 		}
 		one.fail(s, policy, noon())
-		if s.now.Failures.Count != 1 || s.now.Permits != nil {
-			t.Errorf("stored = %+v", s.now)
+		if s.user.Failures.Count != 1 || s.user.Permits != nil {
+			t.Errorf("stored = %+v", s.user)
 		}
 	})
 	t.Run("a check that was not made costs nothing", func(t *testing.T) {
 		s := newStore()
 		expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		one.settle(s, 1, NotChecked)
-		if s.now.Permits != nil {
-			t.Errorf("permits = %+v", s.now.Permits)
+		if s.user.Permits != nil {
+			t.Errorf("permits = %+v", s.user.Permits)
 		}
 	})
 	t.Run("the same attempt asks again", func(t *testing.T) {
@@ -216,8 +216,8 @@ func TestPermits(t *testing.T) {
 		for range 5 {
 			expect(t, one.reserve(s, policy, 1, noon()), PermitGranted)
 		}
-		if countChecks(s.now.Permits) != 1 {
-			t.Errorf("permits = %+v", s.now.Permits)
+		if countChecks(s.user.Permits) != 1 {
+			t.Errorf("permits = %+v", s.user.Permits)
 		}
 	})
 	t.Run("a lost verdict is kept until it expires", func(t *testing.T) {
@@ -240,10 +240,10 @@ func TestPermits(t *testing.T) {
 	t.Run("no more than fit into a record", func(t *testing.T) {
 		s, lax := newStore(), realm.Lockout{Enabled: true, Failures: 1 << 20}
 		for n := range MaxPermits {
-			g := &guesser{journey: Digest{byte(n), byte(n >> 8)}, key: Digest{1, byte(n), byte(n >> 8)}}
+			g := &loginAttempt{journey: Digest{byte(n), byte(n >> 8)}, key: Digest{1, byte(n), byte(n >> 8)}}
 			expect(t, g.reserve(s, lax, 1, noon()), PermitGranted)
 		}
-		more := &guesser{journey: Digest{0xff, 0xff}, key: Digest{2}}
+		more := &loginAttempt{journey: Digest{0xff, 0xff}, key: Digest{2}}
 		expect(t, more.reserve(s, lax, 1, noon()), PermitsExhausted)
 	})
 	t.Run("a wrong guess is known to be wrong", func(t *testing.T) {
@@ -252,8 +252,8 @@ func TestPermits(t *testing.T) {
 		one.settle(s, 1, Wrong)
 		one.fail(s, policy, noon())
 		expect(t, one.reserve(s, policy, 2, noon()), KnownWrong)
-		if s.now.Permits != nil {
-			t.Errorf("permits = %+v", s.now.Permits)
+		if s.user.Permits != nil {
+			t.Errorf("permits = %+v", s.user.Permits)
 		}
 	})
 	t.Run("a locked account gives none", func(t *testing.T) {
@@ -308,7 +308,7 @@ func TestOtherIPsCannotLockOutKnownIP(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, n := newStore(), byte(0)
-			s.now.Admin = true
+			s.user.Admin = true
 			try := func(place string, verdict CheckResult) ReserveResult {
 				n++
 				c := ReservePermit{Journey: Digest{n}, CheckID: uint64(n), At: noon(), Policy: policy, ClientAddress: place}
@@ -344,11 +344,11 @@ func TestOtherIPsCannotLockOutKnownIP(t *testing.T) {
 				{"home", Correct, PermitRefused},
 			} {
 				if got := try(step.place, step.verdict); got != step.want {
-					t.Fatalf("step %d: %d, want %d; stored %+v", i+1, got, step.want, s.now)
+					t.Fatalf("step %d: %d, want %d; stored %+v", i+1, got, step.want, s.user)
 				}
 			}
-			if s.now.Status == Inactive || !s.now.Failures.Until.Before(noon().Add(2*time.Hour)) {
-				t.Errorf("an administrator is locked out permanently: %+v", s.now)
+			if s.user.Status == Inactive || !s.user.Failures.Until.Before(noon().Add(2*time.Hour)) {
+				t.Errorf("an administrator is locked out permanently: %+v", s.user)
 			}
 		})
 	}
@@ -371,7 +371,7 @@ func TestClientIPRateLimitKey(t *testing.T) {
 func TestRepeatedOnceChangeIsIdempotent(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		policy := realm.Lockout{Enabled: true, Failures: 3, Duration: time.Hour, Multiplier: 1}
-		s, told := newStore(), map[Digest]Identity{}
+		s, results := newStore(), map[Digest]Identity{}
 		for range rapid.IntRange(1, 40).Draw(rt, "changes") {
 			key := Digest{rapid.ByteRange(0, 8).Draw(rt, "key")}
 			var c Change
@@ -383,15 +383,15 @@ func TestRepeatedOnceChangeIsIdempotent(t *testing.T) {
 			case 2:
 				c = CountFailure{At: noon().Add(time.Duration(rapid.IntRange(0, 300).Draw(rt, "at")) * time.Minute), Policy: policy}
 			}
-			before := s.now
+			before := s.user
 			now := s.update(Once{Key: key, Change: c})
-			first, again := told[key]
+			first, again := results[key]
 			if !again {
-				told[key] = now
+				results[key] = now
 				continue
 			}
-			if !reflect.DeepEqual(s.now, before) {
-				rt.Fatalf("repeating %T gave %+v, want the unchanged %+v", c, s.now, before)
+			if !reflect.DeepEqual(s.user, before) {
+				rt.Fatalf("repeating %T gave %+v, want the unchanged %+v", c, s.user, before)
 			}
 			switch c.(type) {
 			case CountRetry:

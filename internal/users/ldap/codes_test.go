@@ -15,9 +15,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// scripted starts a fake LDAP server with one entry, uid=demo, and returns its address. It answers every bind with
+// startScriptedServer starts a fake LDAP server with one entry, uid=demo, and returns its address. It answers every bind with
 // the given result code, to simulate servers other than OpenLDAP.
-func scripted(t *testing.T, code uint16, diagnostic string, attributes map[string]string) string {
+func startScriptedServer(t *testing.T, code uint16, diagnostic string, attributes map[string]string) string {
 	t.Helper()
 	demo := &ldap.Entry{DN: "uid=demo,dc=example,dc=com"}
 	for name, value := range attributes {
@@ -27,12 +27,12 @@ func scripted(t *testing.T, code uint16, diagnostic string, attributes map[strin
 		serveLDAP(c, func(request *ber.Packet, reply replyFunc) {
 			switch request.Tag {
 			case ldap.ApplicationBindRequest:
-				reply(result(ldap.ApplicationBindResponse, code, diagnostic))
+				reply(berResult(ldap.ApplicationBindResponse, code, diagnostic))
 			case ldap.ApplicationSearchRequest:
 				reply(encodeEntry(demo, []string{"*"}))
-				reply(result(ldap.ApplicationSearchResultDone, ldap.LDAPResultSuccess, ""))
+				reply(berResult(ldap.ApplicationSearchResultDone, ldap.LDAPResultSuccess, ""))
 			case ldap.ApplicationCompareRequest:
-				reply(result(ldap.ApplicationCompareResponse, ldap.LDAPResultInsufficientAccessRights, ""))
+				reply(berResult(ldap.ApplicationCompareResponse, ldap.LDAPResultInsufficientAccessRights, ""))
 			default:
 				_ = c.Close()
 			}
@@ -73,9 +73,9 @@ func TestBindResults(t *testing.T) {
 			if tc.status != "" {
 				attributes["INETUSERSTATUS"] = tc.status
 			}
-			c := silentConfig(t, scripted(t, tc.code, "", attributes))
+			c := silentConfig(t, startScriptedServer(t, tc.code, "", attributes))
 			c.Timeout = 5 * time.Second
-			verdict, _, err := open(t, c).Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{})
+			verdict, _, err := open(t, c).Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{})
 			if !errors.Is(err, tc.err) || tc.err == nil && verdict != tc.want {
 				t.Fatalf("verdict %d, %v; want %d, %v", verdict, err, tc.want, tc.err)
 			}
@@ -104,9 +104,9 @@ func TestWindowsBindErrors(t *testing.T) {
 		"no text":               {"", identity.Mismatch},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := silentConfig(t, scripted(t, ldap.LDAPResultInvalidCredentials, tc.diagnostic, map[string]string{"uid": "demo"}))
+			c := silentConfig(t, startScriptedServer(t, ldap.LDAPResultInvalidCredentials, tc.diagnostic, map[string]string{"uid": "demo"}))
 			c.Timeout = 5 * time.Second
-			verdict, _, err := open(t, c).Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{})
+			verdict, _, err := open(t, c).Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{})
 			if err != nil || verdict != tc.want {
 				t.Fatalf("verdict %d, %v; want %d", verdict, err, tc.want)
 			}

@@ -45,7 +45,7 @@ func TestDirectories(t *testing.T) {
 	login := func(to identity.Directory, name string) (verdict identity.Verdict, err error) {
 		err = all.WithRepository(to, func(users identity.DirectoryRepository) error {
 			var err error
-			verdict, _, err = users.Authenticate(t.Context(), "/alpha", name, horse, identity.Guess{})
+			verdict, _, err = users.Authenticate(t.Context(), "/alpha", name, testPassword, identity.Guess{})
 			return err
 		})
 		return verdict, err
@@ -104,8 +104,8 @@ func TestIdleDirectoryConnectionsAreClosed(t *testing.T) {
 	}
 	first := all.open[to]
 	all.closeIfIdle(to, first) // as the idle timer does after a minute
-	if len(all.open) != 0 || kept(first.servicePool) != 0 {
-		t.Errorf("%d repositories are open with %d idle connections, want none", len(all.open), kept(first.servicePool))
+	if len(all.open) != 0 || idleConnections(first.servicePool) != 0 {
+		t.Errorf("%d repositories are open with %d idle connections, want none", len(all.open), idleConnections(first.servicePool))
 	}
 
 	// A repository that is in use survives a late idle timer, while other repositories evict each other.

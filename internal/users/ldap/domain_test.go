@@ -70,7 +70,7 @@ func TestPasswordsNeedTLSInDomain(t *testing.T) {
 }
 
 func TestPresetRefusesOtherServers(t *testing.T) {
-	c := silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", map[string]string{"uid": "demo"}))
+	c := silentConfig(t, startScriptedServer(t, ldap.LDAPResultSuccess, "", map[string]string{"uid": "demo"}))
 	c.ActiveDirectory = true
 	if _, err := open(t, c).Lookup(t.Context(), realm.Root, "demo"); !errors.Is(err, ErrNotActiveDirectory) || !errors.Is(err, identity.ErrUnavailable) {
 		t.Error(err)
@@ -79,7 +79,7 @@ func TestPresetRefusesOtherServers(t *testing.T) {
 
 // The scripted server returns the same range for every request.
 func TestRepeatedRangeFails(t *testing.T) {
-	c := silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", map[string]string{"uid": "demo", "memberOf;range=0-0": "cn=a"}))
+	c := silentConfig(t, startScriptedServer(t, ldap.LDAPResultSuccess, "", map[string]string{"uid": "demo", "memberOf;range=0-0": "cn=a"}))
 	if user, err := open(t, c).Lookup(t.Context(), realm.Root, "demo"); !errors.Is(err, identity.ErrUnavailable) {
 		t.Errorf("got %+v, %v; want ErrUnavailable", user, err)
 	}

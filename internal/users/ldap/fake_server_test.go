@@ -108,17 +108,17 @@ func (s *fakeServer) serve(c net.Conn) {
 		case ldap.ApplicationBindRequest:
 			boundDN = s.bind(request, reply)
 		case ldap.ApplicationSearchRequest:
-			reply(result(ldap.ApplicationSearchResultDone, s.search(request, reply), ""))
+			reply(berResult(ldap.ApplicationSearchResultDone, s.search(request, reply), ""))
 		case ldap.ApplicationAddRequest:
 			s.addGroup(request)
-			reply(result(ldap.ApplicationAddResponse, ldap.LDAPResultSuccess, ""))
+			reply(berResult(ldap.ApplicationAddResponse, ldap.LDAPResultSuccess, ""))
 		case ldap.ApplicationModifyRequest:
 			s.replaceAttributes(request)
-			reply(result(ldap.ApplicationModifyResponse, ldap.LDAPResultSuccess, ""))
+			reply(berResult(ldap.ApplicationModifyResponse, ldap.LDAPResultSuccess, ""))
 		case ldap.ApplicationExtendedRequest:
-			reply(result(ldap.ApplicationExtendedResponse, s.modifyPassword(request, boundDN), ""))
+			reply(berResult(ldap.ApplicationExtendedResponse, s.modifyPassword(request, boundDN), ""))
 		case ldap.ApplicationCompareRequest:
-			reply(result(ldap.ApplicationCompareResponse, ldap.LDAPResultUndefinedAttributeType, ""))
+			reply(berResult(ldap.ApplicationCompareResponse, ldap.LDAPResultUndefinedAttributeType, ""))
 		default:
 			_ = c.Close()
 		}
@@ -129,8 +129,8 @@ func (s *fakeServer) serve(c net.Conn) {
 func (s *fakeServer) bind(request *ber.Packet, reply replyFunc) string {
 	e := s.entries[childString(request, 1)]
 	password := childString(request, 2)
-	accepted := result(ldap.ApplicationBindResponse, ldap.LDAPResultSuccess, "")
-	refused := result(ldap.ApplicationBindResponse, ldap.LDAPResultInvalidCredentials, "")
+	accepted := berResult(ldap.ApplicationBindResponse, ldap.LDAPResultSuccess, "")
+	refused := berResult(ldap.ApplicationBindResponse, ldap.LDAPResultInvalidCredentials, "")
 	switch {
 	case e == nil || !slices.Contains(e.GetAttributeValues("userPassword"), password):
 		reply(refused)
@@ -242,7 +242,7 @@ func matchesFilter(e *ldap.Entry, filter *ber.Packet) bool {
 // encodePolicyError returns a list of controls that holds a password policy response with the given error.
 func encodePolicyError(code int64) *ber.Packet {
 	value := berSequence(ber.NewInteger(ber.ClassContext, ber.TypePrimitive, 1, code, "error"))
-	control := berSequence(text(ldap.ControlTypeBeheraPasswordPolicy), text(string(value.Bytes())))
+	control := berSequence(berString(ldap.ControlTypeBeheraPasswordPolicy), berString(string(value.Bytes())))
 	return berConstructed(ber.ClassContext, 0, control)
 }
 

@@ -74,7 +74,7 @@ func TestOpenLDAPGroupsNamesAndState(t *testing.T) {
 		t.Errorf("password states: %+v and %+v", reset, old)
 	}
 	for name, readOnly := range map[string]bool{"reset": false, "expired": true} { // OpenLDAP allows no bind with an expired password
-		if verdict, user, err := d.Authenticate(t.Context(), realm.Root, name, horse, identity.Guess{}); err != nil || verdict != identity.Expired || user.Directory.PasswordReadOnly != readOnly {
+		if verdict, user, err := d.Authenticate(t.Context(), realm.Root, name, testPassword, identity.Guess{}); err != nil || verdict != identity.Expired || user.Directory.PasswordReadOnly != readOnly {
 			t.Errorf("%s: verdict %d, %+v, %v", name, verdict, user.Directory, err)
 		}
 	}

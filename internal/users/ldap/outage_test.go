@@ -21,7 +21,7 @@ func testServerOutageAndRecovery(t *testing.T, s testServer) {
 	c.ConnectTimeout, c.Timeout = time.Second, 2*time.Second
 	d := open(t, c)
 	login := func() (identity.Verdict, error) {
-		verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{})
+		verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{})
 		return verdict, err
 	}
 	if verdict, err := login(); err != nil || verdict != identity.Match {
@@ -75,7 +75,7 @@ func testFailoverToNextServer(t *testing.T, s testServer) {
 	c.Servers = []string{"ldap://" + freePort(t), c.Servers[0]}
 	d := open(t, c)
 	for range 3 {
-		if verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); err != nil || verdict != identity.Match {
+		if verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{}); err != nil || verdict != identity.Match {
 			t.Fatalf("got verdict %d, %v; want Match", verdict, err)
 		}
 	}
@@ -84,8 +84,8 @@ func testFailoverToNextServer(t *testing.T, s testServer) {
 	}
 }
 
-// silent starts a server that accepts connections and never responds, and returns its address.
-func silent(t *testing.T) string {
+// startSilentServer starts a server that accepts connections and never responds, and returns its address.
+func startSilentServer(t *testing.T) string {
 	t.Helper()
 	return listen(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 }
@@ -101,7 +101,7 @@ func silentConfig(t *testing.T, addr string) Config {
 // TestUnresponsiveServerTimesOut checks that a request to an unresponsive server fails at the timeout, or earlier if the caller
 // cancels.
 func TestUnresponsiveServerTimesOut(t *testing.T) {
-	addr := silent(t)
+	addr := startSilentServer(t)
 	t.Run("timeout", func(t *testing.T) {
 		c := silentConfig(t, addr)
 		c.Timeout = 50 * time.Millisecond

@@ -9,8 +9,8 @@ import (
 	"github.com/go-ldap/ldap/v3"
 )
 
-// kept returns the number of idle connections in a pool.
-func kept(p *pool) int {
+// idleConnections returns the number of idle connections in a pool.
+func idleConnections(p *pool) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.idle)
@@ -19,22 +19,22 @@ func kept(p *pool) int {
 // TestPoolDiscardsInterruptedConnections checks that a connection is not reused after its operation was interrupted, because
 // a late response or a deadline could still affect it.
 func TestPoolDiscardsInterruptedConnections(t *testing.T) {
-	p := open(t, silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))).bindPool
-	if err := p.do(t.Context(), func(*conn) error { return nil }); err != nil || kept(p) != 1 {
-		t.Fatalf("got %d idle connections after a request, %v; want 1", kept(p), err)
+	p := open(t, silentConfig(t, startScriptedServer(t, ldap.LDAPResultSuccess, "", nil))).bindPool
+	if err := p.do(t.Context(), func(*conn) error { return nil }); err != nil || idleConnections(p) != 1 {
+		t.Fatalf("got %d idle connections after a request, %v; want 1", idleConnections(p), err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	err := p.do(ctx, func(c *conn) error {
 		return c.do(ctx, time.Minute, func() error { cancel(); return nil })
 	})
-	if err != nil || kept(p) != 0 {
-		t.Fatalf("got %d idle connections after a canceled request, %v; want 0", kept(p), err)
+	if err != nil || idleConnections(p) != 0 {
+		t.Fatalf("got %d idle connections after a canceled request, %v; want 0", idleConnections(p), err)
 	}
 }
 
 // TestPoolReplacesIdleConnections checks that the pool replaces a connection that has been idle for too long.
 func TestPoolReplacesIdleConnections(t *testing.T) {
-	c := silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))
+	c := silentConfig(t, startScriptedServer(t, ldap.LDAPResultSuccess, "", nil))
 	c.IdleTimeout = time.Nanosecond
 	p := open(t, c).bindPool
 	for range 2 {
@@ -50,7 +50,7 @@ func TestPoolReplacesIdleConnections(t *testing.T) {
 // TestPoolCloseWaits checks that closing the pool waits for a connection that is in use, and then closes that
 // connection.
 func TestPoolCloseWaits(t *testing.T) {
-	p := open(t, silentConfig(t, scripted(t, ldap.LDAPResultSuccess, "", nil))).bindPool
+	p := open(t, silentConfig(t, startScriptedServer(t, ldap.LDAPResultSuccess, "", nil))).bindPool
 	entered, release, closed, done := make(chan struct{}), make(chan struct{}), make(chan struct{}), make(chan error, 1)
 	go func() {
 		done <- p.do(t.Context(), func(*conn) error { close(entered); <-release; return nil })
@@ -67,7 +67,7 @@ func TestPoolCloseWaits(t *testing.T) {
 	}
 	close(release)
 	<-closed
-	if err := <-done; err != nil || kept(p) != 0 {
-		t.Fatalf("got %d idle connections after close, %v; want 0", kept(p), err)
+	if err := <-done; err != nil || idleConnections(p) != 0 {
+		t.Fatalf("got %d idle connections after close, %v; want 0", idleConnections(p), err)
 	}
 }

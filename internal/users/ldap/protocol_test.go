@@ -67,15 +67,15 @@ func berSequence(children ...*ber.Packet) *ber.Packet {
 	return berConstructed(ber.ClassUniversal, ber.TagSequence, children...)
 }
 
-func text(s string) *ber.Packet {
+func berString(s string) *ber.Packet {
 	return ber.NewString(ber.ClassUniversal, ber.TypePrimitive, ber.TagOctetString, s, "")
 }
 
-func result(kind ber.Tag, code uint16, diagnostic string) *ber.Packet {
+func berResult(kind ber.Tag, code uint16, diagnostic string) *ber.Packet {
 	p := ber.Encode(ber.ClassApplication, ber.TypeConstructed, kind, nil, "")
 	p.AppendChild(ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagEnumerated, int64(code), ""))
-	p.AppendChild(text(""))
-	p.AppendChild(text(diagnostic))
+	p.AppendChild(berString(""))
+	p.AppendChild(berString(diagnostic))
 	return p
 }
 
@@ -88,11 +88,11 @@ func encodeEntry(e *ldap.Entry, requested []string) *ber.Packet {
 		}
 		values := berConstructed(ber.ClassUniversal, ber.TagSet)
 		for _, value := range attribute.Values {
-			values.AppendChild(text(value))
+			values.AppendChild(berString(value))
 		}
-		list.AppendChild(berSequence(text(attribute.Name), values))
+		list.AppendChild(berSequence(berString(attribute.Name), values))
 	}
-	return berConstructed(ber.ClassApplication, ldap.ApplicationSearchResultEntry, text(e.DN), list)
+	return berConstructed(ber.ClassApplication, ldap.ApplicationSearchResultEntry, berString(e.DN), list)
 }
 
 // setValues replaces the values of an attribute. Without values, it removes the attribute.

@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const horse identity.Secret = "correct horse"
+const testPassword identity.Secret = "correct horse"
 
 func TestAuthenticate(t *testing.T) { testAuthenticate(t, startSlapd(t)) }
 
@@ -35,42 +35,42 @@ func testAuthenticate(t *testing.T, s testServer) {
 		want     identity.Verdict
 		who      string
 	}{
-		"right":                     {"demo", horse, identity.Match, "demo"},
-		"other case":                {"bjensen", horse, identity.Match, "BJensen"},
-		"spaces around":             {" demo ", horse, identity.Match, "demo"},
-		"by mail":                   {"demo@example.com", horse, identity.Match, "demo"},
-		"pasted with a mark":        {"\u200bdemo\u00ad", horse, identity.Match, "demo"},
-		"comma in the name":         {"smith, jo", horse, identity.Match, "Smith, Jo"},
+		"right":                     {"demo", testPassword, identity.Match, "demo"},
+		"other case":                {"bjensen", testPassword, identity.Match, "BJensen"},
+		"spaces around":             {" demo ", testPassword, identity.Match, "demo"},
+		"by mail":                   {"demo@example.com", testPassword, identity.Match, "demo"},
+		"pasted with a mark":        {"\u200bdemo\u00ad", testPassword, identity.Match, "demo"},
+		"comma in the name":         {"smith, jo", testPassword, identity.Match, "Smith, Jo"},
 		"comma, wrong":              {"smith, jo", "wrong", identity.Mismatch, "Smith, Jo"},
-		"backslash in the name":     {`corp\jo+#"<>;=`, horse, identity.Match, `corp\jo+#"<>;=`},
-		"star in the name":          {"star*", horse, identity.Match, "star*"},
-		"slash in the name":         {"jo/smith", horse, identity.Match, "jo/smith"},
+		"backslash in the name":     {`corp\jo+#"<>;=`, testPassword, identity.Match, `corp\jo+#"<>;=`},
+		"star in the name":          {"star*", testPassword, identity.Match, "star*"},
+		"slash in the name":         {"jo/smith", testPassword, identity.Match, "jo/smith"},
 		"wrong":                     {"demo", "wrong", identity.Mismatch, "demo"},
-		"unknown":                   {"nobody", horse, identity.Unknown, ""},
-		"mail of two":               {"shared@example.com", horse, identity.Unknown, ""},
+		"unknown":                   {"nobody", testPassword, identity.Unknown, ""},
+		"mail of two":               {"shared@example.com", testPassword, identity.Unknown, ""},
 		"empty password":            {"demo", "", identity.Mismatch, "demo"},
 		"empty password, unknown":   {"nobody", "", identity.Unknown, ""},
 		"endless password":          {"demo", identity.Secret(strings.Repeat("x", 1<<20)), identity.Mismatch, "demo"},
 		"zero byte":                 {"demo", "correct horse\x00", identity.Mismatch, "demo"},
-		"inactive, right":           {"inactive", horse, identity.Locked, "inactive"},
+		"inactive, right":           {"inactive", testPassword, identity.Locked, "inactive"},
 		"inactive, wrong":           {"inactive", "wrong", identity.Locked, "inactive"},
 		"inactive, empty password":  {"inactive", "", identity.Locked, "inactive"},
-		"nsAccountLock":             {"nslocked", horse, identity.Locked, "nslocked"},
-		"expired, right":            {"expired", horse, identity.Expired, "expired"},
+		"nsAccountLock":             {"nslocked", testPassword, identity.Locked, "nslocked"},
+		"expired, right":            {"expired", testPassword, identity.Expired, "expired"},
 		"expired, wrong":            {"expired", "wrong", identity.Mismatch, "expired"},
-		"must change":               {"reset", horse, identity.Expired, "reset"},
-		"no password":               {"nopassword", horse, identity.Mismatch, "nopassword"},
-		"no name":                   {"", horse, identity.Unknown, ""},
-		"endless name":              {strings.Repeat("x", 1<<20), horse, identity.Unknown, ""},
-		"wildcard":                  {"*", horse, identity.Unknown, ""},
-		"wildcard behind":           {"dem*", horse, identity.Unknown, ""},
-		"filter after the name":     {"nobody)(uid=demo", horse, identity.Unknown, ""},
-		"filter closed":             {"nobody))(|(uid=demo", horse, identity.Unknown, ""},
-		"escape in the name":        {`d\65mo`, horse, identity.Unknown, ""},
-		"zero byte in the name":     {"demo\x00", horse, identity.Unknown, ""},
-		"DN for a name":             {"uid=demo,ou=people,dc=example,dc=com", horse, identity.Unknown, ""},
-		"bytes that are not UTF-8":  {"de\xffmo", horse, identity.Unknown, ""},
-		"letters beyond the filter": {"dému", horse, identity.Unknown, ""},
+		"must change":               {"reset", testPassword, identity.Expired, "reset"},
+		"no password":               {"nopassword", testPassword, identity.Mismatch, "nopassword"},
+		"no name":                   {"", testPassword, identity.Unknown, ""},
+		"endless name":              {strings.Repeat("x", 1<<20), testPassword, identity.Unknown, ""},
+		"wildcard":                  {"*", testPassword, identity.Unknown, ""},
+		"wildcard behind":           {"dem*", testPassword, identity.Unknown, ""},
+		"filter after the name":     {"nobody)(uid=demo", testPassword, identity.Unknown, ""},
+		"filter closed":             {"nobody))(|(uid=demo", testPassword, identity.Unknown, ""},
+		"escape in the name":        {`d\65mo`, testPassword, identity.Unknown, ""},
+		"zero byte in the name":     {"demo\x00", testPassword, identity.Unknown, ""},
+		"DN for a name":             {"uid=demo,ou=people,dc=example,dc=com", testPassword, identity.Unknown, ""},
+		"bytes that are not UTF-8":  {"de\xffmo", testPassword, identity.Unknown, ""},
+		"letters beyond the filter": {"dému", testPassword, identity.Unknown, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			verdict, who, err := d.Authenticate(t.Context(), "/alpha", tc.user, tc.password, identity.Guess{})
@@ -94,11 +94,11 @@ func TestLockout(t *testing.T) {
 			t.Fatalf("verdict %d, %v; want %d", verdict, err, want)
 		}
 	}
-	check(horse, identity.Match)
+	check(testPassword, identity.Match)
 	for range 3 {
 		check("wrong", identity.Mismatch)
 	}
-	check(horse, identity.Locked)
+	check(testPassword, identity.Locked)
 	check("wrong", identity.Locked)
 	who, err := d.Lookup(t.Context(), realm.Root, "guessed")
 	if err != nil || !who.Locked(time.Now()) || who.Locked(time.Now().Add(11*time.Minute)) || who.Status != identity.Active {
@@ -116,7 +116,7 @@ func TestLockout(t *testing.T) {
 	if err != nil || who.Locked(time.Now()) {
 		t.Fatalf("unlocked account: %+v, %v", who, err)
 	}
-	check(horse, identity.Match)
+	check(testPassword, identity.Match)
 }
 
 func TestLookup(t *testing.T) { testLookup(t, startSlapd(t)) }
@@ -145,8 +145,8 @@ func testLookup(t *testing.T, s testServer) {
 		"wildcard":           {"sn", "Jens*", "", identity.ErrNotFound},
 		"empty":              {"sn", "", "", identity.ErrNotFound},
 		"injected attribute": {"sn=x)(uid", "demo", "", identity.ErrNotFound},
-		"password":           {"userPassword", string(horse), "", identity.ErrNotFound},
-		"password otherwise": {"USERPASSWORD", string(horse), "", identity.ErrNotFound},
+		"password":           {"userPassword", string(testPassword), "", identity.ErrNotFound},
+		"password otherwise": {"USERPASSWORD", string(testPassword), "", identity.ErrNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			who, err := d.Search(t.Context(), realm.Root, tc.attribute, tc.value)
@@ -263,7 +263,7 @@ func TestUpdate(t *testing.T) {
 				if err != nil || who.Status != tc.status {
 					t.Fatalf("Update = %+v, %v", who, err)
 				}
-				if verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); err != nil || verdict != tc.verdict {
+				if verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{}); err != nil || verdict != tc.verdict {
 					t.Fatalf("%s: verdict %d, %v", tc.status, verdict, err)
 				}
 			}
@@ -322,7 +322,7 @@ func testUsers(t *testing.T, s testServer) {
 func TestChangePassword(t *testing.T) { testChangePassword(t, startSlapd(t)) }
 
 func testChangePassword(t *testing.T, s testServer) {
-	if _, _, err := open(t, s.config()).ChangePassword(t.Context(), realm.Root, "scarter", horse, "next password", identity.Guess{}); !errors.Is(err, identity.ErrReadOnly) {
+	if _, _, err := open(t, s.config()).ChangePassword(t.Context(), realm.Root, "scarter", testPassword, "next password", identity.Guess{}); !errors.Is(err, identity.ErrReadOnly) {
 		t.Fatalf("password not writable: got %v, want ErrReadOnly", err)
 	}
 	c := s.config()
@@ -335,14 +335,14 @@ func testChangePassword(t *testing.T, s testServer) {
 		err        error
 	}{
 		{"wrong", "scarter", "wrong", "next password", identity.Mismatch, nil},
-		{"unknown", "nobody", horse, "next password", identity.Unknown, nil},
-		{"inactive", "inactive", horse, "next password", identity.Locked, nil},
-		{"not by the directory's policy", "scarter", horse, "short", identity.Match, identity.ErrPassword},
-		{"empty", "scarter", horse, "", identity.Match, identity.ErrPassword},
-		{"expired for good", "expired", horse, "next password", identity.Expired, nil},
-		{"right", "scarter", horse, "next password", identity.Match, nil},
-		{"after a reset", "reset", horse, "next password", identity.Match, nil},
-		{"with what it was", "scarter", horse, "next password", identity.Mismatch, nil},
+		{"unknown", "nobody", testPassword, "next password", identity.Unknown, nil},
+		{"inactive", "inactive", testPassword, "next password", identity.Locked, nil},
+		{"not by the directory's policy", "scarter", testPassword, "short", identity.Match, identity.ErrPassword},
+		{"empty", "scarter", testPassword, "", identity.Match, identity.ErrPassword},
+		{"expired for good", "expired", testPassword, "next password", identity.Expired, nil},
+		{"right", "scarter", testPassword, "next password", identity.Match, nil},
+		{"after a reset", "reset", testPassword, "next password", identity.Match, nil},
+		{"with what it was", "scarter", testPassword, "next password", identity.Mismatch, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			verdict, _, err := d.ChangePassword(t.Context(), realm.Root, tc.user, tc.old, tc.next, identity.Guess{})
@@ -382,7 +382,7 @@ func TestTLS(t *testing.T) {
 			c.Servers, c.StartTLS, c.TLS, c.Plaintext = []string{tc.server}, tc.startTLS, tc.tls, false
 			c.ConnectTimeout = time.Second
 			d := open(t, c)
-			verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{})
+			verdict, _, err := d.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{})
 			switch {
 			case tc.ok && (err != nil || verdict != identity.Match):
 				t.Fatalf("verdict %d, %v", verdict, err)
@@ -406,7 +406,7 @@ func TestMisconfigured(t *testing.T) {
 			c := s.config()
 			spoil(&c)
 			for _, user := range []string{"demo", "nobody"} {
-				_, _, err := open(t, c).Authenticate(t.Context(), realm.Root, user, horse, identity.Guess{})
+				_, _, err := open(t, c).Authenticate(t.Context(), realm.Root, user, testPassword, identity.Guess{})
 				if !errors.Is(err, identity.ErrUnavailable) || strings.Contains(err.Error(), "wrong") {
 					t.Fatalf("%s: %v", user, err)
 				}
@@ -433,7 +433,7 @@ func testConcurrent(t *testing.T, s testServer) {
 	d := open(t, c)
 	var all sync.WaitGroup
 	for i := range 24 {
-		user, password, want := "demo", horse, identity.Match
+		user, password, want := "demo", testPassword, identity.Match
 		switch i % 3 {
 		case 1:
 			user, want = "nobody", identity.Unknown

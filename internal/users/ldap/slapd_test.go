@@ -75,7 +75,7 @@ func startSlapdWith(t *testing.T, global, acl string) *slapd {
 	t.Helper()
 	testenv.Program(t, "slapd") // first, so that a skip names the package to install
 	s := &slapd{t: t, dir: t.TempDir(), plain: freePort(t), tls: freePort(t)}
-	s.certify()
+	s.createCertificates()
 	schema, err := filepath.Abs("testdata/account.schema")
 	if err != nil {
 		t.Fatal(err)
@@ -207,8 +207,8 @@ func freePort(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// certify creates a CA, and a server certificate for 127.0.0.1.
-func (s *slapd) certify() {
+// createCertificates creates a CA, and a server certificate for 127.0.0.1.
+func (s *slapd) createCertificates() {
 	s.t.Helper()
 	s.roots = x509.NewCertPool()
 	ca, caKey := s.issue(&x509.Certificate{

@@ -94,7 +94,7 @@ func TestHiddenAuthenticatorsDoNotLookAbsent(t *testing.T) {
 // readEveryWay returns a user as each method of the repository reads it.
 func readEveryWay(t *testing.T, d *Repository, user string) map[string]identity.Identity {
 	t.Helper()
-	verdict, authenticated, loginErr := d.Authenticate(t.Context(), realm.Root, user, horse, identity.Guess{})
+	verdict, authenticated, loginErr := d.Authenticate(t.Context(), realm.Root, user, testPassword, identity.Guess{})
 	searched, searchErr := d.Search(t.Context(), realm.Root, "uid", user)
 	all, listErr := d.Users(t.Context(), realm.Root, filter.Constant(true), "", 100)
 	if err := errors.Join(loginErr, searchErr, listErr); err != nil || verdict != identity.Match {
@@ -126,7 +126,7 @@ func TestCheckAccessReportsReadOnlyAuthenticators(t *testing.T) {
 
 // Users can still log in if the server hides its schema and refuses every Compare request.
 func TestUnknownSchemaKeepsWorking(t *testing.T) {
-	c := silentConfig(t, scripted(t, 0, "", map[string]string{"uid": "demo"}))
+	c := silentConfig(t, startScriptedServer(t, 0, "", map[string]string{"uid": "demo"}))
 	c.Timeout = 5 * time.Second
 	d := open(t, c)
 	if who := lookUp(t, d, "demo"); describeApps(who) != "none" {

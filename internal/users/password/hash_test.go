@@ -15,8 +15,8 @@ import (
 
 // The passwords of the test vectors below.
 const (
-	ascii   identity.Secret = "correct horse"
-	letters identity.Secret = "pässwörd 日本"
+	asciiPassword   identity.Secret = "correct horse"
+	unicodePassword identity.Secret = "pässwörd 日本"
 )
 
 // vector is a hash and its password.
@@ -29,26 +29,26 @@ type vector struct {
 // hashlib, and Apache's htpasswd. The hash of "password" comes from ForgeRock DS, and is published in forgeops.
 func vectors() map[string]vector {
 	return map[string]vector{
-		"argon2id":             {"$argon2id$v=19$m=64,t=1,p=1$c29tZXNhbHQwMTIz$aT6A/yHGvRfIFC8zAbsla8fC0mnDvwzqy9gd7lrdNLQ", ascii},
-		"argon2id letters":     {"$argon2id$v=19$m=64,t=1,p=1$c29tZXNhbHQwMTIz$CdmVFbPZOeV/mnfK04T3mrXky3c+tNK4elmttjaLGs4", letters},
-		"argon2id default":     {"$argon2id$v=19$m=19456,t=2,p=1$c29tZXNhbHQwMTIz$IcnGz8NMn/8pXQukWeDMrFohxADmign2rndHm96/rgQ", ascii},
-		"argon2i two lanes":    {"$argon2i$v=19$m=256,t=3,p=2$c29tZXNhbHQwMTIz$HEtV42axy3/IFfPBUfsEqnr2ar6BNYf3", ascii},
-		"argon2 in directory":  {"{ARGON2}$argon2id$v=19$m=64,t=1,p=1$c29tZXNhbHQwMTIz$aT6A/yHGvRfIFC8zAbsla8fC0mnDvwzqy9gd7lrdNLQ", ascii},
-		"bcrypt 2a":            {"$2a$04$lrvysAGcjzVfeTlTJdKsweGVVx2vyfkxQ2lKGOOh0Gv9G8cQU2MOO", ascii},
-		"bcrypt 2b":            {"$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u", ascii},
-		"bcrypt 2y":            {"$2y$04$wZ2mLUCLX3bI6AK0MXu.ae18E9bWVisJk.OYXpMjwZ26crDnas6la", ascii},
-		"bcrypt letters":       {"$2b$05$qp/5fz4yytnv2MKOnPNyp.PqECnWOM9zw6B/5cuXGedyp75fUu/LO", letters},
+		"argon2id":             {"$argon2id$v=19$m=64,t=1,p=1$c29tZXNhbHQwMTIz$aT6A/yHGvRfIFC8zAbsla8fC0mnDvwzqy9gd7lrdNLQ", asciiPassword},
+		"argon2id letters":     {"$argon2id$v=19$m=64,t=1,p=1$c29tZXNhbHQwMTIz$CdmVFbPZOeV/mnfK04T3mrXky3c+tNK4elmttjaLGs4", unicodePassword},
+		"argon2id default":     {"$argon2id$v=19$m=19456,t=2,p=1$c29tZXNhbHQwMTIz$IcnGz8NMn/8pXQukWeDMrFohxADmign2rndHm96/rgQ", asciiPassword},
+		"argon2i two lanes":    {"$argon2i$v=19$m=256,t=3,p=2$c29tZXNhbHQwMTIz$HEtV42axy3/IFfPBUfsEqnr2ar6BNYf3", asciiPassword},
+		"argon2 in directory":  {"{ARGON2}$argon2id$v=19$m=64,t=1,p=1$c29tZXNhbHQwMTIz$aT6A/yHGvRfIFC8zAbsla8fC0mnDvwzqy9gd7lrdNLQ", asciiPassword},
+		"bcrypt 2a":            {"$2a$04$lrvysAGcjzVfeTlTJdKsweGVVx2vyfkxQ2lKGOOh0Gv9G8cQU2MOO", asciiPassword},
+		"bcrypt 2b":            {"$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u", asciiPassword},
+		"bcrypt 2y":            {"$2y$04$wZ2mLUCLX3bI6AK0MXu.ae18E9bWVisJk.OYXpMjwZ26crDnas6la", asciiPassword},
+		"bcrypt letters":       {"$2b$05$qp/5fz4yytnv2MKOnPNyp.PqECnWOM9zw6B/5cuXGedyp75fUu/LO", unicodePassword},
 		"bcrypt 72 bytes":      {"$2b$04$00nb9E/nUkWGsxSwtsLDF.PEkC9XGy9oDjCApRdVUtctzO2QKiwU6", identity.Secret(strings.Repeat("x", 72))},
-		"bcrypt in directory":  {"{BCRYPT}$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u", ascii},
-		"scrypt":               {"$scrypt$ln=10,r=8,p=1$MDEyMzQ1Njc4OWFiY2RlZg$6g3umF+uVrJsObaTZhIbbTlgrvOEFcCItdwSjtPF67M", ascii},
-		"scrypt letters":       {"$scrypt$ln=4,r=8,p=2$//79/Pv6+fg$FSB/bAq6JalDOuhwlGQAv7vNH9RWnPG1zWBbxyt/eHE", letters},
-		"PBKDF2 sha1":          {"$pbkdf2$1000$//79/Pv6.fg$A6kNvE7vNTpkw9cHDHSXLTyEhac", ascii},
-		"PBKDF2 sha256":        {"$pbkdf2-sha256$1000$MDEyMzQ1Njc4OWFiY2RlZg$cBg8D2DungRB9k76szThf5ehfyBz991ay6PT8Srwk4M", ascii},
-		"PBKDF2 sha512":        {"$pbkdf2-sha512$1000$MDEyMzQ1Njc4OWFiY2RlZg$Md8JuCPb1hpo/wCpanrpwscuJZptYXjfYvkGpBz/45wiZ.NyuY9Ax3Aee1yCwc4seoG7rTKDDxYe0tA0odZMAg", letters},
-		"directory sha1":       {"{PBKDF2}1000:wQoBU7GXMNo2CJC+raijrf6key5zYWx0c2FsdA==", ascii},
-		"directory sha512":     {"{PBKDF2-HMAC-SHA512}1000:Md8JuCPb1hpo/wCpanrpwscuJZptYXjfYvkGpBz/45wiZ+NyuY9Ax3Aee1yCwc4seoG7rTKDDxYe0tA0odZMAjAxMjM0NTY3ODlhYmNkZWY=", letters},
+		"bcrypt in directory":  {"{BCRYPT}$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u", asciiPassword},
+		"scrypt":               {"$scrypt$ln=10,r=8,p=1$MDEyMzQ1Njc4OWFiY2RlZg$6g3umF+uVrJsObaTZhIbbTlgrvOEFcCItdwSjtPF67M", asciiPassword},
+		"scrypt letters":       {"$scrypt$ln=4,r=8,p=2$//79/Pv6+fg$FSB/bAq6JalDOuhwlGQAv7vNH9RWnPG1zWBbxyt/eHE", unicodePassword},
+		"PBKDF2 sha1":          {"$pbkdf2$1000$//79/Pv6.fg$A6kNvE7vNTpkw9cHDHSXLTyEhac", asciiPassword},
+		"PBKDF2 sha256":        {"$pbkdf2-sha256$1000$MDEyMzQ1Njc4OWFiY2RlZg$cBg8D2DungRB9k76szThf5ehfyBz991ay6PT8Srwk4M", asciiPassword},
+		"PBKDF2 sha512":        {"$pbkdf2-sha512$1000$MDEyMzQ1Njc4OWFiY2RlZg$Md8JuCPb1hpo/wCpanrpwscuJZptYXjfYvkGpBz/45wiZ.NyuY9Ax3Aee1yCwc4seoG7rTKDDxYe0tA0odZMAg", unicodePassword},
+		"directory sha1":       {"{PBKDF2}1000:wQoBU7GXMNo2CJC+raijrf6key5zYWx0c2FsdA==", asciiPassword},
+		"directory sha512":     {"{PBKDF2-HMAC-SHA512}1000:Md8JuCPb1hpo/wCpanrpwscuJZptYXjfYvkGpBz/45wiZ+NyuY9Ax3Aee1yCwc4seoG7rTKDDxYe0tA0odZMAjAxMjM0NTY3ODlhYmNkZWY=", unicodePassword},
 		"ForgeRock DS sha256":  {"{PBKDF2-HMAC-SHA256}10000:xKsMmlzVLRYdYzcgBuD3ZIAeSj8tNhjDHGFDqhth8Kcbw5qjL5UZxaiS2awL1HjO", "password"},
-		"directory lower case": {"{pbkdf2}1000:wQoBU7GXMNo2CJC+raijrf6key5zYWx0c2FsdA==", ascii},
+		"directory lower case": {"{pbkdf2}1000:wQoBU7GXMNo2CJC+raijrf6key5zYWx0c2FsdA==", asciiPassword},
 	}
 }
 
@@ -164,7 +164,7 @@ func TestCheckRefuses(t *testing.T) {
 			if strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), digest) {
 				t.Fatalf("the error reveals the secret: %v", err)
 			}
-			if _, verifyErr := Verify(tc.hash, ascii); !errors.Is(verifyErr, tc.want) {
+			if _, verifyErr := Verify(tc.hash, asciiPassword); !errors.Is(verifyErr, tc.want) {
 				t.Fatalf("Verify = %v, want %v", verifyErr, tc.want)
 			}
 			if took := time.Since(start); took > time.Second {
@@ -242,21 +242,21 @@ func TestBcryptReads72Bytes(t *testing.T) {
 func TestHash(t *testing.T) {
 	p := Params{Memory: 64, Time: 1, Threads: 1}
 	salt := strings.NewReader("0123456789abcdef")
-	h, err := Hash(letters, p, salt)
+	h, err := Hash(unicodePassword, p, salt)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if want := "$argon2id$v=19$m=64,t=1,p=1$MDEyMzQ1Njc4OWFiY2RlZg$"; !strings.HasPrefix(string(h), want) {
 		t.Fatalf("got the hash %q, want the prefix %q", string(h), want)
 	}
-	if ok, err := Verify(h, letters); err != nil || !ok {
+	if ok, err := Verify(h, unicodePassword); err != nil || !ok {
 		t.Fatalf("verifying the new hash: got %t, %v", ok, err)
 	}
 	if text := fmt.Sprintf("%v %+v %#v", h, h, h); strings.Contains(text, "argon") {
 		t.Fatalf("a hash prints as %s", text)
 	}
 	var log bytes.Buffer
-	slog.New(slog.NewTextHandler(&log, nil)).Info("x", "hash", h, "password", letters)
+	slog.New(slog.NewTextHandler(&log, nil)).Info("x", "hash", h, "password", unicodePassword)
 	if strings.Contains(log.String(), "argon") || strings.Contains(log.String(), "日本") {
 		t.Fatalf("the log reveals the hash or the password: %s", log.String())
 	}
@@ -272,9 +272,9 @@ func TestHashRejectsInvalidInput(t *testing.T) {
 	}{
 		"empty password": {"", good, identity.ErrPassword},
 		"long password":  {identity.Secret(strings.Repeat("x", identity.MaxPasswordBytes+1)), good, identity.ErrPassword},
-		"zero params":    {ascii, Params{}, ErrHash},
-		"too costly":     {ascii, Params{Memory: 1 << 20, Time: 1, Threads: 1}, ErrCost},
-		"no salt":        {ascii, good, broken},
+		"zero params":    {asciiPassword, Params{}, ErrHash},
+		"too costly":     {asciiPassword, Params{Memory: 1 << 20, Time: 1, Threads: 1}, ErrCost},
+		"no salt":        {asciiPassword, good, broken},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if h, err := Hash(tc.password, tc.params, iotest.ErrReader(broken)); h != "" || !errors.Is(err, tc.want) {
@@ -309,7 +309,7 @@ func TestNeedsRehash(t *testing.T) {
 // FuzzVerify checks that any text is either rejected or has an estimated cost within the limits. A hash that is
 // estimated to be cheap must really be fast to verify.
 func FuzzVerify(f *testing.F) {
-	for _, all := range []map[string]vector{vectors(), foreign()} {
+	for _, all := range []map[string]vector{vectors(), foreignVectors()} {
 		for _, v := range all {
 			f.Add(string(v.hash), string(v.password))
 		}

@@ -9,8 +9,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// all returns the users in a valid file.
-func all(t *testing.T, text string) (users []User) {
+// readAllUsers returns the users in a valid file.
+func readAllUsers(t *testing.T, text string) (users []User) {
 	t.Helper()
 	users, _ = readValid(t, text, testOptions())
 	return users
@@ -64,7 +64,7 @@ func TestDisabled(t *testing.T) {
 		"dn: uid=a,o=x\nobjectClass: inetOrgPerson\nuid: a\nloginDisabled: TRUE\n":          identity.Inactive, // eDirectory
 		"dn: cn=a,o=x\nobjectClass: user\nsAMAccountName: a\nuserAccountControl: 66050":     identity.Inactive,
 	} {
-		if users := all(t, text); len(users) != 1 || users[0].Status != want {
+		if users := readAllUsers(t, text); len(users) != 1 || users[0].Status != want {
 			t.Errorf("%s: %+v; want %q", text, users, want)
 		}
 	}
@@ -123,7 +123,7 @@ func TestFieldMappingFromOtherSystems(t *testing.T) {
 		"a table for Excel": {"sep=\t\r Login \tsurname\rann\tLee\r", attributes{"Login": {"ann"}, "sn": {"Lee"}}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			users := all(t, tc.text)
+			users := readAllUsers(t, tc.text)
 			if len(users) != 1 || users[0].Name != "ann" || !reflect.DeepEqual(users[0].Attributes, tc.want) || !reflect.DeepEqual(users[0].NotImported, tc.missed) {
 				t.Errorf("read %+v; want %v, %q", users, tc.want, tc.missed)
 			}

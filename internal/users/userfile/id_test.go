@@ -19,7 +19,7 @@ func TestIDsAndUnverifiedAddresses(t *testing.T) {
 		},
 		`{"username":"ann","email":"ann@example.com","email_verified":true}`: {map[string][]string{"mail": mail, "sojournUnverifiedMail": {}}, ""},
 	} {
-		users := all(t, text)
+		users := readAllUsers(t, text)
 		if len(users) != 1 || !reflect.DeepEqual(users[0].Attributes, want.attributes) || users[0].SourceID != want.directoryID {
 			t.Errorf("%q is read as %+v", text, users)
 		}

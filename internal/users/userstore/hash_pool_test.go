@@ -17,8 +17,8 @@ import (
 	"sojourn/internal/users/password"
 )
 
-// cheap returns Argon2 parameters that make hashing fast.
-func cheap() password.Params { return password.Params{Memory: 8, Time: 1, Threads: 1} }
+// cheapParams returns Argon2 parameters that make hashing fast.
+func cheapParams() password.Params { return password.Params{Memory: 8, Time: 1, Threads: 1} }
 
 func newHashing(tb testing.TB, c HashPoolConfig) *HashPool {
 	tb.Helper()
@@ -26,7 +26,7 @@ func newHashing(tb testing.TB, c HashPoolConfig) *HashPool {
 		c.Rand = rand.Reader
 	}
 	if c.Params == (password.Params{}) {
-		c.Params = cheap()
+		c.Params = cheapParams()
 	}
 	h, err := NewHashPool(c)
 	if err != nil {

@@ -25,7 +25,7 @@ type guessers struct {
 
 func newGuessers(t *testing.T, members int) *guessers {
 	t.Helper()
-	g := &guessers{store: userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})}
+	g := &guessers{store: userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, testPassword)})}
 	for range members {
 		g.members = append(g.members, newEmbedded(t, EmbeddedConfig{Users: g.store, HashPool: newHashing(t, HashPoolConfig{Workers: 1, Queue: 4096})}))
 	}
@@ -58,7 +58,7 @@ func limited(failures int) realm.Lockout {
 // limit, and users who are known at that address are exempt.
 func TestPasswordSprayingIsRateLimited(t *testing.T) {
 	g := newGuessers(t, 1)
-	g.store.Set(identity.Identity{Name: "known", Hash: hashOf(t, horse), KnownAddresses: []string{"203.0.113.7"}})
+	g.store.Set(identity.Identity{Name: "known", Hash: hashOf(t, testPassword), KnownAddresses: []string{"203.0.113.7"}})
 	try := func(user string, password identity.Secret, place string, n int) (identity.Verdict, error) {
 		guess := identity.Guess{Journey: identity.Digest{byte(n >> 8), byte(n)}, Policy: limited(5), ClientAddress: place, Until: time.Now().Add(time.Minute)}
 		guess.Key = guess.Journey
@@ -66,10 +66,10 @@ func TestPasswordSprayingIsRateLimited(t *testing.T) {
 		return verdict, err
 	}
 	for n := range rateLimitBurst {
-		if verdict, err := try("demo", horse, "203.0.113.7", 2*n); err != nil || verdict != identity.Match {
+		if verdict, err := try("demo", testPassword, "203.0.113.7", 2*n); err != nil || verdict != identity.Match {
 			t.Fatalf("correct password %d: got verdict %d, %v; want Match", n, verdict, err)
 		}
-		g.store.Set(identity.Identity{Name: "demo", Hash: hashOf(t, horse)}) // forget the user's known addresses
+		g.store.Set(identity.Identity{Name: "demo", Hash: hashOf(t, testPassword)}) // forget the user's known addresses
 		if verdict, err := try(fmt.Sprint("nobody", n), "wrong", "203.0.113.7", 2*n+1); err != nil || verdict != identity.Unknown {
 			t.Fatalf("guess %d: %d, %v", n, verdict, err)
 		}
@@ -82,7 +82,7 @@ func TestPasswordSprayingIsRateLimited(t *testing.T) {
 		"known there":     {"known", "203.0.113.7", nil},
 		"another address": {"demo", "203.0.113.8", nil},
 	} {
-		if verdict, err := try(tc.user, horse, tc.place, 1000); !errors.Is(err, tc.want) || tc.want == nil && verdict != identity.Match {
+		if verdict, err := try(tc.user, testPassword, tc.place, 1000); !errors.Is(err, tc.want) || tc.want == nil && verdict != identity.Match {
 			t.Errorf("%s: %d, %v", name, verdict, err)
 		}
 	}
@@ -91,14 +91,14 @@ func TestPasswordSprayingIsRateLimited(t *testing.T) {
 // Header logins cannot use up the rate limit of their IP address for logins in progress, and both
 // together get no more attempts than the limit.
 func TestRateLimitReservesAttemptsForLoginsInProgress(t *testing.T) {
-	store := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
+	store := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, testPassword)})
 	synctest.Test(t, func(t *testing.T) { // the fake clock does not advance, so the limit does not refill
 		e, n := newEmbedded(t, EmbeddedConfig{Users: store}), 0
 		try := func(ctx context.Context, user string) (identity.Verdict, error) {
 			n++
 			login := identity.Digest{byte(n)}
 			guess := identity.Guess{Journey: login, Key: login, Policy: limited(5), ClientAddress: "203.0.113.7", Until: time.Now().Add(time.Minute)}
-			verdict, _, err := e.Authenticate(ctx, "/", user, horse, guess)
+			verdict, _, err := e.Authenticate(ctx, "/", user, testPassword, guess)
 			return verdict, err
 		}
 		checked := 0
@@ -122,7 +122,7 @@ func TestRateLimitReservesAttemptsForLoginsInProgress(t *testing.T) {
 // A wrong password takes as long to reject as an unknown username, however fast or slow the user's hash is. Under
 // the fake clock, hashing itself takes no time.
 func TestRefusalsTakeTheSameTime(t *testing.T) {
-	costlier, err := password.Hash(horse, password.Params{Memory: 64, Time: 2, Threads: 1}, rand.Reader)
+	costlier, err := password.Hash(testPassword, password.Params{Memory: 64, Time: 2, Threads: 1}, rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +160,7 @@ func TestGuessWaitsForPermitUntilDeadline(t *testing.T) {
 		var all sync.WaitGroup
 		for n := range 3 {
 			all.Go(func() {
-				if _, err := g.login(ctx, n, horse, policy); !errors.Is(err, context.DeadlineExceeded) {
+				if _, err := g.login(ctx, n, testPassword, policy); !errors.Is(err, context.DeadlineExceeded) {
 					t.Errorf("while the permit is held: got %v, want DeadlineExceeded", err)
 				}
 			})
@@ -171,7 +171,7 @@ func TestGuessWaitsForPermitUntilDeadline(t *testing.T) {
 			t.Errorf("%d queues with %d waiting guesses remain after %d checks, want none", len(e.lockout.queues), e.lockout.waiting, g.checked())
 		}
 		all.Go(func() {
-			if verdict, err := g.login(t.Context(), 5, horse, policy); err != nil || verdict != identity.Match {
+			if verdict, err := g.login(t.Context(), 5, testPassword, policy); err != nil || verdict != identity.Match {
 				t.Errorf("after the permit was released: got verdict %d, %v; want Match", verdict, err)
 			}
 		})
@@ -200,7 +200,7 @@ func TestGuessDoesNotWaitForIdleLogins(t *testing.T) {
 		var all sync.WaitGroup
 		for n := range 50 {
 			all.Go(func() {
-				if _, err := g.login(t.Context(), n, horse, policy); !errors.Is(err, identity.ErrOverloaded) {
+				if _, err := g.login(t.Context(), n, testPassword, policy); !errors.Is(err, identity.ErrOverloaded) {
 					t.Errorf("while an idle login holds the permit: got %v, want ErrOverloaded", err)
 				}
 			})
@@ -216,7 +216,7 @@ func TestGuessDoesNotWaitForIdleLogins(t *testing.T) {
 func TestRejectedCheckReleasesPermit(t *testing.T) {
 	g := newGuessers(t, 1)
 	g.members[0].hashPool.Close()
-	if _, err := g.login(t.Context(), 1, horse, limited(3)); !errors.Is(err, identity.ErrUnavailable) {
+	if _, err := g.login(t.Context(), 1, testPassword, limited(3)); !errors.Is(err, identity.ErrUnavailable) {
 		t.Errorf("with the pool closed: %v", err)
 	}
 	if who, _ := g.store.Identity(t.Context(), "/", "demo"); who.Permits != nil {
@@ -241,13 +241,13 @@ func (l lostReplies) UpdateIdentity(ctx context.Context, r realm.Name, name stri
 // If the response to a reservation is lost, the permit is released in the background, without delaying the caller.
 func TestPermitIsReleasedAfterLostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
+		store := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, testPassword)})
 		e := newEmbedded(t, EmbeddedConfig{Users: lostReplies{store}})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		guess := identity.Guess{Journey: identity.Digest{1}, Key: identity.Digest{1}, Until: time.Now().Add(time.Hour), Policy: limited(1)}
 		begun := time.Now()
-		if _, _, err := e.Authenticate(ctx, "/", "demo", horse, guess); err == nil {
+		if _, _, err := e.Authenticate(ctx, "/", "demo", testPassword, guess); err == nil {
 			t.Error("a guess without a permit was checked")
 		}
 		if took := time.Since(begun); took > time.Second {
@@ -272,11 +272,11 @@ func (silent) UpdateIdentity(context.Context, realm.Name, string, identity.Chang
 // fail.
 func TestCallerDoesNotWaitForPermitRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := newEmbedded(t, EmbeddedConfig{Users: silent{userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})}})
+		e := newEmbedded(t, EmbeddedConfig{Users: silent{userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, testPassword)})}})
 		defer e.Close()
 		guess := identity.Guess{Journey: identity.Digest{1}, Key: identity.Digest{1}, Until: time.Now().Add(time.Hour), Policy: limited(1)}
 		begun := time.Now()
-		if _, _, err := e.Authenticate(t.Context(), "/", "demo", horse, guess); err == nil {
+		if _, _, err := e.Authenticate(t.Context(), "/", "demo", testPassword, guess); err == nil {
 			t.Error("a guess without a permit was checked")
 		}
 		if took := time.Since(begun); took > 2*time.Second {

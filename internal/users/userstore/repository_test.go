@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	// bcryptOfHorse is "correct horse" at bcrypt cost 4.
-	bcryptOfHorse identity.Hash   = "$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u"
-	horse         identity.Secret = "correct horse"
+	// testPasswordBcrypt is "correct horse" at bcrypt cost 4.
+	testPasswordBcrypt identity.Hash   = "$2b$04$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u"
+	testPassword       identity.Secret = "correct horse"
 )
 
 func hashOf(t *testing.T, secret identity.Secret) identity.Hash {
 	t.Helper()
-	h, err := password.Hash(secret, cheap(), rand.Reader)
+	h, err := password.Hash(secret, cheapParams(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,14 +48,14 @@ func newEmbedded(t *testing.T, c EmbeddedConfig) *Embedded {
 func TestEmbeddedAuthenticate(t *testing.T) {
 	future := time.Now().Add(time.Hour)
 	users := userstoretest.New(
-		identity.Identity{Name: "Demo", Hash: hashOf(t, horse)},
-		identity.Identity{Name: "inactive", Hash: hashOf(t, horse), Status: identity.Inactive},
-		identity.Identity{Name: "underlock", Hash: hashOf(t, horse), Failures: identity.Failures{Until: future}},
-		identity.Identity{Name: "lockover", Hash: hashOf(t, horse), Failures: identity.Failures{Until: time.Now()}},
+		identity.Identity{Name: "Demo", Hash: hashOf(t, testPassword)},
+		identity.Identity{Name: "inactive", Hash: hashOf(t, testPassword), Status: identity.Inactive},
+		identity.Identity{Name: "underlock", Hash: hashOf(t, testPassword), Failures: identity.Failures{Until: future}},
+		identity.Identity{Name: "lockover", Hash: hashOf(t, testPassword), Failures: identity.Failures{Until: time.Now()}},
 		identity.Identity{Name: "nopassword"},
 		identity.Identity{Name: "badhash", Hash: "{SSHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g="},
 		identity.Identity{Name: "costly", Hash: "$2b$31$/1VrAhmx/biF92qmqeg4tOXfqi/wpebWoxxlLz07QZOjyRT0pH80u"},
-		identity.Identity{Name: "imported", Hash: bcryptOfHorse},
+		identity.Identity{Name: "imported", Hash: testPasswordBcrypt},
 	)
 	long := identity.Secret(strings.Repeat("x", 73))
 	for name, tc := range map[string]struct {
@@ -64,18 +64,18 @@ func TestEmbeddedAuthenticate(t *testing.T) {
 		want     identity.Verdict
 		hashes   uint64
 	}{
-		"right":                       {"demo", horse, identity.Match, 1},
-		"right in other case":         {" DEMO ", horse, identity.Match, 1},
+		"right":                       {"demo", testPassword, identity.Match, 1},
+		"right in other case":         {" DEMO ", testPassword, identity.Match, 1},
 		"wrong":                       {"demo", "wrong", identity.Mismatch, 1},
-		"unknown":                     {"nobody", horse, identity.Unknown, 1},
-		"no name":                     {"", horse, identity.Unknown, 1},
-		"name longer than any":        {strings.Repeat("x", 1<<16), horse, identity.Unknown, 1},
-		"inactive, right":             {"inactive", horse, identity.MatchButLocked, 1},
+		"unknown":                     {"nobody", testPassword, identity.Unknown, 1},
+		"no name":                     {"", testPassword, identity.Unknown, 1},
+		"name longer than any":        {strings.Repeat("x", 1<<16), testPassword, identity.Unknown, 1},
+		"inactive, right":             {"inactive", testPassword, identity.MatchButLocked, 1},
 		"inactive, wrong":             {"inactive", "wrong", identity.Mismatch, 1},
-		"under a lock, right":         {"underlock", horse, identity.MatchButLocked, 1},
-		"lock is over":                {"lockover", horse, identity.Match, 1},
-		"no hash":                     {"nopassword", horse, identity.Passwordless, 1},
-		"imported, right":             {"imported", horse, identity.Match, 1},
+		"under a lock, right":         {"underlock", testPassword, identity.MatchButLocked, 1},
+		"lock is over":                {"lockover", testPassword, identity.Match, 1},
+		"no hash":                     {"nopassword", testPassword, identity.Passwordless, 1},
+		"imported, right":             {"imported", testPassword, identity.Match, 1},
 		"imported, wrong":             {"imported", "wrong", identity.Mismatch, 1},
 		"empty password":              {"demo", "", identity.Mismatch, 0},
 		"empty password, unknown":     {"nobody", "", identity.Unknown, 0},
@@ -84,8 +84,8 @@ func TestEmbeddedAuthenticate(t *testing.T) {
 		"endless password, unknown":   {"nobody", identity.Secret(strings.Repeat("x", 1<<20)), identity.Unknown, 0},
 		"too long for bcrypt":         {"imported", long, identity.Mismatch, 1},
 		"too long for bcrypt, argon2": {"demo", long, identity.Mismatch, 1},
-		"hash without work factor":    {"badhash", horse, identity.Mismatch, 1},
-		"hash over the limit":         {"costly", horse, identity.Mismatch, 1},
+		"hash without work factor":    {"badhash", testPassword, identity.Mismatch, 1},
+		"hash over the limit":         {"costly", testPassword, identity.Mismatch, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEmbedded(t, EmbeddedConfig{Users: users})
@@ -105,16 +105,16 @@ func TestEmbeddedAuthenticate(t *testing.T) {
 
 // TestEmbeddedOutageReturnsUnavailable checks that an outage returns ErrUnavailable, never a verdict.
 func TestEmbeddedOutageReturnsUnavailable(t *testing.T) {
-	users := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, horse)})
+	users := userstoretest.New(identity.Identity{Name: "demo", Hash: hashOf(t, testPassword)})
 	users.Err = identity.ErrUnavailable
 	e := newEmbedded(t, EmbeddedConfig{Users: users})
-	if _, _, err := e.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); !errors.Is(err, identity.ErrUnavailable) {
+	if _, _, err := e.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{}); !errors.Is(err, identity.ErrUnavailable) {
 		t.Errorf("store unavailable: got %v, want ErrUnavailable", err)
 	}
 	users.Err = nil
 	e.hashPool.Close()
 	for _, user := range []string{"demo", "nobody"} {
-		if _, _, err := e.Authenticate(t.Context(), realm.Root, user, horse, identity.Guess{}); !errors.Is(err, identity.ErrUnavailable) {
+		if _, _, err := e.Authenticate(t.Context(), realm.Root, user, testPassword, identity.Guess{}); !errors.Is(err, identity.ErrUnavailable) {
 			t.Errorf("%s, pool closed: %v", user, err)
 		}
 	}
@@ -131,17 +131,17 @@ func TestEmbeddedRehash(t *testing.T) {
 		}
 	}
 	t.Run("off by default", func(t *testing.T) {
-		users := stored(bcryptOfHorse)
-		login(t, newEmbedded(t, EmbeddedConfig{Users: users}), horse)
-		if users.Hash("demo") != bcryptOfHorse {
+		users := stored(testPasswordBcrypt)
+		login(t, newEmbedded(t, EmbeddedConfig{Users: users}), testPassword)
+		if users.Hash("demo") != testPasswordBcrypt {
 			t.Fatal("the imported hash was replaced although Rehash is off")
 		}
 	})
 	t.Run("replaces a weaker hash once", func(t *testing.T) {
-		users := stored(bcryptOfHorse)
+		users := stored(testPasswordBcrypt)
 		e := newEmbedded(t, EmbeddedConfig{Users: users, Rehash: true})
-		login(t, e, horse)
-		login(t, e, horse)
+		login(t, e, testPassword)
+		login(t, e, testPassword)
 		if hash := users.Hash("demo"); !strings.HasPrefix(string(hash), "$argon2id$") {
 			t.Fatalf("stored %q", string(hash))
 		}
@@ -150,29 +150,29 @@ func TestEmbeddedRehash(t *testing.T) {
 		}
 	})
 	t.Run("not for a wrong password", func(t *testing.T) {
-		users := stored(bcryptOfHorse)
+		users := stored(testPasswordBcrypt)
 		e := newEmbedded(t, EmbeddedConfig{Users: users, Rehash: true})
 		if _, _, err := e.Authenticate(t.Context(), realm.Root, "demo", "wrong", identity.Guess{}); err != nil {
 			t.Fatal(err)
 		}
-		if users.Hash("demo") != bcryptOfHorse {
+		if users.Hash("demo") != testPasswordBcrypt {
 			t.Fatal("a wrong password replaced the hash")
 		}
 	})
 	t.Run("keeps a password that changed meanwhile", func(t *testing.T) {
-		users, newer := stored(bcryptOfHorse), hashOf(t, "newer")
+		users, newer := stored(testPasswordBcrypt), hashOf(t, "newer")
 		users.BeforeWrite = func() { users.Set(identity.Identity{Name: "demo", Hash: newer}) }
 		e := newEmbedded(t, EmbeddedConfig{Users: users, Rehash: true})
-		login(t, e, horse)
+		login(t, e, testPassword)
 		if users.Hash("demo") != newer {
 			t.Fatal("the rehash overwrote a newer password")
 		}
 	})
 	t.Run("a failure to store does not refuse the login", func(t *testing.T) {
-		users := stored(bcryptOfHorse)
+		users := stored(testPasswordBcrypt)
 		users.BeforeWrite = func() { users.Err = identity.ErrUnavailable }
 		e := newEmbedded(t, EmbeddedConfig{Users: users, Rehash: true})
-		login(t, e, horse)
+		login(t, e, testPassword)
 		if m := e.Metrics(); m != (EmbeddedMetrics{NotRehashed: 1}) {
 			t.Fatalf("metrics %+v", m)
 		}
@@ -181,11 +181,11 @@ func TestEmbeddedRehash(t *testing.T) {
 
 // Rehashing a password that must be changed does not clear that requirement.
 func TestRehashKeepsMustChange(t *testing.T) {
-	marked := identity.Identity{Name: "demo", Hash: hashOf(t, horse), Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}}
+	marked := identity.Identity{Name: "demo", Hash: hashOf(t, testPassword), Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}}
 	for _, users := range []Users{userstoretest.New(marked), userstoretest.OldLeader{Users: userstoretest.New(marked)}} {
 		e := newEmbedded(t, EmbeddedConfig{Users: users})
-		e.upgradeHash(t.Context(), realm.Root, marked, horse)
-		if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", horse, identity.Guess{}); err != nil || verdict != identity.Expired {
+		e.upgradeHash(t.Context(), realm.Root, marked, testPassword)
+		if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{}); err != nil || verdict != identity.Expired {
 			t.Errorf("%T: verdict %d, %v", users, verdict, err)
 		}
 	}
@@ -240,7 +240,7 @@ func (s silentPut) PutIdentity(ctx context.Context, i identity.Identity, createO
 func TestCreateSucceedsAfterLostResponse(t *testing.T) {
 	e := newEmbedded(t, EmbeddedConfig{Users: silentPut{userstoretest.New()}})
 	who := identity.Identity{Name: "sam", Attributes: map[string][]string{"entryUUID": {"1"}}}
-	if _, err := e.Create(t.Context(), who, horse); err != nil {
+	if _, err := e.Create(t.Context(), who, testPassword); err != nil {
 		t.Errorf("Create failed although the account was stored: %v", err)
 	}
 }

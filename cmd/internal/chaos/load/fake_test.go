@@ -28,30 +28,30 @@ type fakeCluster struct {
 	users    map[string]string // by session token, for multi-step logins
 	tokens   map[string]string
 	codes    map[string]bool // true: not yet redeemed
-	trips    map[int]*fakeTrip
-	made     int
+	logins   map[int]*fakeLogin
+	created  int
 	faults   fakeFaults
 }
 
 // fakeFaults selects the faults of a fakeCluster. Most affect only every tenth request.
 type fakeFaults struct {
-	lose     bool // an acknowledged session is not stored
-	undying  bool // a logout is acknowledged but not applied
-	stale    bool // the last member never hears of logouts
-	deny     bool // a valid session is reported as invalid
-	deny401  bool // a correct login gets 401
-	double   bool // a repeated step creates another session
-	refuse   bool // 503 with Retry-After
-	rude     bool // 503 without Retry-After
-	cut      bool // the connection closes without a response
-	spared   bool // a logout does not revoke access tokens
-	twice    bool // an authorization code can be redeemed twice
-	trips    tripFaults
-	outage   func() bool
-	requests int
+	lose             bool // an acknowledged session is not stored
+	ignoreLogout     bool // a logout is acknowledged but not applied
+	stale            bool // the last member never hears of logouts
+	deny             bool // a valid session is reported as invalid
+	deny401          bool // a correct login gets 401
+	duplicateSession bool // a repeated step creates another session
+	refuse           bool // 503 with Retry-After
+	noRetryAfter     bool // 503 without Retry-After
+	dropConnection   bool // the connection closes without a response
+	keepAccessTokens bool // a logout does not revoke access tokens
+	reusableCode     bool // an authorization code can be redeemed twice
+	multiStep        multiStepFaults
+	outage           func() bool
+	requests         int
 }
 
-func (f *fakeFaults) now(fault bool) bool {
+func (f *fakeFaults) triggers(fault bool) bool {
 	f.requests++
 	return fault && f.requests%10 == 0
 }
@@ -66,7 +66,7 @@ func newFake(t *testing.T, members int, faults fakeFaults) *fakeCluster {
 func newFakeOn(t *testing.T, network *simnet.Network, members int, faults fakeFaults) *fakeCluster {
 	t.Helper()
 	c := &fakeCluster{
-		network: network, sessions: map[string]bool{}, users: map[string]string{}, tokens: map[string]string{}, codes: map[string]bool{}, trips: map[int]*fakeTrip{}, faults: faults,
+		network: network, sessions: map[string]bool{}, users: map[string]string{}, tokens: map[string]string{}, codes: map[string]bool{}, logins: map[int]*fakeLogin{}, faults: faults,
 	}
 	for i := range members {
 		s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.serve(i, w, r) }))
@@ -100,14 +100,14 @@ func inVirtualTime(t *testing.T, test func(t *testing.T, network *simnet.Network
 	})
 }
 
-// mend turns off the faults that affect connections and availability.
-func (c *fakeCluster) mend() {
+// clearFaults turns off the faults that affect connections and availability.
+func (c *fakeCluster) clearFaults() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.faults.refuse, c.faults.rude, c.faults.cut, c.faults.outage, c.faults.trips.late = false, false, false, nil, false
+	c.faults.refuse, c.faults.noRetryAfter, c.faults.dropConnection, c.faults.outage, c.faults.multiStep.late = false, false, false, nil, false
 }
 
-func (c *fakeCluster) bases() []string {
+func (c *fakeCluster) baseURLs() []string {
 	var all []string
 	for _, m := range c.members {
 		all = append(all, m.URL+"/am")
@@ -129,15 +129,15 @@ func (c *fakeCluster) serve(member int, w http.ResponseWriter, r *http.Request) 
 		fmt.Fprint(w, "{}")
 	case r.URL.Query().Get("_action") == "import":
 		fmt.Fprintf(w, `{"created":%d,"replaced":0,"existing":0,"failed":0,"errors":[]}`, strings.Count(string(body), "\n"))
-	case unavailable || c.faults.now(c.faults.refuse):
+	case unavailable || c.faults.triggers(c.faults.refuse):
 		w.Header().Set("Retry-After", "1")
 		w.WriteHeader(http.StatusServiceUnavailable)
-	case c.faults.now(c.faults.rude):
+	case c.faults.triggers(c.faults.noRetryAfter):
 		w.WriteHeader(http.StatusServiceUnavailable)
-	case c.faults.now(c.faults.cut):
+	case c.faults.triggers(c.faults.dropConnection):
 		panic(http.ErrAbortHandler)
 	case strings.Contains(r.URL.Path, "/oauth2/"):
-		c.application(w, r, string(body))
+		c.serveOAuth(w, r, string(body))
 	case strings.HasSuffix(r.URL.Path, "/authenticate"):
 		c.authenticate(w, r, body)
 	default:
@@ -151,29 +151,29 @@ func (c *fakeCluster) authenticate(w http.ResponseWriter, r *http.Request, body 
 	if err == nil && reply.Step != nil {
 		asked = string(reply.Step.AuthID)
 	}
-	if tree := r.URL.Query().Get("authIndexValue"); isTrip(tree, asked) {
-		c.trip(w, tree, reply.Step)
+	if tree := r.URL.Query().Get("authIndexValue"); isMultiStep(tree, asked) {
+		c.serveMultiStep(w, tree, reply.Step)
 		return
 	}
-	c.made++
+	c.created++
 	switch {
-	case c.faults.now(c.faults.deny401):
+	case c.faults.triggers(c.faults.deny401):
 		w.WriteHeader(http.StatusUnauthorized)
 		fmt.Fprint(w, `{"code":401,"reason":"Unauthorized","message":"Login failure"}`)
 		return
 	case asked == "" && r.Header.Get("X-OpenAM-Username") == "":
 		fmt.Fprintf(w, `{"authId":"journey %d","callbacks":[`+
 			`{"type":"NameCallback","output":[{"name":"prompt","value":"User Name"}],"input":[{"name":"IDToken1","value":""}]},`+
-			`{"type":"PasswordCallback","output":[{"name":"prompt","value":"Password"}],"input":[{"name":"IDToken2","value":""}]}]}`, c.made)
+			`{"type":"PasswordCallback","output":[{"name":"prompt","value":"Password"}],"input":[{"name":"IDToken2","value":""}]}]}`, c.created)
 		return
 	case asked == "":
-		asked = fmt.Sprint("zero page ", c.made)
+		asked = fmt.Sprint("zero page ", c.created)
 	}
 	token, again := c.tokens[asked]
-	if !again || c.faults.double {
-		token = fmt.Sprint("token ", c.made)
+	if !again || c.faults.duplicateSession {
+		token = fmt.Sprint("token ", c.created)
 		c.tokens[asked] = token
-		if !c.faults.now(c.faults.lose) {
+		if !c.faults.triggers(c.faults.lose) {
 			c.sessions[token] = true
 		}
 	}
@@ -184,7 +184,7 @@ func (c *fakeCluster) session(member int, w http.ResponseWriter, r *http.Request
 	token := r.Header.Get("iPlanetDirectoryPro")
 	live := c.sessions[token]
 	if r.URL.Query().Get("_action") == "logout" {
-		if !c.faults.now(c.faults.undying) {
+		if !c.faults.triggers(c.faults.ignoreLogout) {
 			c.sessions[token] = false
 		}
 		result := "Token has expired"
@@ -197,26 +197,26 @@ func (c *fakeCluster) session(member int, w http.ResponseWriter, r *http.Request
 	if _, known := c.sessions[token]; known && c.faults.stale && member == len(c.members)-1 {
 		live = true
 	}
-	if c.faults.now(c.faults.deny) && r.URL.Query().Get("refresh") == "" {
+	if c.faults.triggers(c.faults.deny) && r.URL.Query().Get("refresh") == "" {
 		live = false
 	}
 	_, _ = w.Write(wire.AppendValidation(nil, wire.Validation{Valid: live, SessionUID: "uid", UID: c.users[token], Realm: "/"}))
 }
 
-// application serves the OAuth endpoints. An access token is valid as long as its session is.
-func (c *fakeCluster) application(w http.ResponseWriter, r *http.Request, body string) {
+// serveOAuth serves the OAuth endpoints. An access token is valid as long as its session is.
+func (c *fakeCluster) serveOAuth(w http.ResponseWriter, r *http.Request, body string) {
 	form, _ := url.ParseQuery(body)
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/authorize"):
 		cookie, _ := r.Cookie("iPlanetDirectoryPro")
-		c.made++
-		code := fmt.Sprint(c.made, " of ", cookie.Value)
+		c.created++
+		code := fmt.Sprint(c.created, " of ", cookie.Value)
 		c.codes[code] = true
 		w.Header().Set("Location", "https://app.example.com/?code="+url.QueryEscape(code))
 		w.WriteHeader(http.StatusFound)
 	case strings.HasSuffix(r.URL.Path, "/access_token"):
 		code := form.Get("code")
-		if !c.codes[code] && !c.faults.twice {
+		if !c.codes[code] && !c.faults.reusableCode {
 			w.WriteHeader(http.StatusBadRequest)
 			fmt.Fprint(w, `{"error":"invalid_grant"}`)
 			return
@@ -226,7 +226,7 @@ func (c *fakeCluster) application(w http.ResponseWriter, r *http.Request, body s
 		fmt.Fprintf(w, `{"access_token":%q}`, session)
 	default:
 		live, known := c.sessions[form.Get("token")]
-		fmt.Fprintf(w, `{"active":%t}`, live || known && c.faults.spared)
+		fmt.Fprintf(w, `{"active":%t}`, live || known && c.faults.keepAccessTokens)
 	}
 }
 
@@ -236,8 +236,8 @@ func outageBetween(from, to time.Duration) func() bool {
 	return func() bool { at := time.Since(begun); return from <= at && at < to }
 }
 
-// frozen starts a member that accepts connections but never responds, and returns its URL.
-func (c *fakeCluster) frozen(t *testing.T) string {
+// startFrozenMember starts a member that accepts connections but never responds, and returns its URL.
+func (c *fakeCluster) startFrozenMember(t *testing.T) string {
 	t.Helper()
 	host := c.network.Host("frozen")
 	listener, err := host.Listen(80)

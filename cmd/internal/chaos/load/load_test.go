@@ -29,12 +29,12 @@ func must(t *testing.T, err error) {
 func loadFor(t *testing.T, c *fakeCluster, d time.Duration) *Load {
 	t.Helper()
 	l, err := New(Config{
-		BaseURLs: c.bases(), Dial: c.dial(), Operator: "operator", Seed: 1, Pause: 2 * time.Millisecond, Timeout: time.Second, HedgeProbability: 0.3, UseApp: true,
+		BaseURLs: c.baseURLs(), Dial: c.dial(), Operator: "operator", Seed: 1, Pause: 2 * time.Millisecond, Timeout: time.Second, HedgeProbability: 0.3, UseApp: true,
 	})
 	must(t, err)
 	must(t, l.Prepare(t.Context()))
 	runUntil(t, l, func() bool { return l.Now() >= d && len(l.History()) >= 800 })
-	c.mend()
+	c.clearFaults()
 	must(t, l.ReadAllSessions(t.Context()))
 	return l
 }
@@ -49,23 +49,23 @@ func TestLoadAndVerdict(t *testing.T) {
 	}{
 		"well":                       {},
 		"sessions lost":              {fakeFaults{lose: true}, []string{"are lost", "not linearizable"}},
-		"logouts not done":           {fakeFaults{undying: true}, []string{"valid after their acknowledged logout", "not linearizable"}},
+		"logouts not done":           {fakeFaults{ignoreLogout: true}, []string{"valid after their acknowledged logout", "not linearizable"}},
 		"a member with stale reads":  {fakeFaults{stale: true}, []string{"valid after their acknowledged logout", "valid on some members", "not linearizable"}},
 		"a good session is invalid":  {fakeFaults{deny: true}, []string{"were rejected", "not linearizable"}},
 		"a good login is refused":    {fakeFaults{deny401: true}, []string{"were rejected"}},
-		"two sessions of one step":   {fakeFaults{double: true}, []string{"issued two session tokens"}},
-		"applications after logouts": {fakeFaults{spared: true}, []string{"valid after their acknowledged logout", "not linearizable"}},
-		"a code that is good twice":  {fakeFaults{twice: true}, []string{"responses were invalid"}},
-		"503 without a time":         {fakeFaults{rude: true}, []string{"responses were invalid"}},
+		"two sessions of one step":   {fakeFaults{duplicateSession: true}, []string{"issued two session tokens"}},
+		"applications after logouts": {fakeFaults{keepAccessTokens: true}, []string{"valid after their acknowledged logout", "not linearizable"}},
+		"a code that is good twice":  {fakeFaults{reusableCode: true}, []string{"responses were invalid"}},
+		"503 without a time":         {fakeFaults{noRetryAfter: true}, []string{"responses were invalid"}},
 		"503 is no broken promise":   {faults: fakeFaults{refuse: true}},
-		"neither is a connection":    {faults: fakeFaults{cut: true}},
-		"everything that may happen": {faults: fakeFaults{cut: true, refuse: true}},
+		"neither is a connection":    {faults: fakeFaults{dropConnection: true}},
+		"everything that may happen": {faults: fakeFaults{dropConnection: true, refuse: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			// A busy machine needs longer to make enough requests and to trigger the fault.
 			var wrong []string
 			for d := 100 * time.Millisecond; d < 10*time.Second; d *= 2 {
-				if wrong = judged(t, loadFor(t, newFake(t, 3, tc.faults), d), tc.want, tc.faults.rude); wrong == nil {
+				if wrong = judged(t, loadFor(t, newFake(t, 3, tc.faults), d), tc.want, tc.faults.noRetryAfter); wrong == nil {
 					return
 				}
 			}
@@ -133,7 +133,7 @@ func TestLoadMeasuresOutage(t *testing.T) {
 func TestLoadContinuesPastUnresponsiveMember(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 3, fakeFaults{})
-		l, err := New(Config{BaseURLs: append(c.bases(), c.frozen(t)), Dial: c.dial(), Pause: 2 * time.Millisecond, Timeout: 600 * time.Millisecond})
+		l, err := New(Config{BaseURLs: append(c.baseURLs(), c.startFrozenMember(t)), Dial: c.dial(), Pause: 2 * time.Millisecond, Timeout: 600 * time.Millisecond})
 		must(t, err)
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 		defer cancel()
@@ -160,7 +160,7 @@ func TestLoadContinuesPastUnresponsiveMember(t *testing.T) {
 
 func TestLoadStopsWhenHistoryIsFull(t *testing.T) {
 	c := newFake(t, 1, fakeFaults{})
-	l, err := New(Config{BaseURLs: c.bases(), Pause: time.Millisecond, MaxOps: 50})
+	l, err := New(Config{BaseURLs: c.baseURLs(), Pause: time.Millisecond, MaxOps: 50})
 	must(t, err)
 	if err := l.Run(t.Context()); !errors.Is(err, ErrHistoryFull) {
 		t.Errorf("got %v, want ErrHistoryFull", err)
@@ -177,7 +177,7 @@ func TestLoadStopsWhenHistoryIsFull(t *testing.T) {
 func TestVerdictReportsMemberDownDuringFinalReads(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "generates load in real time")
 	c := newFake(t, 2, fakeFaults{})
-	l, err := New(Config{BaseURLs: c.bases(), Pause: time.Millisecond, Timeout: time.Second, Users: 1})
+	l, err := New(Config{BaseURLs: c.baseURLs(), Pause: time.Millisecond, Timeout: time.Second, Users: 1})
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()

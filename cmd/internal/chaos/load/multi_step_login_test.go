@@ -16,13 +16,13 @@ import (
 func travelFor(t *testing.T, c *fakeCluster, d time.Duration) *Load {
 	t.Helper()
 	l, err := New(Config{
-		BaseURLs: c.bases(), Dial: c.dial(), Operator: "operator", Seed: 1, Writers: 2, Readers: 1, Watchers: 1, Journeys: 6, IdleJourneys: 3, IdlePause: 50 * time.Millisecond,
+		BaseURLs: c.baseURLs(), Dial: c.dial(), Operator: "operator", Seed: 1, Writers: 2, Readers: 1, Watchers: 1, Journeys: 6, IdleJourneys: 3, IdlePause: 50 * time.Millisecond,
 		Pause: 2 * time.Millisecond, StepTimeout: 200 * time.Millisecond, HedgeProbability: 0.2,
 	})
 	must(t, err)
 	must(t, l.Prepare(t.Context()))
 	runUntil(t, l, func() bool { return l.Now() >= d && len(l.JourneyHistory()) >= 300 })
-	c.mend()
+	c.clearFaults()
 	final, stop := context.WithTimeout(t.Context(), 10*time.Second)
 	defer stop()
 	must(t, l.FinishJourneys(final))
@@ -58,17 +58,17 @@ func TestMultiStepLoginsAndVerdict(t *testing.T) {
 		want   []string // parts of the error; empty if none is expected
 	}{
 		"well":                       {},
-		"journeys lost":              {fakeFaults{trips: tripFaults{lose: true}}, []string{"were lost"}},
-		"answers refused again":      {fakeFaults{trips: tripFaults{refuse: true, late: true}}, []string{"journeys were"}},
-		"two answers taken":          {fakeFaults{trips: tripFaults{redo: true}}, []string{"were doubled"}},
-		"a step counted twice":       {fakeFaults{trips: tripFaults{count: true}}, []string{"were rolled back"}},
-		"old answers shown":          {fakeFaults{trips: tripFaults{stale: true}}, []string{"were rolled back"}},
-		"two sessions":               {fakeFaults{trips: tripFaults{redo: true, token: true, late: true}}, []string{"were doubled"}},
-		"503 without a time":         {fakeFaults{rude: true}, []string{"responses were invalid"}},
+		"journeys lost":              {fakeFaults{multiStep: multiStepFaults{lose: true}}, []string{"were lost"}},
+		"answers refused again":      {fakeFaults{multiStep: multiStepFaults{refuse: true, late: true}}, []string{"journeys were"}},
+		"two answers taken":          {fakeFaults{multiStep: multiStepFaults{redo: true}}, []string{"were doubled"}},
+		"a step counted twice":       {fakeFaults{multiStep: multiStepFaults{count: true}}, []string{"were rolled back"}},
+		"old answers shown":          {fakeFaults{multiStep: multiStepFaults{stale: true}}, []string{"were rolled back"}},
+		"two sessions":               {fakeFaults{multiStep: multiStepFaults{redo: true, token: true, late: true}}, []string{"were doubled"}},
+		"503 without a time":         {fakeFaults{noRetryAfter: true}, []string{"responses were invalid"}},
 		"503 is no broken promise":   {faults: fakeFaults{refuse: true}},
-		"neither is a connection":    {faults: fakeFaults{cut: true}},
-		"neither is a lost answer":   {faults: fakeFaults{trips: tripFaults{late: true}}},
-		"everything that may happen": {faults: fakeFaults{cut: true, refuse: true, trips: tripFaults{late: true}}},
+		"neither is a connection":    {faults: fakeFaults{dropConnection: true}},
+		"neither is a lost answer":   {faults: fakeFaults{multiStep: multiStepFaults{late: true}}},
+		"everything that may happen": {faults: fakeFaults{dropConnection: true, refuse: true, multiStep: multiStepFaults{late: true}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var l *Load
@@ -87,7 +87,7 @@ func TestMultiStepLoginsAndVerdict(t *testing.T) {
 			if len(tc.want) == 0 && (err != nil || v.Completed != v.Started) {
 				t.Fatalf("%d of %d logins completed, want all without anomalies: %v\n%q", v.Completed, v.Started, err, l.ErrorSamples())
 			}
-			if odd := len(tc.want) > 0 && !tc.faults.rude; odd != (len(v.NotLinearizable) > 0) {
+			if odd := len(tc.want) > 0 && !tc.faults.noRetryAfter; odd != (len(v.NotLinearizable) > 0) {
 				t.Errorf("the model finds %d logins that are not linearizable, which does not match the injected faults", len(v.NotLinearizable))
 			}
 			for _, want := range tc.want {
@@ -121,7 +121,7 @@ func TestMultiStepLoginsSurviveUnresponsiveMember(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 2, fakeFaults{})
 		l, err := New(Config{
-			BaseURLs: append(c.bases(), c.frozen(t)), Dial: c.dial(), Writers: 1, Readers: 1, Watchers: 1, Journeys: 6,
+			BaseURLs: append(c.baseURLs(), c.startFrozenMember(t)), Dial: c.dial(), Writers: 1, Readers: 1, Watchers: 1, Journeys: 6,
 			Pause: 2 * time.Millisecond, Timeout: 300 * time.Millisecond, StepTimeout: 100 * time.Millisecond,
 		})
 		must(t, err)
@@ -142,7 +142,7 @@ func TestMultiStepLoginsSurviveUnresponsiveMember(t *testing.T) {
 // TestVerdictReportsStuckLogins checks that the verdict reports logins as stuck if no member responds at the end of the run.
 func TestVerdictReportsStuckLogins(t *testing.T) {
 	c := newFake(t, 1, fakeFaults{})
-	l, err := New(Config{BaseURLs: c.bases(), Writers: 1, Readers: 1, Watchers: 1, IdleJourneys: 4, IdlePause: time.Minute, Pause: 5 * time.Millisecond})
+	l, err := New(Config{BaseURLs: c.baseURLs(), Writers: 1, Readers: 1, Watchers: 1, IdleJourneys: 4, IdlePause: time.Minute, Pause: 5 * time.Millisecond})
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()

@@ -196,15 +196,15 @@ func TestSyslogServerHangs(t *testing.T) {
 		t.Fatal(err)
 	}
 	long := strings.Repeat("x", 8<<10)
-	const told = 2000 // more than the buffers of a connection hold
-	for range told {
+	const logged = 2000 // more than the buffers of a connection hold
+	for range logged {
 		trail.LogConfigChange(ConfigChange{ID: long})
 	}
 	if err := trail.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := strings.Count(out.String(), "\n"); got != told || trail.Dropped.Load() == 0 {
-		t.Errorf("%d of %d lines are written, %d lost", got, told, trail.Dropped.Load())
+	if got := strings.Count(out.String(), "\n"); got != logged || trail.Dropped.Load() == 0 {
+		t.Errorf("%d of %d lines are written, %d lost", got, logged, trail.Dropped.Load())
 	}
 }
 

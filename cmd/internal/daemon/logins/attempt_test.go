@@ -9,8 +9,8 @@ import (
 )
 
 func TestFailedAttemptsOutliveTheirLogin(t *testing.T) {
-	c, folder := noon(), t.TempDir()
-	b := book(t, "one", folder, c)
+	c, folder := newFakeClock(), t.TempDir()
+	b := openTestHistory(t, "one", folder, c)
 	for _, user := range []string{"kim", "lee"} { // two guesses in one login
 		c.now = c.now.Add(time.Second)
 		r := report(1, c, nil)
@@ -43,6 +43,6 @@ func TestFailedAttemptsOutliveTheirLogin(t *testing.T) {
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
-	b = closed(t, book(t, "one", folder, c))
+	b = closeOnCleanup(t, openTestHistory(t, "one", folder, c))
 	check("after a restart")
 }

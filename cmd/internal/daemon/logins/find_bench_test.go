@@ -62,9 +62,9 @@ func (p people) login(b *History, at time.Time) {
 func BenchmarkFind(b *testing.B) {
 	const logins = 1_500_000
 	for _, key := range [][]byte{nil, make([]byte, 32)} {
-		c := noon()
+		c := newFakeClock()
 		folder := b.TempDir()
-		kept := book(b, "one", folder, c, func(c *Config) { c.MaxLogins, c.Retention, c.Key = 2_000_000, 30*24*time.Hour, key })
+		kept := openTestHistory(b, "one", folder, c, func(c *Config) { c.MaxLogins, c.Retention, c.Key = 2_000_000, 30*24*time.Hour, key })
 		people := manyPeople(20_000)
 		for i := range logins {
 			c.now = c.now.Add(30 * 24 * time.Hour / (logins + 1))

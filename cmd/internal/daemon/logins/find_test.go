@@ -18,13 +18,13 @@ import (
 	"sojourn/internal/realm"
 )
 
-// alone returns a cluster of one member.
-func alone(b *History) Cluster {
-	return Cluster{History: b, Self: "one", Peers: &others{members: []placement.Member{{ID: "one"}}}, Log: slog.New(slog.DiscardHandler)}
+// singleMemberCluster returns a cluster of one member.
+func singleMemberCluster(b *History) Cluster {
+	return Cluster{History: b, Self: "one", Peers: &fakePeers{members: []placement.Member{{ID: "one"}}}, Log: slog.New(slog.DiscardHandler)}
 }
 
-// dies stops a history as if its member had crashed: anything that was not written is lost.
-func (b *History) dies() {
+// crash stops a history as if its member had crashed: anything that was not written is lost.
+func (b *History) crash() {
 	close(b.stop)
 	b.stopped.Wait()
 	_ = b.dir.Close()
@@ -37,7 +37,7 @@ func TestFindMatchesReferenceModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		runs++
 		folder := filepath.Join(root, strconv.Itoa(runs))
-		c := noon()
+		c := newFakeClock()
 		key := rapid.SampledFrom([][]byte{nil, make([]byte, 32)}).Draw(t, "key")
 		open := func() *History {
 			b, err := Open(Config{Member: "one", Dir: folder, Key: key, MaxLogins: 1000, Retention: 24 * time.Hour, Now: func() time.Time { return c.now }, Log: slog.New(slog.DiscardHandler)})
@@ -92,7 +92,7 @@ func TestFindMatchesReferenceModel(t *testing.T) {
 				b = open()
 			case "die":
 				b.flush()
-				b.dies()
+				b.crash()
 				b = open()
 			}
 		}
@@ -122,7 +122,7 @@ func TestFindMatchesReferenceModel(t *testing.T) {
 		counts := logbook.Counts{Most: logbook.MaxKinds, By: by}
 		for _, l := range logbook.Merge(noted...) {
 			if l = l.At(c.now); q.Matches(&l) {
-				want = append(want, told(&l))
+				want = append(want, describeLogin(&l))
 				if n, ended := l.Kind(by); ended {
 					if by == logbook.ByMember {
 						n.Name = "one"
@@ -132,13 +132,13 @@ func TestFindMatchesReferenceModel(t *testing.T) {
 			}
 		}
 		slices.Sort(want)
-		found, err := alone(b).Logins(t.Context(), q)
+		found, err := singleMemberCluster(b).Logins(t.Context(), q)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []string
 		for i := range found {
-			got = append(got, told(&found[i]))
+			got = append(got, describeLogin(&found[i]))
 		}
 		slices.Sort(got)
 		slices.Reverse(got)
@@ -149,7 +149,7 @@ func TestFindMatchesReferenceModel(t *testing.T) {
 		if q.Text != "" { // the text may match a request that arrived after its login ended, which Count ignores
 			return
 		}
-		if all, err := alone(b).Count(t.Context(), q, by); err != nil || !slices.Equal(all, counts.List(q.Limit)) {
+		if all, err := singleMemberCluster(b).Count(t.Context(), q, by); err != nil || !slices.Equal(all, counts.List(q.Limit)) {
 			t.Errorf("%+v\ncounted %+v, %v\nwant    %+v", q, all, err, counts.List(q.Limit))
 		}
 	})
@@ -157,20 +157,20 @@ func TestFindMatchesReferenceModel(t *testing.T) {
 
 // A request that arrived after its login ended can still be found after a restart.
 func TestLateRequestIsKept(t *testing.T) {
-	c, folder := noon(), t.TempDir()
-	b, r := book(t, "one", folder, c), report(1, c, &journey.Done{Success: true})
+	c, folder := newFakeClock(), t.TempDir()
+	b, r := openTestHistory(t, "one", folder, c), report(1, c, &journey.Done{Success: true})
 	b.RecordStep(r)
 	c.now = c.now.Add(time.Second)
 	b.RecordRefusal(logbook.Login{ID: r.Journey.String(), Began: r.Started, Expires: r.Expires}, report(2, c, nil).Request, journey.ErrGone)
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
-	found, err := alone(closed(t, book(t, "one", folder, c))).Logins(t.Context(), logbook.Query{Text: "tx2", Limit: 10})
+	found, err := singleMemberCluster(closeOnCleanup(t, openTestHistory(t, "one", folder, c))).Logins(t.Context(), logbook.Query{Text: "tx2", Limit: 10})
 	if err != nil || len(found) != 1 || found[0].Outcome != logbook.Succeeded || len(found[0].Steps) != 2 {
 		t.Errorf("found %+v, %v", found, err)
 	}
 }
 
-func told(l *logbook.Login) string {
+func describeLogin(l *logbook.Login) string {
 	return fmt.Sprint(l.Latest.UTC().Format("15:04:05.000000000"), " ", l.ID[:4], " ", l.User, " ", l.Realm, " ", l.Outcome, " ", l.Reason)
 }

@@ -20,13 +20,13 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-type clock struct{ now time.Time }
+type fakeClock struct{ now time.Time }
 
-func noon() *clock { return &clock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)} }
+func newFakeClock() *fakeClock { return &fakeClock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)} }
 
-// book opens a history in a directory. Unless edit changes the configuration, the history retains ten logins of
+// openTestHistory opens a history in a directory. Unless edit changes the configuration, the history retains ten logins of
 // each kind for an hour.
-func book(t testing.TB, name, folder string, c *clock, edit ...func(*Config)) *History {
+func openTestHistory(t testing.TB, name, folder string, c *fakeClock, edit ...func(*Config)) *History {
 	t.Helper()
 	config := Config{Member: name, Dir: folder, MaxLogins: 10, Retention: time.Hour, Now: func() time.Time { return c.now }, Log: slog.New(slog.DiscardHandler)}
 	for _, e := range edit {
@@ -39,8 +39,8 @@ func book(t testing.TB, name, folder string, c *clock, edit ...func(*Config)) *H
 	return b
 }
 
-// closed returns b, and closes it when the test ends.
-func closed(t testing.TB, b *History) *History {
+// closeOnCleanup returns b, and closes it when the test ends.
+func closeOnCleanup(t testing.TB, b *History) *History {
 	t.Cleanup(func() {
 		if err := b.Close(); err != nil {
 			t.Error(err)
@@ -58,7 +58,7 @@ func (b *History) find(t testing.TB, q logbook.Query) []logbook.Login {
 	return all
 }
 
-func report(n int, c *clock, done *journey.Done) actors.Report {
+func report(n int, c *fakeClock, done *journey.Done) actors.Report {
 	return actors.Report{
 		Journey: journey.ID{byte(n), byte(n >> 8), 1}, Realm: "/", Tree: "Login", User: fmt.Sprint("user", n), Started: c.now, At: c.now,
 		Expires: c.now.Add(5 * time.Minute), Request: &node.Request{ClientIP: "192.0.2.1", Headers: map[string][]string{node.TransactionHeader: {fmt.Sprint("tx", n)}}}, Done: done,
@@ -67,8 +67,8 @@ func report(n int, c *clock, done *journey.Done) actors.Report {
 
 // Successful logins, and refused or abandoned logins that anyone can create, do not evict failed logins.
 func TestFailedLoginsAreNotEvictedByOthers(t *testing.T) {
-	c := noon()
-	b := closed(t, book(t, "one", t.TempDir(), c))
+	c := newFakeClock()
+	b := closeOnCleanup(t, openTestHistory(t, "one", t.TempDir(), c))
 	for n := range 5 {
 		b.RecordStep(report(n, c, &journey.Done{}))
 	}
@@ -98,8 +98,8 @@ func TestFailedLoginsAreNotEvictedByOthers(t *testing.T) {
 
 // Long texts and logins with many steps do not exceed the history's memory limits.
 func TestMemoryIsBounded(t *testing.T) {
-	c := noon()
-	b := closed(t, book(t, "one", "", c))
+	c := newFakeClock()
+	b := closeOnCleanup(t, openTestHistory(t, "one", "", c))
 	for n := range 5 {
 		for range 20 {
 			r := report(n, c, nil)
@@ -132,8 +132,8 @@ func TestMemoryIsBounded(t *testing.T) {
 
 // A request ID is stored only in a login's steps. A search for it finds that login even if there are newer logins.
 func TestFindByRequest(t *testing.T) {
-	c := noon()
-	b := closed(t, book(t, "one", t.TempDir(), c))
+	c := newFakeClock()
+	b := closeOnCleanup(t, openTestHistory(t, "one", t.TempDir(), c))
 	for n := range 9 {
 		b.RecordStep(report(n, c, nil))
 	}
@@ -149,16 +149,16 @@ func (nowhere) Start(context.Context, journey.StartRequest) (journey.Reply, erro
 	return journey.Reply{}, journey.ErrNoTree
 }
 
-// others is a fake network of members that run in one process.
-type others struct {
+// fakePeers is a fake network of members that run in one process.
+type fakePeers struct {
 	members []placement.Member
 	answer  map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error)
 }
 
-func (o *others) Members() []placement.Member { return o.members }
+func (p *fakePeers) Members() []placement.Member { return p.members }
 
-func (o *others) Call(ctx context.Context, m placement.Member, question []byte) ([]byte, error) {
-	if ask := o.answer[m.ID]; ask != nil {
+func (p *fakePeers) Call(ctx context.Context, m placement.Member, question []byte) ([]byte, error) {
+	if ask := p.answer[m.ID]; ask != nil {
 		return ask(ctx, "", question)
 	}
 	return nil, errors.New("no handler")
@@ -166,12 +166,12 @@ func (o *others) Call(ctx context.Context, m placement.Member, question []byte) 
 
 // Any member returns the logins of all members that respond to its query.
 func TestQueryReturnsLoginsOfAllMembers(t *testing.T) {
-	c := noon()
-	net := &others{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){}}
+	c := newFakeClock()
+	net := &fakePeers{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){}}
 	var members []Cluster
 	for _, name := range []string{"one", "two", "three"} {
 		id := placement.MemberID(name)
-		m := Cluster{History: closed(t, book(t, name, t.TempDir(), c)), Self: id, Peers: net, Log: slog.New(slog.DiscardHandler)}
+		m := Cluster{History: closeOnCleanup(t, openTestHistory(t, name, t.TempDir(), c)), Self: id, Peers: net, Log: slog.New(slog.DiscardHandler)}
 		members, net.members = append(members, m), append(net.members, placement.Member{ID: id, Name: name})
 		if name != "three" { // "three" runs a release that has no login history
 			net.answer[id] = m.ServePeer
@@ -196,8 +196,8 @@ func TestQueryReturnsLoginsOfAllMembers(t *testing.T) {
 // If all query slots are busy until a query times out, the query returns an unavailable error instead of an empty
 // result.
 func TestQueryOverloadReturnsUnavailable(t *testing.T) {
-	c := noon()
-	one := alone(closed(t, book(t, "one", t.TempDir(), c)))
+	c := newFakeClock()
+	one := singleMemberCluster(closeOnCleanup(t, openTestHistory(t, "one", t.TempDir(), c)))
 	one.History.RecordStep(report(1, c, &journey.Done{}))
 	for range maxConcurrentQueries {
 		one.History.querySlots <- struct{}{}
@@ -244,15 +244,15 @@ func early(logins ...logbook.Login) func(context.Context, string, []byte) ([]byt
 // During a rolling upgrade, members of the earlier release ignore new filters and return too many logins. The
 // extra logins are not shown to the caller, and do not push matching logins past the limit.
 func TestFiltersApplyToResultsOfEarlierRelease(t *testing.T) {
-	c := noon()
+	c := newFakeClock()
 	var theirs []logbook.Login
 	for n := range 30 {
 		theirs = append(theirs, logbook.Login{ID: fmt.Sprint("their", n), Realm: "/secret", Client: "10.9.0.1", Latest: c.now.Add(time.Duration(-n) * time.Second), Outcome: logbook.Failed})
 	}
 	theirs[29].Realm, theirs[29].Client = "/alpha", "10.1.0.1"
 	one := Cluster{
-		History: closed(t, book(t, "one", t.TempDir(), c)), Self: "one", Log: slog.New(slog.DiscardHandler),
-		Peers: &others{members: []placement.Member{{ID: "one"}, {ID: "two"}}, answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){"two": early(theirs...)}},
+		History: closeOnCleanup(t, openTestHistory(t, "one", t.TempDir(), c)), Self: "one", Log: slog.New(slog.DiscardHandler),
+		Peers: &fakePeers{members: []placement.Member{{ID: "one"}, {ID: "two"}}, answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){"two": early(theirs...)}},
 	}
 	for _, q := range []logbook.Query{{Within: "/alpha", Limit: 5}, {From: netip.MustParsePrefix("10.1.0.0/16"), Limit: 5}, {Until: theirs[29].Latest, Limit: 5}} {
 		if all, err := one.Logins(t.Context(), q); err != nil || len(all) != 1 || all[0].ID != "their29" {
@@ -266,12 +266,12 @@ func TestFiltersApplyToResultsOfEarlierRelease(t *testing.T) {
 
 // A login that another member has finished is not listed as timed out by the member that recorded only its start.
 func TestLoginFinishedElsewhereIsNotTimedOut(t *testing.T) {
-	c := noon()
-	net := &others{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){}}
+	c := newFakeClock()
+	net := &fakePeers{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){}}
 	var members []Cluster
 	for _, name := range []string{"one", "two"} {
 		id := placement.MemberID(name)
-		m := Cluster{History: closed(t, book(t, name, t.TempDir(), c)), Self: id, Peers: net, Log: slog.New(slog.DiscardHandler)}
+		m := Cluster{History: closeOnCleanup(t, openTestHistory(t, name, t.TempDir(), c)), Self: id, Peers: net, Log: slog.New(slog.DiscardHandler)}
 		members, net.members, net.answer[id] = append(members, m), append(net.members, placement.Member{ID: id, Name: name}), m.ServePeer
 	}
 	members[0].History.RecordStep(report(1, c, nil))
@@ -291,8 +291,8 @@ func TestLoginFinishedElsewhereIsNotTimedOut(t *testing.T) {
 func BenchmarkMoved(b *testing.B) {
 	for name, done := range map[string]*journey.Done{"ends": {Success: true}, "goes on": nil} {
 		b.Run(name, func(b *testing.B) {
-			c := &clock{time.Now()}
-			kept := closed(b, book(b, "one", b.TempDir(), c, func(c *Config) { c.MaxLogins = 1_000_000 }))
+			c := &fakeClock{time.Now()}
+			kept := closeOnCleanup(b, openTestHistory(b, "one", b.TempDir(), c, func(c *Config) { c.MaxLogins = 1_000_000 }))
 			r := report(1, c, done)
 			r.Visits = []journey.Visit{{Tree: "Login", Node: "a", Type: "PageNode", Name: "Page", Outcome: "outcome"}, {Tree: "Login", Node: "b", Type: "DataStoreDecisionNode", Name: "Check", Outcome: "true"}}
 			r.Request.Headers["User-Agent"] = []string{"Mozilla/5.0 (X11; Linux x86_64; rv:146.0) Gecko/20100101 Firefox/146.0"}

@@ -38,7 +38,7 @@ func finish(p actors.Progress, outcome tree.Outcome) actors.Progress {
 }
 
 // runLogin records and counts login n, which runs version n+1 for the application "wiki".
-func runLogin(h *History, n int, c *clock, outcome tree.Outcome) {
+func runLogin(h *History, n int, c *fakeClock, outcome tree.Outcome) {
 	start := startAt(c.now, journey.Attribution{VersionNumber: n + 1, Application: "wiki"})
 	end := finish(start, outcome)
 	h.Traffic.Count(start)
@@ -58,7 +58,7 @@ func listTrafficFiles(t *testing.T, dir string) []string {
 }
 
 func TestStepsCountInTheHourOfTheirStart(t *testing.T) {
-	c, counter := noon(), newTrafficCounter(maxCounters)
+	c, counter := newFakeClock(), newTrafficCounter(maxCounters)
 	counter.Count(finish(startAt(c.now, journey.Attribution{}), "false"))
 	for since, want := range map[time.Time]int{{}: 1, c.now.Add(59 * time.Minute): 1, c.now.Add(time.Hour): 0} {
 		if got := counter.query(logbook.TrafficQuery{Realm: "/", Journey: "Login", Since: since}).Failed; got != want {
@@ -72,7 +72,7 @@ func TestStepsCountInTheHourOfTheirStart(t *testing.T) {
 
 func TestTrafficMemoryIsBounded(t *testing.T) {
 	const limit = 10
-	c, counter := noon(), newTrafficCounter(limit)
+	c, counter := newFakeClock(), newTrafficCounter(limit)
 	for i := range 100 {
 		c.now = c.now.Add(time.Hour)
 		counter.Count(actors.Progress{Realm: "/", Tree: "Login", Started: c.now})
@@ -86,7 +86,7 @@ func TestTrafficMemoryIsBounded(t *testing.T) {
 
 // Invented sites fill their own limit, and neither displace OAuth clients nor change the totals.
 func TestApplicationsAreLimited(t *testing.T) {
-	c, counter := noon(), newTrafficCounter(maxCounters)
+	c, counter := newFakeClock(), newTrafficCounter(maxCounters)
 	const attempts = 300
 	for _, format := range []string{"https://%d.example.com", "client%d"} {
 		for i := range attempts {
@@ -105,7 +105,7 @@ func TestApplicationsAreLimited(t *testing.T) {
 
 func TestOldHoursLoseTheirApplicationsBeforeTheirTotals(t *testing.T) {
 	const hours, applications, limit = 100, 10, 1000
-	c, counter := noon(), newTrafficCounter(limit)
+	c, counter := newFakeClock(), newTrafficCounter(limit)
 	for range hours {
 		c.now = c.now.Add(time.Hour)
 		for i := range applications {
@@ -123,9 +123,9 @@ func TestOldHoursLoseTheirApplicationsBeforeTheirTotals(t *testing.T) {
 
 func TestTrafficSurvivesARestartUntilItExpires(t *testing.T) {
 	for _, key := range [][]byte{nil, bytes.Repeat([]byte{7}, 32)} {
-		c, dir, withKey := noon(), t.TempDir(), func(c *Config) { c.Key = key }
+		c, dir, withKey := newFakeClock(), t.TempDir(), func(c *Config) { c.Key = key }
 		for i, outcome := range []tree.Outcome{"true", "false", "true"} {
-			h := book(t, "one", dir, c, withKey)
+			h := openTestHistory(t, "one", dir, c, withKey)
 			runLogin(h, i, c, outcome)
 			if err := h.Close(); err != nil {
 				t.Fatal(err)
@@ -138,7 +138,7 @@ func TestTrafficSurvivesARestartUntilItExpires(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "1"+trafficExtension), data[:len(data)-3], 0o600); err != nil {
 			t.Fatal(err)
 		}
-		h := closed(t, book(t, "one", dir, c, withKey))
+		h := closeOnCleanup(t, openTestHistory(t, "one", dir, c, withKey))
 		want := logbook.Traffic{Totals: logbook.Totals{Started: 3, Succeeded: 2, Failed: 1}, Left: []logbook.EdgeCount{}, Edges: []logbook.EdgeCount{
 			{Edge: logbook.Edge{Tree: "Login", Node: "check", Outcome: "false"}, Name: "Check", Count: 1},
 			{Edge: logbook.Edge{Tree: "Login", Node: "check", Outcome: "true"}, Name: "Check", Count: 2},
@@ -161,12 +161,12 @@ func TestTrafficSurvivesARestartUntilItExpires(t *testing.T) {
 // A member that is killed does not close its history.
 func TestTrafficIsSavedPeriodically(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, dir := noon(), t.TempDir()
-		killed := closed(t, book(t, "one", dir, c))
+		c, dir := newFakeClock(), t.TempDir()
+		killed := closeOnCleanup(t, openTestHistory(t, "one", dir, c))
 		killed.Traffic.Count(startAt(c.now, journey.Attribution{}))
 		time.Sleep(trafficSaveInterval)
 		synctest.Wait()
-		if got := closed(t, book(t, "one", dir, c)).Traffic.query(loginTraffic).Started; got != 1 {
+		if got := closeOnCleanup(t, openTestHistory(t, "one", dir, c)).Traffic.query(loginTraffic).Started; got != 1 {
 			t.Errorf("%d logins were saved, want 1", got)
 		}
 	})
@@ -179,9 +179,9 @@ const killedCountsVariable = "SOJOURN_TEST_COUNTS"
 func TestKillLosesOnlyUnsavedCounts(t *testing.T) {
 	testenv.SkipUnlessLong(t, "waits for a periodic save")
 	const batch = 1000
-	c := noon()
+	c := newFakeClock()
 	if dir := os.Getenv(killedCountsVariable); dir != "" {
-		h := book(t, "one", dir, c)
+		h := openTestHistory(t, "one", dir, c)
 		for n := 1; ; n++ {
 			h.Traffic.Count(startAt(c.now, journey.Attribution{VersionNumber: 1, Application: "wiki"}))
 			for n == batch && countSavedLogins(h) < batch {
@@ -207,7 +207,7 @@ func TestKillLosesOnlyUnsavedCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = child.Wait() // reports the kill
-	got := closed(t, book(t, "one", dir, c)).Traffic.query(loginTraffic)
+	got := closeOnCleanup(t, openTestHistory(t, "one", dir, c)).Traffic.query(loginTraffic)
 	t.Logf("%d of %d logins are lost", counted-got.Started, counted)
 	if counted < 2*batch || got.Started < batch || got.Started > counted+1 || got.Left[0].Count != got.Started || got.Applications["wiki"] != got.Totals {
 		t.Errorf("of %d logins, %d of which were saved, these remain: %+v", counted, batch, got)
@@ -225,13 +225,13 @@ func countSavedLogins(h *History) (n int) {
 }
 
 func TestTrafficOmitsMembersThatDoNotCount(t *testing.T) {
-	c := noon()
-	net := &others{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){
+	c := newFakeClock()
+	net := &fakePeers{answer: map[placement.MemberID]func(context.Context, string, []byte) ([]byte, error){
 		"old": func(context.Context, string, []byte) ([]byte, error) { return []byte("{}"), nil }, // like release 0.3.0
 	}, members: []placement.Member{{ID: "old"}, {ID: "down"}}}
 	var cluster Cluster
 	for _, id := range []placement.MemberID{"one", "two"} {
-		cluster = Cluster{History: closed(t, book(t, string(id), t.TempDir(), c)), Self: id, Peers: net, Log: slog.New(slog.DiscardHandler)}
+		cluster = Cluster{History: closeOnCleanup(t, openTestHistory(t, string(id), t.TempDir(), c)), Self: id, Peers: net, Log: slog.New(slog.DiscardHandler)}
 		net.members, net.answer[id] = append(net.members, placement.Member{ID: id}), cluster.ServePeer
 		runLogin(cluster.History, 1, c, "true")
 	}
@@ -243,8 +243,8 @@ func TestTrafficOmitsMembersThatDoNotCount(t *testing.T) {
 }
 
 func TestFindLoginsBehindACount(t *testing.T) {
-	c := noon()
-	h := closed(t, book(t, "one", t.TempDir(), c))
+	c := newFakeClock()
+	h := closeOnCleanup(t, openTestHistory(t, "one", t.TempDir(), c))
 	for i, outcome := range []tree.Outcome{"true", "false", "locked", "false"} {
 		runLogin(h, i, c, outcome)
 	}

@@ -18,8 +18,8 @@ import (
 	"sojourn/http/logbook"
 )
 
-// files returns the paths of the history files of one kind in a directory.
-func files(t testing.TB, folder, kind string) []string {
+// historyFiles returns the paths of the history files of one kind in a directory.
+func historyFiles(t testing.TB, folder, kind string) []string {
 	t.Helper()
 	all, err := filepath.Glob(filepath.Join(folder, kind+"-*"))
 	if err != nil {
@@ -32,17 +32,17 @@ func files(t testing.TB, folder, kind string) []string {
 // torn frame, and also stores new logins.
 func TestRecoveryFromTruncationAtEachByte(t *testing.T) {
 	for _, key := range [][]byte{nil, make([]byte, 32)} {
-		c, folder := noon(), t.TempDir()
+		c, folder := newFakeClock(), t.TempDir()
 		keyed := func(c *Config) { c.Key, c.MaxLogins = key, 1000 }
-		b := book(t, "one", folder, c, keyed)
+		b := openTestHistory(t, "one", folder, c, keyed)
 		ends := []int64{0}
 		for n := range 5 {
 			b.RecordStep(report(n, c, &journey.Done{}))
 			b.flush()
 			ends = append(ends, b.failed.files[0].size)
 		}
-		b.dies()
-		path := files(t, folder, "failed")[0]
+		b.crash()
+		path := historyFiles(t, folder, "failed")[0]
 		whole, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -63,12 +63,12 @@ func TestRecoveryFromTruncationAtEachByte(t *testing.T) {
 					want = n + 1
 				}
 			}
-			b := book(t, "one", again, c, keyed)
+			b := openTestHistory(t, "one", again, c, keyed)
 			b.RecordStep(report(99, c, &journey.Done{Success: true}))
 			if err := b.Close(); err != nil {
 				t.Fatal(err)
 			}
-			b = book(t, "one", again, c, keyed)
+			b = openTestHistory(t, "one", again, c, keyed)
 			all := b.find(t, logbook.Query{Limit: 10})
 			if err := b.Close(); err != nil || len(all) != want+1 {
 				t.Fatalf("after truncation to %d bytes, %d logins are left, want %d: %v", size, len(all)-1, want, err)
@@ -80,16 +80,16 @@ func TestRecoveryFromTruncationAtEachByte(t *testing.T) {
 // Logins that are in progress when a member crashes are listed after its restart. A login that had already
 // succeeded is not reported as failed.
 func TestLoginsInProgressAreListedAfterCrash(t *testing.T) {
-	c, folder := noon(), t.TempDir()
-	b := book(t, "one", folder, c)
+	c, folder := newFakeClock(), t.TempDir()
+	b := openTestHistory(t, "one", folder, c)
 	for n := range 3 {
 		b.RecordStep(report(n, c, nil))
 	}
 	b.flush()
 	b.RecordStep(report(1, c, &journey.Done{Success: true}))
 	b.flush()
-	b.dies()
-	b = closed(t, book(t, "one", folder, c))
+	b.crash()
+	b = closeOnCleanup(t, openTestHistory(t, "one", folder, c))
 	if f := b.Figures(""); f.Waiting != 2 || f.Total().Succeeded != 1 {
 		t.Errorf("got %d waiting logins and the totals %+v, want 2 waiting and 1 succeeded", f.Waiting, f.Total())
 	}
@@ -104,21 +104,21 @@ func TestLoginsInProgressAreListedAfterCrash(t *testing.T) {
 	if left := b.find(t, logbook.Query{Failed: true, Limit: 10}); len(left) != 2 || left[0].User != "user0" || left[0].Outcome != logbook.TimedOut {
 		t.Errorf("%+v", left)
 	}
-	if b.flush(); len(b.active) != 0 || len(files(t, folder, journalKind)) > 1 {
-		t.Errorf("%d logins are still active, in the journals %q", len(b.active), files(t, folder, journalKind))
+	if b.flush(); len(b.active) != 0 || len(historyFiles(t, folder, journalKind)) > 1 {
+		t.Errorf("%d logins are still active, in the journals %q", len(b.active), historyFiles(t, folder, journalKind))
 	}
 }
 
 // A login that was abandoned while the member was down is reported as timed out.
 func TestLoginTimesOutWhileMemberIsDown(t *testing.T) {
-	c, folder := noon(), t.TempDir()
-	b := book(t, "one", folder, c)
+	c, folder := newFakeClock(), t.TempDir()
+	b := openTestHistory(t, "one", folder, c)
 	b.RecordStep(report(1, c, nil))
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
 	c.now = c.now.Add(10 * time.Minute)
-	b = closed(t, book(t, "one", folder, c))
+	b = closeOnCleanup(t, openTestHistory(t, "one", folder, c))
 	if all := b.find(t, logbook.Query{Failed: true, Limit: 10}); len(all) != 1 || all[0].Outcome != logbook.TimedOut {
 		t.Errorf("%+v", all)
 	}
@@ -126,8 +126,8 @@ func TestLoginTimesOutWhileMemberIsDown(t *testing.T) {
 
 // The journal does not grow without bound.
 func TestJournalSizeIsBounded(t *testing.T) {
-	c, folder := noon(), t.TempDir()
-	b := closed(t, book(t, "one", folder, c))
+	c, folder := newFakeClock(), t.TempDir()
+	b := closeOnCleanup(t, openTestHistory(t, "one", folder, c))
 	r := report(1, c, nil)
 	r.FailureText = strings.Repeat("x", maxReasonBytes)
 	for n := range 10_000 {
@@ -135,7 +135,7 @@ func TestJournalSizeIsBounded(t *testing.T) {
 		b.RecordStep(r)
 		b.flush()
 	}
-	all := files(t, folder, journalKind)
+	all := historyFiles(t, folder, journalKind)
 	if len(all) != 1 {
 		t.Fatalf("journals %q", all)
 	}
@@ -161,9 +161,9 @@ func (f full) Write(b []byte) (int, error) {
 
 // A full disk blocks no login. The problem is logged once, and the logins that fit in memory are written later.
 func TestFullDisk(t *testing.T) {
-	c, folder, is := noon(), t.TempDir(), false
+	c, folder, is := newFakeClock(), t.TempDir(), false
 	var said strings.Builder
-	b := book(t, "one", folder, c, func(c *Config) {
+	b := openTestHistory(t, "one", folder, c, func(c *Config) {
 		c.MaxLogins, c.Log = 1000, slog.New(slog.NewTextHandler(&said, nil))
 		c.wrapWriter = func(w io.Writer) io.Writer { return full{w, &is} }
 	})
@@ -179,8 +179,8 @@ func TestFullDisk(t *testing.T) {
 	if strings.Count(said.String(), "level=WARN") != 1 || strings.Count(said.String(), "level=INFO") != 1 {
 		t.Errorf("the log: %s", &said)
 	}
-	b.dies()
-	b = closed(t, book(t, "one", folder, c, func(c *Config) { c.MaxLogins = 1000 }))
+	b.crash()
+	b = closeOnCleanup(t, openTestHistory(t, "one", folder, c, func(c *Config) { c.MaxLogins = 1000 }))
 	if all := b.find(t, logbook.Query{Limit: 100}); len(all) != 60 {
 		t.Errorf("after a restart, %d logins are listed, want 60", len(all))
 	}
@@ -188,10 +188,10 @@ func TestFullDisk(t *testing.T) {
 
 // The history still opens if its directory was written with a different key, or cannot be created.
 func TestOpenWithWrongKeyOrUnusableDirectory(t *testing.T) {
-	c, folder := noon(), t.TempDir()
+	c, folder := newFakeClock(), t.TempDir()
 	for _, key := range []string{"", "0123456789abcdef", "fedcba9876543210", ""} {
 		var said strings.Builder
-		b := book(t, "one", folder, c, func(c *Config) {
+		b := openTestHistory(t, "one", folder, c, func(c *Config) {
 			c.Log = slog.New(slog.NewTextHandler(&said, nil))
 			if key != "" {
 				c.Key = []byte(key)
@@ -205,7 +205,7 @@ func TestOpenWithWrongKeyOrUnusableDirectory(t *testing.T) {
 		if err := b.Close(); err != nil {
 			t.Fatal(err)
 		}
-		for _, name := range files(t, folder, "*") {
+		for _, name := range historyFiles(t, folder, "*") {
 			raw, err := os.ReadFile(name)
 			if err != nil || bytes.Contains(raw, []byte("user")) != (key == "") {
 				t.Errorf("with key %q %s has %q, %v", key, name, raw, err)
@@ -216,7 +216,7 @@ func TestOpenWithWrongKeyOrUnusableDirectory(t *testing.T) {
 	if err := os.WriteFile(is, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b := closed(t, book(t, "one", is, c))
+	b := closeOnCleanup(t, openTestHistory(t, "one", is, c))
 	b.RecordStep(report(1, c, &journey.Done{}))
 	if all := b.find(t, logbook.Query{Limit: 10}); len(all) != 1 {
 		t.Errorf("without a directory, %d logins are in memory, want 1", len(all))
@@ -225,35 +225,35 @@ func TestOpenWithWrongKeyOrUnusableDirectory(t *testing.T) {
 
 // An unreadable file loses only the logins that it contains.
 func TestUnreadableFile(t *testing.T) {
-	c, folder := noon(), t.TempDir()
-	b := book(t, "one", folder, c)
+	c, folder := newFakeClock(), t.TempDir()
+	b := openTestHistory(t, "one", folder, c)
 	b.RecordStep(report(1, c, &journey.Done{}))
 	b.RecordStep(report(2, c, &journey.Done{Success: true}))
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
-	name := files(t, folder, "failed")[0]
+	name := historyFiles(t, folder, "failed")[0]
 	if err := errors.Join(os.Remove(name), os.Mkdir(name, 0o700), os.WriteFile(filepath.Join(name, "x"), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	for n := range 3 {
-		b = book(t, "one", folder, c)
+		b = openTestHistory(t, "one", folder, c)
 		b.RecordStep(report(10+n, c, &journey.Done{}))
 		if err := b.Close(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if all := closed(t, book(t, "one", folder, c)).find(t, logbook.Query{Limit: 10}); len(all) != 4 {
+	if all := closeOnCleanup(t, openTestHistory(t, "one", folder, c)).find(t, logbook.Query{Limit: 10}); len(all) != 4 {
 		t.Errorf("%d logins are listed, want 4", len(all))
 	}
 }
 
 // Long texts do not exceed the history's disk limit, and the history frees space when the disk is nearly full.
 func TestDiskIsBounded(t *testing.T) {
-	c, folder, low := noon(), t.TempDir(), false
-	b := closed(t, book(t, "one", folder, c, func(c *Config) { c.MaxLogins, c.IsDiskLow = 1000, func() bool { return low } }))
+	c, folder, low := newFakeClock(), t.TempDir(), false
+	b := closeOnCleanup(t, openTestHistory(t, "one", folder, c, func(c *Config) { c.MaxLogins, c.IsDiskLow = 1000, func() bool { return low } }))
 	size := func() (sum int64) {
-		for _, name := range files(t, folder, "failed") {
+		for _, name := range historyFiles(t, folder, "failed") {
 			info, err := os.Stat(name)
 			if err != nil {
 				t.Fatal(err)
@@ -287,17 +287,17 @@ func TestDiskIsBounded(t *testing.T) {
 }
 
 func FuzzRead(f *testing.F) {
-	c := noon()
+	c := newFakeClock()
 	r := report(1, c, &journey.Done{})
 	r.Visits = []journey.Visit{{Tree: "Login", Node: "a", Type: "PageNode", Name: "Page", Outcome: "outcome"}}
 	folder := f.TempDir()
-	b := book(f, "one", folder, c)
+	b := openTestHistory(f, "one", folder, c)
 	b.RecordStep(r)
 	b.RecordStep(report(2, c, &journey.Done{}))
 	if err := b.Close(); err != nil {
 		f.Fatal(err)
 	}
-	raw, err := os.ReadFile(files(f, folder, "failed")[0])
+	raw, err := os.ReadFile(historyFiles(f, folder, "failed")[0])
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -46,8 +46,8 @@ func TestMetricsBasicAuth(t *testing.T) {
 				if asks := w.Header().Get("WWW-Authenticate"); (asks == `Basic realm="metrics"`) != (tc.want == http.StatusUnauthorized) {
 					t.Errorf("%s: unexpected WWW-Authenticate header %q", mount.Path, asks)
 				}
-				if told := strings.Contains(w.Body.String(), "am_"); told != (tc.want == http.StatusOK) {
-					t.Errorf("%s: the response contains metrics: %v, want the opposite", mount.Path, told)
+				if hasMetrics := strings.Contains(w.Body.String(), "am_"); hasMetrics != (tc.want == http.StatusOK) {
+					t.Errorf("%s: the response contains metrics: %v, want the opposite", mount.Path, hasMetrics)
 				}
 			}
 		})

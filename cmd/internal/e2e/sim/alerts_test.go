@@ -39,20 +39,20 @@ func TestAlerts(t *testing.T) {
 	tool := testenv.Program(t, "promtool")
 	for name, scenario := range map[string]struct {
 		fires  string
-		happen func(t *testing.T, c *cluster, g *guesser)
+		happen func(t *testing.T, c *cluster, g *loginDriver)
 	}{
-		"the leader dies and comes back": {"", func(t *testing.T, c *cluster, _ *guesser) {
+		"the leader dies and comes back": {"", func(t *testing.T, c *cluster, _ *loginDriver) {
 			leader := c.leader()
 			leader.crash()
 			time.Sleep(45 * time.Second)
 			must(t, leader.restart())
 			time.Sleep(2 * time.Minute)
 		}},
-		"a member stays away": {"SojournMemberAway", func(t *testing.T, c *cluster, _ *guesser) {
+		"a member stays away": {"SojournMemberAway", func(t *testing.T, c *cluster, _ *loginDriver) {
 			c.members[2].crash()
 			time.Sleep(3 * time.Minute)
 		}},
-		"no member sees another": {"SojournNoLeader", func(t *testing.T, c *cluster, _ *guesser) {
+		"no member sees another": {"SojournNoLeader", func(t *testing.T, c *cluster, _ *loginDriver) {
 			for i, m := range c.members {
 				c.network.Cut(m.name, c.members[(i+1)%len(c.members)].name)
 			}
@@ -60,24 +60,24 @@ func TestAlerts(t *testing.T) {
 			c.network.Heal()
 			time.Sleep(3 * time.Minute)
 		}},
-		"all members stop": {"SojournUnreachable", func(t *testing.T, c *cluster, _ *guesser) {
-			must(t, c.all((*member).close))
+		"all members stop": {"SojournUnreachable", func(t *testing.T, c *cluster, _ *loginDriver) {
+			must(t, c.forAllMembers((*member).close))
 			time.Sleep(2 * time.Minute)
 		}},
-		"a clock is hours ahead": {"SojournClockSkewed", func(_ *testing.T, c *cluster, _ *guesser) {
+		"a clock is hours ahead": {"SojournClockSkewed", func(_ *testing.T, c *cluster, _ *loginDriver) {
 			c.leader().setClock(3 * time.Hour)
 			time.Sleep(2 * time.Minute)
 		}},
 		"journeys had one replica": {"SojournJourneysLost", loseJourneys},
-		"somebody guesses passwords": {"SojournLoginsFail", func(t *testing.T, _ *cluster, g *guesser) {
-			g.all(400, func(int) string { return g.demo.Password }, nil)
+		"somebody guesses passwords": {"SojournLoginsFail", func(t *testing.T, _ *cluster, g *loginDriver) {
+			g.runLogins(400, func(int) string { return g.demo.Password }, nil)
 			time.Sleep(11 * time.Minute)
 			for range 8 {
-				g.all(20, func(int) string { return "guess" }, nil)
+				g.runLogins(20, func(int) string { return "guess" }, nil)
 				time.Sleep(scrapeEvery)
 			}
 		}},
-		"messages take long": {"SojournStoreSlow", func(t *testing.T, c *cluster, _ *guesser) {
+		"messages take long": {"SojournStoreSlow", func(t *testing.T, c *cluster, _ *loginDriver) {
 			for i, m := range c.members {
 				c.network.Delay(m.name, c.members[(i+1)%len(c.members)].name, 150*time.Millisecond)
 			}
@@ -87,9 +87,9 @@ func TestAlerts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			told := &monitor{series: map[string][]string{}, names: seriesOf(t)}
-			synctest.Test(t, func(t *testing.T) { monitored(t, dir, told, scenario.happen) })
-			if got := told.alerts(t, tool, dir, scenario.fires); got != "" {
+			mon := &monitor{series: map[string][]string{}, names: seriesOf(t)}
+			synctest.Test(t, func(t *testing.T) { monitored(t, dir, mon, scenario.happen) })
+			if got := mon.checkAlerts(t, tool, dir, scenario.fires); got != "" {
 				t.Errorf("the alerts that fired differ from the expected %q: %s", scenario.fires, got)
 			}
 		})
@@ -97,24 +97,24 @@ func TestAlerts(t *testing.T) {
 }
 
 // monitored runs the scenario happen on a cluster, while users log in and the members' metrics are scraped.
-func monitored(t *testing.T, dir string, told *monitor, happen func(*testing.T, *cluster, *guesser)) {
+func monitored(t *testing.T, dir string, mon *monitor, happen func(*testing.T, *cluster, *loginDriver)) {
 	c := newCluster(t, simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond}), 3, dir)
 	c.edit = func(s *config.Config) {
 		host, _, _ := strings.Cut(s.HTTP.Addr, ":")
 		s.Metrics.Addr, s.Metrics.WithoutPassword = fmt.Sprint(host, ":", metricsPort), true
 		s.Journeys.Replicas = 1
 	}
-	defer c.end()
-	c.begin()
+	defer c.stopAll()
+	c.startAll()
 	demo, err := c.members[0].running.Seed(t.Context())
 	must(t, err)
-	g := newGuesser(t, c, demo)
+	g := newLoginDriver(t, c, demo)
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan struct{}, 2)
 	go func() {
 		defer func() { ended <- struct{}{} }()
-		for ; wait(ctx, scrapeEvery); told.scrapes++ {
-			told.scrape(ctx, c)
+		for ; wait(ctx, scrapeEvery); mon.scrapes++ {
+			mon.scrape(ctx, c)
 		}
 	}()
 	go func() {
@@ -142,9 +142,9 @@ func (c *cluster) leader() *member {
 }
 
 // loseJourneys crashes and restarts a member that holds the only replica of some logins.
-func loseJourneys(t *testing.T, c *cluster, g *guesser) {
+func loseJourneys(t *testing.T, c *cluster, g *loginDriver) {
 	ask := map[string]any{}
-	publish(t.Context(), t, g.clients[0], "Long", 1, map[int]sketch{
+	publish(t.Context(), t, g.clients[0], "Long", 1, map[int]nodeSpec{
 		1: {"UsernameCollectorNode", ask, map[string]string{"outcome": nodeID(2)}},
 		2: {"UsernameCollectorNode", ask, map[string]string{"outcome": nodeID(3)}},
 		3: {"UsernameCollectorNode", ask, map[string]string{"outcome": treeFailure}},
@@ -219,24 +219,24 @@ func (x *monitor) scrape(ctx context.Context, c *cluster) {
 		if err != nil {
 			up = "0"
 		}
-		x.note("up", "", m.name, up)
+		x.record("up", "", m.name, up)
 		for line := range bytes.Lines(page) {
 			series, value, _ := strings.Cut(strings.TrimSpace(string(line)), " ")
 			if name, labels, _ := strings.Cut(strings.TrimSuffix(series, "}"), "{"); x.names[name] {
-				x.note(name, labels, m.name, value)
+				x.record(name, labels, m.name, value)
 			}
 		}
 	}
 }
 
-func (x *monitor) note(name, labels, member, value string) {
+func (x *monitor) record(name, labels, member, value string) {
 	series := fmt.Sprintf(`%s{job="sojourn",instance=%q,%s}`, name, member, labels)
-	x.series[series] = append(x.untold(series), value)
+	x.series[series] = append(x.paddedValues(series), value)
 }
 
-// untold returns the values of a series up to the last scrape. Scrapes that lacked the series are marked as stale,
+// paddedValues returns the values of a series up to the last scrape. Scrapes that lacked the series are marked as stale,
 // as Prometheus does.
-func (x *monitor) untold(series string) []string {
+func (x *monitor) paddedValues(series string) []string {
 	values := x.series[series]
 	for len(values) < x.scrapes {
 		values = append(values, "stale")
@@ -244,16 +244,16 @@ func (x *monitor) untold(series string) []string {
 	return values
 }
 
-// alerts checks with promtool that only the alert want fired, or none if want is empty. It returns promtool's
+// checkAlerts checks with promtool that only the alert want fired, or none if want is empty. It returns promtool's
 // output if the check fails.
-func (x *monitor) alerts(t *testing.T, tool, dir, want string) string {
+func (x *monitor) checkAlerts(t *testing.T, tool, dir, want string) string {
 	t.Helper()
 	rules, err := filepath.Abs(rulesFile)
 	must(t, err)
 	var b strings.Builder
 	fmt.Fprintf(&b, "rule_files: [%q]\nevaluation_interval: 5s\ntests:\n  - interval: %s\n    input_series:\n", rules, scrapeEvery)
 	for _, series := range slices.Sorted(maps.Keys(x.series)) {
-		fmt.Fprintf(&b, "      - {series: '%s', values: '%s'}\n", series, strings.Join(x.untold(series), " "))
+		fmt.Fprintf(&b, "      - {series: '%s', values: '%s'}\n", series, strings.Join(x.paddedValues(series), " "))
 	}
 	fmt.Fprintf(&b, "    promql_expr_test:\n      - expr: group by (alertname) (max_over_time(ALERTS{alertstate=\"firing\"}[1h]))\n        eval_time: %s\n",
 		time.Duration(x.scrapes)*scrapeEvery)

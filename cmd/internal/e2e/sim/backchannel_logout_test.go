@@ -27,8 +27,8 @@ const (
 	deliveryTime = 30 * time.Second
 )
 
-// logoutScene is a cluster with two applications in a sub-realm. Only wiki is notified of timeouts.
-type logoutScene struct {
+// logoutFixture is a cluster with two applications in a sub-realm. Only wiki is notified of timeouts.
+type logoutFixture struct {
 	*cluster
 	t       *testing.T
 	clients []*client.Client
@@ -40,13 +40,13 @@ type logoutScene struct {
 	received []string // logout tokens that the applications have accepted
 }
 
-func withLogoutScene(t *testing.T, test func(s *logoutScene)) {
+func withLogoutScene(t *testing.T, test func(s *logoutFixture)) {
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
 	address := fmt.Sprint(logoutHost, ":", hookPort)
-	inThreeWith(t, func(c *config.Config) {
+	withThreeMembersConfig(t, func(c *config.Config) {
 		c.HTTP.PublicURL, c.Webhooks.Hosts = "http://login.example.com", []string{address}
-	}, func(t *testing.T, c *cluster, g *guesser) {
-		s := &logoutScene{cluster: c, t: t, clients: g.clients}
+	}, func(t *testing.T, c *cluster, g *loginDriver) {
+		s := &logoutFixture{cluster: c, t: t, clients: g.clients}
 		listener, err := c.network.Host(logoutHost).Listen(hookPort)
 		must(t, err)
 		server := &http.Server{Handler: s}
@@ -66,32 +66,32 @@ func withLogoutScene(t *testing.T, test func(s *logoutScene)) {
 	})
 }
 
-func (s *logoutScene) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (f *logoutFixture) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	token := r.PostFormValue("logout_token")
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.isDown {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.isDown {
 		w.WriteHeader(http.StatusBadGateway)
 		return
 	}
-	s.received = append(s.received, token)
+	f.received = append(f.received, token)
 }
 
-func (s *logoutScene) setDown(isDown bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.isDown = isDown
+func (f *logoutFixture) setDown(isDown bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.isDown = isDown
 }
 
-func (s *logoutScene) countReceived() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.received)
+func (f *logoutFixture) countReceived() int {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return len(f.received)
 }
 
-func (s *logoutScene) changeSettings(document, changes string) {
-	s.t.Helper()
-	must(s.t, s.clients[0].ChangeSettings(s.t.Context(), logoutRealm, document, []byte(changes)))
+func (f *logoutFixture) changeSettings(document, changes string) {
+	f.t.Helper()
+	must(f.t, f.clients[0].ChangeSettings(f.t.Context(), logoutRealm, document, []byte(changes)))
 }
 
 // appUser is a user who is logged in to the applications, and has one ID token of each.
@@ -101,97 +101,97 @@ type appUser struct {
 	idTokens []string
 }
 
-func (s *logoutScene) logIn(name string, previous wire.TokenID) wire.TokenID {
-	s.t.Helper()
-	reply, err := s.clients[1].Start(s.t.Context(), client.Journey{Realm: logoutRealm, Username: name, Password: logoutPassword, Session: previous, ForceAuth: previous != ""})
-	must(s.t, err)
+func (f *logoutFixture) logIn(name string, previous wire.TokenID) wire.TokenID {
+	f.t.Helper()
+	reply, err := f.clients[1].Start(f.t.Context(), client.Journey{Realm: logoutRealm, Username: name, Password: logoutPassword, Session: previous, ForceAuth: previous != ""})
+	must(f.t, err)
 	return reply.Success.TokenID
 }
 
-func (s *logoutScene) newUser() *appUser {
-	s.t.Helper()
-	s.users++
-	u := &appUser{name: fmt.Sprint("user", s.users)}
-	must(s.t, s.clients[0].CreateUser(s.t.Context(), logoutRealm, wire.User{Name: u.name, Password: logoutPassword}))
-	u.session = s.logIn(u.name, "")
-	for i, app := range s.apps {
-		code, err := app.RequestCode(s.t.Context(), s.bases()[2], u.session)
-		must(s.t, err)
-		tokens, err := app.RedeemCode(s.t.Context(), s.bases()[i], code)
-		must(s.t, err)
+func (f *logoutFixture) newUser() *appUser {
+	f.t.Helper()
+	f.users++
+	u := &appUser{name: fmt.Sprint("user", f.users)}
+	must(f.t, f.clients[0].CreateUser(f.t.Context(), logoutRealm, wire.User{Name: u.name, Password: logoutPassword}))
+	u.session = f.logIn(u.name, "")
+	for i, app := range f.apps {
+		code, err := app.RequestCode(f.t.Context(), f.baseURLs()[2], u.session)
+		must(f.t, err)
+		tokens, err := app.RedeemCode(f.t.Context(), f.baseURLs()[i], code)
+		must(f.t, err)
 		u.idTokens = append(u.idTokens, tokens.ID)
 	}
 	return u
 }
 
-func (s *logoutScene) decodeJWTPart(token string, index int) (members map[string]any) {
-	s.t.Helper()
+func (f *logoutFixture) decodeJWTPart(token string, index int) (members map[string]any) {
+	f.t.Helper()
 	raw, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[index])
-	must(s.t, err)
-	must(s.t, json.Unmarshal(raw, &members))
+	must(f.t, err)
+	must(f.t, json.Unmarshal(raw, &members))
 	return members
 }
 
 // expect waits for deliveries, and requires exactly one logout token for each of the ID tokens.
-func (s *logoutScene) expect(what, cause string, idTokens ...string) {
-	s.t.Helper()
-	for deadline := time.Now().Add(deliveryTime); s.countReceived() < len(idTokens) && time.Now().Before(deadline); {
+func (f *logoutFixture) expect(what, cause string, idTokens ...string) {
+	f.t.Helper()
+	for deadline := time.Now().Add(deliveryTime); f.countReceived() < len(idTokens) && time.Now().Before(deadline); {
 		time.Sleep(10 * time.Millisecond)
 	}
 	time.Sleep(100 * time.Millisecond) // for tokens that must not arrive
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	var got, want []string
 	for _, token := range idTokens {
-		c := s.decodeJWTPart(token, 1)
+		c := f.decodeJWTPart(token, 1)
 		want = append(want, fmt.Sprintln("logout+jwt", c["iss"], c["aud"], c["sub"], c["sid"], cause, "map[http://schemas.openid.net/event/backchannel-logout:map[]]", nil))
 	}
-	for _, token := range s.received {
-		c := s.decodeJWTPart(token, 1)
-		got = append(got, fmt.Sprintln(s.decodeJWTPart(token, 0)["typ"], c["iss"], c["aud"], c["sub"], c["sid"], c["cause"], c["events"], c["nonce"]))
+	for _, token := range f.received {
+		c := f.decodeJWTPart(token, 1)
+		got = append(got, fmt.Sprintln(f.decodeJWTPart(token, 0)["typ"], c["iss"], c["aud"], c["sub"], c["sid"], c["cause"], c["events"], c["nonce"]))
 	}
 	slices.Sort(got)
 	slices.Sort(want)
-	if s.received = nil; !slices.Equal(got, want) {
-		s.t.Errorf("%s: the applications got\n%v\nwant\n%v", what, got, want)
+	if f.received = nil; !slices.Equal(got, want) {
+		f.t.Errorf("%s: the applications got\n%v\nwant\n%v", what, got, want)
 	}
 }
 
-func (s *logoutScene) logOut(u *appUser) error {
-	_, err := s.clients[2].Logout(s.t.Context(), u.session)
+func (f *logoutFixture) logOut(u *appUser) error {
+	_, err := f.clients[2].Logout(f.t.Context(), u.session)
 	return err
 }
 
-func (s *logoutScene) endByHandle(u *appUser) error {
-	request, err := http.NewRequest(http.MethodPost, s.bases()[1]+"/json/sessions?_action=getSessionInfo", nil)
-	must(s.t, err)
+func (f *logoutFixture) endByHandle(u *appUser) error {
+	request, err := http.NewRequest(http.MethodPost, f.baseURLs()[1]+"/json/sessions?_action=getSessionInfo", nil)
+	must(f.t, err)
 	request.Header.Set("iPlanetDirectoryPro", string(u.session))
 	request.Header.Set("Accept-API-Version", "resource=3.1") // later versions omit the handle
-	response, err := s.apps[0].HTTP.Do(request)
-	must(s.t, err)
+	response, err := f.apps[0].HTTP.Do(request)
+	must(f.t, err)
 	defer response.Body.Close()
 	var info struct {
 		Handle string `json:"sessionHandle"`
 	}
-	must(s.t, json.NewDecoder(response.Body).Decode(&info))
-	_, err = s.clients[0].LogoutByHandle(s.t.Context(), info.Handle)
+	must(f.t, json.NewDecoder(response.Body).Decode(&info))
+	_, err = f.clients[0].LogoutByHandle(f.t.Context(), info.Handle)
 	return err
 }
 
-func (s *logoutScene) endFromApplication(u *appUser) error {
-	response, err := s.apps[0].HTTP.PostForm(s.bases()[1]+"/oauth2"+logoutRealm+"/connect/endSession", url.Values{"id_token_hint": {u.idTokens[0]}})
-	must(s.t, err)
+func (f *logoutFixture) endFromApplication(u *appUser) error {
+	response, err := f.apps[0].HTTP.PostForm(f.baseURLs()[1]+"/oauth2"+logoutRealm+"/connect/endSession", url.Values{"id_token_hint": {u.idTokens[0]}})
+	must(f.t, err)
 	return response.Body.Close()
 }
 
-func (s *logoutScene) disable(u *appUser) error {
-	_, err := s.clients[2].UpdateUser(s.t.Context(), logoutRealm, wire.User{Name: u.name, Status: "Inactive"})
+func (f *logoutFixture) disable(u *appUser) error {
+	_, err := f.clients[2].UpdateUser(f.t.Context(), logoutRealm, wire.User{Name: u.name, Status: "Inactive"})
 	return err
 }
 
 func TestEveryEndOfASessionNotifiesApplications(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
-	withLogoutScene(t, func(s *logoutScene) {
+	withLogoutScene(t, func(s *logoutFixture) {
 		ctx, operator := s.t.Context(), s.clients[1]
 		s.changeSettings("session", `{"dynamic":{"quotaLimit":1},"quotas":{"iplanet-am-session-enable-session-constraint":"ON"}}`)
 		evicted := s.newUser()
@@ -227,7 +227,7 @@ func TestEveryEndOfASessionNotifiesApplications(t *testing.T) {
 
 func TestTimeoutNotifiesOnlyOptedInApplications(t *testing.T) {
 	testenv.SkipUnlessLong(t, "simulates minutes until the session is swept")
-	withLogoutScene(t, func(s *logoutScene) {
+	withLogoutScene(t, func(s *logoutFixture) {
 		s.changeSettings("session", `{"dynamic":{"maxSessionTime":1}}`)
 		u := s.newUser()
 		time.Sleep(sweepTime)
@@ -238,7 +238,7 @@ func TestTimeoutNotifiesOnlyOptedInApplications(t *testing.T) {
 }
 
 func TestLogoutNotificationOutlivesTheLeader(t *testing.T) {
-	withLogoutScene(t, func(s *logoutScene) {
+	withLogoutScene(t, func(s *logoutFixture) {
 		u := s.newUser()
 		all, err := s.clients[0].Members(s.t.Context())
 		must(s.t, err)

@@ -41,7 +41,7 @@ func (c *cluster) clockFault(draw *rand.Rand, m *member, restart bool) fault {
 			c.t.Error(err)
 		}
 	}
-	return fault{what: what, mend: func() error { m.setClock(0); return nil }}
+	return fault{description: what, heal: func() error { m.setClock(0); return nil }}
 }
 
 const (
@@ -71,8 +71,8 @@ func runClockTest(t *testing.T, members int, test func(t *testing.T, c *clockTes
 				s.Cluster = config.Default().Cluster
 			}
 		}
-		defer c.end()
-		c.begin()
+		defer c.stopAll()
+		c.startAll()
 		var err error
 		c.demo, err = c.members[0].running.Seed(t.Context())
 		must(t, err)
@@ -177,7 +177,7 @@ func TestLeadersClockJumps(t *testing.T) {
 			if c.leader() == wrong || time.Since(before) > time.Second/2 {
 				t.Fatalf("the leader is %s after %v, want a member with a correct clock within 0.5 s", c.leader().name, time.Since(before))
 			}
-			operator := http.Header{"Authorization": {"Bearer " + string(c.operator())}}
+			operator := http.Header{"Authorization": {"Bearer " + string(c.operatorToken())}}
 			if status, body := c.request(wrong, http.MethodGet, "/json/global-config/sojourn/members?_queryFilter=true", operator); status != http.StatusOK {
 				t.Fatalf("the operator cannot list the members: %d %s", status, body)
 			}
@@ -199,9 +199,9 @@ func TestStartWithWrongClock(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	runClockTest(t, 3, func(t *testing.T, c *clockTest) {
 		for _, wrong := range c.members {
-			must(t, c.all((*member).close))
+			must(t, c.forAllMembers((*member).close))
 			wrong.setClock(3 * time.Hour)
-			must(t, c.all((*member).start))
+			must(t, c.forAllMembers((*member).start))
 			time.Sleep(deletionTime)
 			c.wantRefusing(wrong)
 			c.wantServing(c.others(wrong)...)
@@ -219,9 +219,9 @@ func TestBootstrapWithWrongClock(t *testing.T) {
 			dir := t.TempDir()
 			synctest.Test(t, func(t *testing.T) {
 				c := &clockTest{cluster: newCluster(t, simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond}), 3, dir)}
-				defer c.end()
+				defer c.stopAll()
 				c.members[i].setClock(-3 * time.Hour)
-				must(t, c.all((*member).start))
+				must(t, c.forAllMembers((*member).start))
 				time.Sleep(2 * reactionTime)
 				for k, m := range c.members {
 					if status, body := c.request(m, http.MethodGet, "/json/health/ready", http.Header{}); (status == http.StatusOK) == (k == i) {

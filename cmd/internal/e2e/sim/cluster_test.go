@@ -74,15 +74,15 @@ func portOf(addr string) (int, error) {
 
 // cluster holds the members of one simulation run, in one synctest bubble.
 type cluster struct {
-	t       *testing.T
-	network *simnet.Network
-	secret  secret.Secret
-	dir     string
-	begun   time.Time
-	members []*member
-	retired int                  // number of members that have left permanently
-	load    *load.Load           // notified when a member joins
-	edit    func(*config.Config) // changes a member's configuration before it starts; may be nil
+	t         *testing.T
+	network   *simnet.Network
+	secret    secret.Secret
+	dir       string
+	startedAt time.Time
+	members   []*member
+	retired   int                  // number of members that have left permanently
+	load      *load.Load           // notified when a member joins
+	edit      func(*config.Config) // changes a member's configuration before it starts; may be nil
 }
 
 // member is a member of the cluster, running or stopped.
@@ -105,7 +105,7 @@ func newCluster(t *testing.T, network *simnet.Network, members int, dir string) 
 	must(t, err)
 	master, err := secret.Parse([]byte(text))
 	must(t, err)
-	c := &cluster{t: t, network: network, secret: master, dir: dir, begun: time.Now()}
+	c := &cluster{t: t, network: network, secret: master, dir: dir, startedAt: time.Now()}
 	for i := range members {
 		c.members = append(c.members, &member{cluster: c, name: fmt.Sprint("m", i+1), expect: members/2 + 1})
 	}
@@ -114,19 +114,19 @@ func newCluster(t *testing.T, network *simnet.Network, members int, dir string) 
 
 // The smallest and the largest cluster size in TestSimulatedFaults.
 const (
-	least = 3
-	most  = 4
+	minMembers = 3
+	maxMembers = 4
 )
 
 // grow starts one more member, which joins the existing cluster.
 func (c *cluster) grow() (*member, error) {
 	m := &member{cluster: c, name: fmt.Sprint("m", len(c.members)+c.retired+1), expect: 1} // does not bootstrap a cluster
 	c.members = append(c.members, m)
-	return m, errors.Join(m.start(), c.load.AddMember(c.bases()[len(c.members)-1]))
+	return m, errors.Join(m.start(), c.load.AddMember(c.baseURLs()[len(c.members)-1]))
 }
 
-// join lists the cluster addresses of all members.
-func (c *cluster) join() []string {
+// joinAddresses lists the cluster addresses of all members.
+func (c *cluster) joinAddresses() []string {
 	var all []string
 	for _, m := range c.members {
 		all = append(all, c.network.Host(m.name).Addr(clusterPort))
@@ -134,8 +134,8 @@ func (c *cluster) join() []string {
 	return all
 }
 
-// bases lists the URLs of all members.
-func (c *cluster) bases() []string {
+// baseURLs lists the URLs of all members.
+func (c *cluster) baseURLs() []string {
 	var all []string
 	for _, m := range c.members {
 		all = append(all, "http://"+c.network.Host(m.name).Addr(httpPort)+"/am")
@@ -150,7 +150,7 @@ func (m *member) start() error {
 	settings := config.Default()
 	settings.Name, settings.Data = m.name, filepath.Join(c.dir, m.name)
 	settings.HTTP.Addr = m.host.Addr(httpPort)
-	settings.Cluster.Addr, settings.Cluster.Join, settings.Cluster.Expect = m.host.Addr(clusterPort), c.join(), m.expect
+	settings.Cluster.Addr, settings.Cluster.Join, settings.Cluster.Expect = m.host.Addr(clusterPort), c.joinAddresses(), m.expect
 	settings.Limits.MinFreeDisk, settings.Limits.HandoverTime = 16<<20, handoverTime
 	if c.edit != nil {
 		c.edit(&settings)
@@ -158,7 +158,7 @@ func (m *member) start() error {
 	log := slog.New(slog.NewTextHandler(c.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})).With("at", m.name)
 	d, err := daemon.New(context.Background(), daemon.Config{
 		Config: settings, Secret: c.secret, Log: log, Net: &fabric{Host: m.host},
-		Boottime:       func() time.Duration { return time.Since(c.begun) },
+		Boottime:       func() time.Duration { return time.Since(c.startedAt) },
 		WallClock:      m.wallClock,
 		Hashing:        password.Params{Memory: 8, Time: 1, Threads: 1},
 		BeforeLogFlush: func() { time.Sleep(time.Duration(m.flushDelay.Load())) },
@@ -216,49 +216,49 @@ func (m *member) restart() error {
 	return m.start()
 }
 
-// begin starts all members, and returns when the cluster tolerates the loss of any one of them.
-func (c *cluster) begin() {
+// startAll starts all members, and returns when the cluster tolerates the loss of any one of them.
+func (c *cluster) startAll() {
 	c.t.Helper()
-	must(c.t, c.all((*member).start))
+	must(c.t, c.forAllMembers((*member).start))
 	ctx, cancel := context.WithTimeout(c.t.Context(), formTime)
 	defer cancel()
-	must(c.t, c.all(func(m *member) error { return m.ready(ctx) }))
-	if !c.whole(ctx) {
+	must(c.t, c.forAllMembers(func(m *member) error { return m.ready(ctx) }))
+	if !c.waitHealthy(ctx) {
 		c.t.Fatal("the cluster did not become healthy after its start")
 	}
 }
 
-// end stops all members, and waits for gossip probes that outlive them.
-func (c *cluster) end() {
+// stopAll stops all members, and waits for gossip probes that outlive them.
+func (c *cluster) stopAll() {
 	c.t.Helper()
-	if err := c.all((*member).close); err != nil {
+	if err := c.forAllMembers((*member).close); err != nil {
 		c.t.Error(err)
 	}
 	time.Sleep(probeTime)
 }
 
-// look is the interval at which tests poll the cluster's state.
-const look = 100 * time.Millisecond
+// pollInterval is the interval at which tests poll the cluster's state.
+const pollInterval = 100 * time.Millisecond
 
-// whole waits until the cluster is healthy: all members list the same processes as alive, enough members are
+// waitHealthy waits until the cluster is healthy: all members list the same processes as alive, enough members are
 // voters to tolerate one failure, and no login lacks a replica. It returns false if ctx ends first.
-func (c *cluster) whole(ctx context.Context) bool {
+func (c *cluster) waitHealthy(ctx context.Context) bool {
 	var clients []*client.Client
-	for _, base := range c.bases() {
-		one, err := client.New(client.Config{Base: base, Operator: c.operator(), Transport: &http.Transport{DialContext: c.dial}})
+	for _, base := range c.baseURLs() {
+		one, err := client.New(client.Config{Base: base, Operator: c.operatorToken(), Transport: &http.Transport{DialContext: c.dial}})
 		must(c.t, err)
 		defer one.Close()
 		clients = append(clients, one)
 	}
-	for !c.agreed(ctx, clients) {
-		if !wait(ctx, look) {
+	for !c.membersAgree(ctx, clients) {
+		if !wait(ctx, pollInterval) {
 			return false
 		}
 	}
 	return true
 }
 
-func (c *cluster) agreed(ctx context.Context, clients []*client.Client) bool {
+func (c *cluster) membersAgree(ctx context.Context, clients []*client.Client) bool {
 	processes, voters := map[string]bool{}, map[string]bool{}
 	for _, one := range clients {
 		all, err := one.Members(ctx)
@@ -279,10 +279,10 @@ func (c *cluster) agreed(ctx context.Context, clients []*client.Client) bool {
 	return len(processes) == len(clients) && len(voters) >= min(len(clients), 3)
 }
 
-// journeysWait selects the store for the state of logins that start from now on.
-func (c *cluster) journeysWait(store string) error {
+// setLoginStore selects the store for the state of logins that start from now on.
+func (c *cluster) setLoginStore(store string) error {
 	to, err := client.New(client.Config{
-		Base: c.bases()[0], Operator: c.operator(), Transport: &http.Transport{DialContext: c.dial},
+		Base: c.baseURLs()[0], Operator: c.operatorToken(), Transport: &http.Transport{DialContext: c.dial},
 	})
 	if err != nil {
 		return err
@@ -292,8 +292,8 @@ func (c *cluster) journeysWait(store string) error {
 		fmt.Appendf(nil, `{"trees":{"authenticationSessionsStateManagement":%q}}`, store))
 }
 
-// operator returns the operator token, which may list the members.
-func (c *cluster) operator() client.OperatorToken {
+// operatorToken returns the operator token, which may list the members.
+func (c *cluster) operatorToken() client.OperatorToken {
 	return client.OperatorToken(c.secret.OperatorToken().Reveal())
 }
 
@@ -302,8 +302,8 @@ func (c *cluster) dial(ctx context.Context, _, addr string) (net.Conn, error) {
 	return c.network.Host("clients").Dial(ctx, addr)
 }
 
-// all calls do for all members concurrently.
-func (c *cluster) all(do func(*member) error) error {
+// forAllMembers calls do for all members concurrently.
+func (c *cluster) forAllMembers(do func(*member) error) error {
 	results := make(chan error, len(c.members))
 	for _, m := range c.members {
 		go func() { results <- do(m) }()

@@ -23,15 +23,15 @@ const (
 
 func nodeID(n int) string { return fmt.Sprintf("c0047000-0000-4000-8000-%012d", n) }
 
-// sketch describes a node of a test journey: its type, its attributes, and the target of each outcome.
-type sketch struct {
+// nodeSpec describes a node of a test journey: its type, its attributes, and the target of each outcome.
+type nodeSpec struct {
 	kind   string
 	config map[string]any
 	next   map[string]string
 }
 
 // publish stores a journey. The nodes are keyed by number, and first is the number of the entry node.
-func publish(ctx context.Context, t *testing.T, c *client.Client, name string, first int, nodes map[int]sketch) {
+func publish(ctx context.Context, t *testing.T, c *client.Client, name string, first int, nodes map[int]nodeSpec) {
 	t.Helper()
 	vertices := map[string]any{}
 	for n, node := range nodes {
@@ -54,7 +54,7 @@ func TestCountersAreExactUnderFaults(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		journeys := 1000
-		if seed > *first || !testenv.Long() {
+		if seed > *firstSeed || !testenv.Long() {
 			journeys = 200
 		}
 		synctest.Test(t, func(t *testing.T) { counts(t, seed, dir, journeys) })
@@ -65,15 +65,15 @@ func counts(t *testing.T, seed uint64, dir string, journeys int) {
 	draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 	c := newCluster(t, network, 3, dir)
-	defer c.end()
-	c.begin()
+	defer c.stopAll()
+	c.startAll()
 	ctx, cancel := context.WithTimeout(t.Context(), formTime)
 	defer cancel()
 	demo, err := c.members[0].running.Seed(ctx)
 	must(t, err)
-	g := newGuesser(t, c, demo)
+	g := newLoginDriver(t, c, demo)
 	must(t, g.clients[0].PutSettings(ctx, "/", "authentication", []byte(`{"accountlockout":{"loginFailureLockoutMode":false}}`))) // logins fail on purpose here
-	publish(ctx, t, g.clients[0], "Tries", 1, map[int]sketch{
+	publish(ctx, t, g.clients[0], "Tries", 1, map[int]nodeSpec{
 		1: {"UsernameCollectorNode", map[string]any{}, map[string]string{"outcome": nodeID(2)}},
 		2: {"IncrementLoginCountNode", map[string]any{"identityAttribute": "userName"}, map[string]string{"outcome": nodeID(3)}},
 		3: {
@@ -83,7 +83,7 @@ func counts(t *testing.T, seed uint64, dir string, journeys int) {
 		},
 		4: {"UsernameCollectorNode", map[string]any{}, map[string]string{"outcome": treeFailure}},
 	})
-	publish(ctx, t, g.clients[0], "Count", 5, map[int]sketch{
+	publish(ctx, t, g.clients[0], "Count", 5, map[int]nodeSpec{
 		5: {"UsernameCollectorNode", map[string]any{}, map[string]string{"outcome": nodeID(6)}},
 		6: {
 			"LoginCountDecisionNode",
@@ -109,16 +109,16 @@ func counts(t *testing.T, seed uint64, dir string, journeys int) {
 	go func() {
 		<-begun
 		time.Sleep(when)
-		ended <- c.without(hit, crashes)
+		ended <- c.interruptMember(hit, crashes)
 	}()
 	from := time.Now()
 	g.tree = "Tries"
-	told := g.all(journeys, func(int) string { return "" }, begun)
+	results := g.runLogins(journeys, func(int) string { return "" }, begun)
 	took := time.Since(from)
 	must(t, <-ended)
 	rejected := journeys / (retryLimit + 1)
-	t.Logf("seed %d: lost %s after %v (crash: %t); %d logins in %v, results %v", seed, hit.name, when, crashes, journeys, took, told)
-	if told[another] != journeys-rejected || told["Login failure"] != rejected {
+	t.Logf("seed %d: lost %s after %v (crash: %t); %d logins in %v, results %v", seed, hit.name, when, crashes, journeys, took, results)
+	if results[resultNextStep] != journeys-rejected || results["Login failure"] != rejected {
 		t.Errorf("seed %d: want %d logins to pass the retry limit and %d to be rejected", seed, journeys-rejected, rejected)
 	}
 	g.tree = "Count"

@@ -24,7 +24,7 @@ const (
 func TestDenylist(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
-	inThree(t, func(t *testing.T, c *cluster, g *guesser) {
+	withThreeMembers(t, func(t *testing.T, c *cluster, g *loginDriver) {
 		must(t, g.clients[0].PutSettings(t.Context(), "/", "authentication", []byte(`{"general":{"statelessSessionsEnabled":true}}`)))
 		must(t, g.clients[0].PutSettings(t.Context(), "/", "session", []byte(`{"dynamic":{"maxSessionTime":1,"maxIdleTime":1}}`)))
 
@@ -34,14 +34,14 @@ func TestDenylist(t *testing.T) {
 			reply, err := g.clients[i%3].Start(t.Context(), client.Journey{Username: g.demo.User, Password: wire.Password(g.demo.Password)})
 			must(t, err)
 			tokens = append(tokens, reply.Success.TokenID)
-			g.agree(t, reply.Success.TokenID, true)
+			g.checkValidity(t, reply.Success.TokenID, true)
 		}
 		for i, token := range tokens[1:] {
 			ended, err := g.clients[i%3].Logout(t.Context(), token)
 			if err != nil || !ended {
 				t.Fatalf("logout %d: got %t, %v; want success", i, ended, err)
 			}
-			g.agree(t, token, false)
+			g.checkValidity(t, token, false)
 		}
 		time.Sleep(applyTime)
 		for _, m := range c.members {
@@ -49,13 +49,13 @@ func TestDenylist(t *testing.T) {
 				t.Errorf("%s has %d denylist entries, want %d", m.name, n, deniedSessions-1)
 			}
 		}
-		must(t, c.all((*member).close))
-		c.begin()
+		must(t, c.forAllMembers((*member).close))
+		c.startAll()
 		for _, token := range tokens[1:] {
-			g.agree(t, token, false)
+			g.checkValidity(t, token, false)
 		}
 		if time.Since(begun) < deniedLife/2 { // otherwise the session may have expired
-			g.agree(t, tokens[0], true)
+			g.checkValidity(t, tokens[0], true)
 		}
 		time.Sleep(denialsGo - time.Since(begun))
 		for _, m := range c.members {
@@ -64,37 +64,37 @@ func TestDenylist(t *testing.T) {
 			}
 		}
 		for _, token := range tokens {
-			g.agree(t, token, false)
+			g.checkValidity(t, token, false)
 		}
 	})
 }
 
-// inThree runs a test in virtual time on three members, without injecting faults. g has a client for each member.
-func inThree(t *testing.T, test func(t *testing.T, c *cluster, g *guesser)) {
+// withThreeMembers runs a test in virtual time on three members, without injecting faults. g has a client for each member.
+func withThreeMembers(t *testing.T, test func(t *testing.T, c *cluster, g *loginDriver)) {
 	t.Helper()
-	inThreeWith(t, nil, test)
+	withThreeMembersConfig(t, nil, test)
 }
 
-// inThreeWith is like inThree, but applies edit to each member's configuration.
-func inThreeWith(t *testing.T, edit func(*config.Config), test func(t *testing.T, c *cluster, g *guesser)) {
+// withThreeMembersConfig is like withThreeMembers, but applies edit to each member's configuration.
+func withThreeMembersConfig(t *testing.T, edit func(*config.Config), test func(t *testing.T, c *cluster, g *loginDriver)) {
 	t.Helper()
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		network := simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 		c := newCluster(t, network, 3, dir)
 		c.edit = edit
-		defer c.end()
-		c.begin()
+		defer c.stopAll()
+		c.startAll()
 		demo, err := c.members[0].running.Seed(t.Context())
 		must(t, err)
-		test(t, c, newGuesser(t, c, demo))
+		test(t, c, newLoginDriver(t, c, demo))
 	})
 }
 
-// agree checks that every member reports the session's validity as want.
-func (g *guesser) agree(t *testing.T, token wire.TokenID, want bool) {
+// checkValidity checks that every member reports the session's validity as want.
+func (d *loginDriver) checkValidity(t *testing.T, token wire.TokenID, want bool) {
 	t.Helper()
-	for i, c := range g.clients {
+	for i, c := range d.clients {
 		v, err := c.Peek(t.Context(), token)
 		if err != nil || v.Valid != want {
 			t.Errorf("session validity at member %d: got %t, %v; want %t", i+1, v.Valid, err, want)

@@ -25,7 +25,7 @@ type waiting struct {
 func TestLoginsAndSessionsExpireInEveryStore(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
-	inThree(t, func(t *testing.T, _ *cluster, g *guesser) {
+	withThreeMembers(t, func(t *testing.T, _ *cluster, g *loginDriver) {
 		must(t, g.clients[0].PutSettings(t.Context(), "/", "session", []byte(`{"dynamic":{"maxSessionTime":2,"maxIdleTime":2}}`)))
 
 		var all []waiting
@@ -38,11 +38,11 @@ func TestLoginsAndSessionsExpireInEveryStore(t *testing.T) {
 			}
 		}
 		for _, w := range all {
-			g.agree(t, w.session, true)
+			g.checkValidity(t, w.session, true)
 		}
 		time.Sleep(2*time.Minute + time.Second)
 		for i, w := range all { // the sessions have expired, but the logins have not
-			g.agree(t, w.session, false)
+			g.checkValidity(t, w.session, false)
 			if reply, err := g.clients[i%3].Next(t.Context(), "/", w.step); err != nil || reply.Success == nil {
 				t.Errorf("%s: a login that has not expired returned %+v, %v; want success", w.name, reply, err)
 			}
@@ -62,17 +62,17 @@ func TestLoginsAndSessionsExpireInEveryStore(t *testing.T) {
 }
 
 // begin creates a session, and advances another login to its second page, which it fills in but does not submit.
-func (g *guesser) begin(t *testing.T, name string) waiting {
+func (d *loginDriver) begin(t *testing.T, name string) waiting {
 	t.Helper()
-	reply, err := g.clients[0].Start(t.Context(), client.Journey{Username: g.demo.User, Password: wire.Password(g.demo.Password)})
+	reply, err := d.clients[0].Start(t.Context(), client.Journey{Username: d.demo.User, Password: wire.Password(d.demo.Password)})
 	if err != nil || reply.Success == nil {
 		t.Fatalf("%s: the login returned %+v, %v; want success", name, reply, err)
 	}
 	w := waiting{name: name, session: reply.Success.TokenID}
-	reply, err = g.clients[1].Start(t.Context(), client.Journey{Tree: "Choice"})
+	reply, err = d.clients[1].Start(t.Context(), client.Journey{Tree: "Choice"})
 	must(t, err)
-	must(t, client.Credentials(g.demo.User, wire.Password(g.demo.Password))(reply.Step))
-	reply, err = g.clients[2].Next(t.Context(), "/", *reply.Step)
+	must(t, client.Credentials(d.demo.User, wire.Password(d.demo.Password))(reply.Step))
+	reply, err = d.clients[2].Next(t.Context(), "/", *reply.Step)
 	if err != nil || reply.Step == nil {
 		t.Fatalf("%s: submitting the first page returned %+v, %v; want a second page", name, reply, err)
 	}

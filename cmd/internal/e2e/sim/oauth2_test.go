@@ -18,54 +18,54 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// signer is an OAuth application, with the cluster that signs its users in.
-type signer struct {
+// oauthFixture is an OAuth application, with the cluster that signs its users in.
+type oauthFixture struct {
 	*load.App
 	*cluster
-	*guesser
+	*loginDriver
 
 	bases []string
 }
 
 // withApp runs a test on a cluster of three members with a registered application.
-func withApp(t *testing.T, test func(t *testing.T, s *signer)) {
+func withApp(t *testing.T, test func(t *testing.T, s *oauthFixture)) {
 	t.Helper()
 	testenv.SkipInRaceRun(t, "the goroutines are those of TestSimulatedFaults")
-	inThreeWith(t, func(c *config.Config) {
+	withThreeMembersConfig(t, func(c *config.Config) {
 		c.HTTP.PublicURL = "http://login.example.com"
 		host, _, _ := strings.Cut(c.HTTP.Addr, ":")
 		c.Metrics.Addr, c.Metrics.WithoutPassword = fmt.Sprint(host, ":", metricsPort), true
-	}, func(t *testing.T, c *cluster, g *guesser) {
+	}, func(t *testing.T, c *cluster, g *loginDriver) {
 		over := &http.Transport{DialContext: c.dial, MaxIdleConnsPerHost: 10}
 		defer over.CloseIdleConnections()
-		s := &signer{App: load.NewApp("", over, 20*time.Second), cluster: c, guesser: g, bases: c.bases()}
+		s := &oauthFixture{App: load.NewApp("", over, 20*time.Second), cluster: c, loginDriver: g, bases: c.baseURLs()}
 		must(t, s.Register(t.Context(), g.clients[0]))
 		test(t, s)
 	})
 }
 
 // login logs in as the demo user and returns the session token.
-func (s *signer) login(t *testing.T) wire.TokenID {
+func (f *oauthFixture) login(t *testing.T) wire.TokenID {
 	t.Helper()
-	reply, err := s.clients[0].Start(t.Context(), client.Journey{Username: s.demo.User, Password: wire.Password(s.demo.Password)})
+	reply, err := f.clients[0].Start(t.Context(), client.Journey{Username: f.demo.User, Password: wire.Password(f.demo.Password)})
 	must(t, err)
 	return reply.Success.TokenID
 }
 
-func (s *signer) code(t *testing.T, session wire.TokenID) string {
+func (f *oauthFixture) code(t *testing.T, session wire.TokenID) string {
 	t.Helper()
-	code, err := s.RequestCode(t.Context(), s.bases[1], session)
+	code, err := f.RequestCode(t.Context(), f.bases[1], session)
 	must(t, err)
 	return code
 }
 
-// says introspects an access token at each member, and checks that the result equals active. One member may
+// checkActive introspects an access token at each member, and checks that the result equals active. One member may
 // return 503 instead, because it may be cut off.
-func (s *signer) says(t *testing.T, access string, active bool) {
+func (f *oauthFixture) checkActive(t *testing.T, access string, active bool) {
 	t.Helper()
 	var unavailable []string
-	for _, base := range s.bases {
-		switch said, err := s.Introspect(t.Context(), base, access); {
+	for _, base := range f.bases {
+		switch said, err := f.Introspect(t.Context(), base, access); {
 		case client.IsStatus(err, http.StatusServiceUnavailable):
 			unavailable = append(unavailable, base)
 		case err != nil:
@@ -80,11 +80,11 @@ func (s *signer) says(t *testing.T, access string, active bool) {
 }
 
 // awaitRecovery waits until the cluster is healthy, and fails the test after healTime.
-func (s *signer) awaitRecovery(t *testing.T) {
+func (f *oauthFixture) awaitRecovery(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), healTime)
 	defer cancel()
-	if !s.whole(ctx) {
+	if !f.waitHealthy(ctx) {
 		t.Fatal("the cluster does not recover")
 	}
 }
@@ -93,11 +93,11 @@ func (s *signer) awaitRecovery(t *testing.T) {
 // crashes. At most one request gets tokens, and all other responses are 400 or 503.
 func TestAuthorizationCodeIsRedeemedOnce(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
-	withApp(t, func(t *testing.T, s *signer) {
+	withApp(t, func(t *testing.T, s *oauthFixture) {
 		for round, trouble := range []func(){
 			func() {},
-			func() { s.part([]int{0}, []int{1, 2}) },
-			func() { s.part([]int{1}, []int{0, 2}); s.cluster.members[2].crash() },
+			func() { s.partition([]int{0}, []int{1, 2}) },
+			func() { s.partition([]int{1}, []int{0, 2}); s.cluster.members[2].crash() },
 		} {
 			code := s.code(t, s.login(t))
 			var mu sync.Mutex
@@ -141,7 +141,7 @@ func TestAuthorizationCodeIsRedeemedOnce(t *testing.T) {
 			}
 			s.awaitRecovery(t)
 			for _, tokens := range got { // reuse of the code has revoked these tokens
-				s.says(t, tokens.Access, false)
+				s.checkActive(t, tokens.Access, false)
 				if _, err := s.Refresh(t.Context(), s.bases[0], tokens.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
 					t.Errorf("refresh token from a reused code: got %v, want invalid_grant", err)
 				}
@@ -152,19 +152,19 @@ func TestAuthorizationCodeIsRedeemedOnce(t *testing.T) {
 
 // A refresh token can be used once, at any member. Reuse revokes all tokens of the grant.
 func TestRefreshTokensAreSingleUse(t *testing.T) {
-	withApp(t, func(t *testing.T, s *signer) {
+	withApp(t, func(t *testing.T, s *oauthFixture) {
 		first, err := s.RedeemCode(t.Context(), s.bases[0], s.code(t, s.login(t)))
 		must(t, err)
 		second, err := s.Refresh(t.Context(), s.bases[1], first.Refresh)
 		must(t, err)
 		third, err := s.Refresh(t.Context(), s.bases[2], second.Refresh)
 		must(t, err)
-		s.says(t, third.Access, true)
+		s.checkActive(t, third.Access, true)
 		if _, err := s.Refresh(t.Context(), s.bases[0], first.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
 			t.Errorf("reuse of the first refresh token: got %v, want invalid_grant", err)
 		}
 		for _, tokens := range []load.Tokens{first, second, third} {
-			s.says(t, tokens.Access, false)
+			s.checkActive(t, tokens.Access, false)
 		}
 		if _, err := s.Refresh(t.Context(), s.bases[1], third.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
 			t.Errorf("latest refresh token after reuse of the first: got %v, want invalid_grant", err)
@@ -180,20 +180,20 @@ func TestRefreshTokensAreSingleUse(t *testing.T) {
 		must(t, err)
 		third, err = s.Refresh(t.Context(), s.bases[0], second.Refresh)
 		must(t, err)
-		s.says(t, third.Access, true)
+		s.checkActive(t, third.Access, true)
 		time.Sleep(11 * time.Second)
 		if _, err := s.Refresh(t.Context(), s.bases[1], second.Refresh); !errors.Is(err, load.ErrInvalidGrant) {
 			t.Errorf("reuse after the grace period: got %v, want invalid_grant", err)
 		}
-		s.says(t, third.Access, false)
+		s.checkActive(t, third.Access, false)
 	})
 }
 
 // A member that is cut off returns 503 for an authorization code, and does not use up the code.
 func TestPartitionedMemberDoesNotConsumeCode(t *testing.T) {
-	withApp(t, func(t *testing.T, s *signer) {
+	withApp(t, func(t *testing.T, s *oauthFixture) {
 		code := s.code(t, s.login(t))
-		s.part([]int{0}, []int{1, 2})
+		s.partition([]int{0}, []int{1, 2})
 		time.Sleep(3 * time.Second) // until leases expire and the majority has a leader
 		if _, err := s.RedeemCode(t.Context(), s.bases[0], code); !client.IsStatus(err, http.StatusServiceUnavailable) {
 			t.Errorf("redeeming the code at the minority: got %v, want 503", err)
@@ -202,13 +202,13 @@ func TestPartitionedMemberDoesNotConsumeCode(t *testing.T) {
 		if err != nil {
 			t.Fatalf("redeeming the code at the majority: %v", err)
 		}
-		s.says(t, tokens.Access, true)
+		s.checkActive(t, tokens.Access, true)
 		s.network.Heal()
 		s.awaitRecovery(t)
 		if _, err := s.RedeemCode(t.Context(), s.bases[0], code); !errors.Is(err, load.ErrInvalidGrant) {
 			t.Errorf("reuse of the code: got %v, want invalid_grant", err)
 		}
-		s.says(t, tokens.Access, false)
+		s.checkActive(t, tokens.Access, false)
 	})
 }
 
@@ -216,35 +216,35 @@ func TestPartitionedMemberDoesNotConsumeCode(t *testing.T) {
 // cut off. A session timeout revokes no tokens.
 func TestRevokedTokensAreInactiveOnAllMembers(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
-	withApp(t, func(t *testing.T, s *signer) {
+	withApp(t, func(t *testing.T, s *oauthFixture) {
 		for round := range 12 {
 			session := s.login(t)
 			var all []load.Tokens
 			for range 2 {
 				tokens, err := s.RedeemCode(t.Context(), s.bases[round%3], s.code(t, session))
 				must(t, err)
-				s.says(t, tokens.Access, true)
+				s.checkActive(t, tokens.Access, true)
 				all = append(all, tokens)
 			}
 			at := s.bases[round%2]
 			if round%4 == 3 {
-				s.part([]int{2}, []int{0, 1})
+				s.partition([]int{2}, []int{0, 1})
 			}
 			switch round % 3 {
 			case 0:
 				must(t, s.Revoke(t.Context(), at, all[0].Access))
-				s.says(t, all[0].Access, false)
-				s.says(t, all[1].Access, true)
+				s.checkActive(t, all[0].Access, false)
+				s.checkActive(t, all[1].Access, true)
 			case 1:
 				must(t, s.Revoke(t.Context(), at, all[0].Refresh))
-				s.says(t, all[0].Access, false)
-				s.says(t, all[1].Access, true)
+				s.checkActive(t, all[0].Access, false)
+				s.checkActive(t, all[1].Access, true)
 			}
 			if ended, err := s.clients[round%2].Logout(t.Context(), session); err != nil || !ended {
 				t.Errorf("logout: got %t, %v; want success", ended, err)
 			}
 			for _, tokens := range all {
-				s.says(t, tokens.Access, false)
+				s.checkActive(t, tokens.Access, false)
 			}
 			s.network.Heal()
 			s.awaitRecovery(t)
@@ -254,8 +254,8 @@ func TestRevokedTokensAreInactiveOnAllMembers(t *testing.T) {
 		tokens, err := s.RedeemCode(t.Context(), s.bases[2], s.code(t, session))
 		must(t, err)
 		time.Sleep(5 * time.Minute)
-		s.agree(t, session, false)
-		s.says(t, tokens.Access, true)
+		s.checkValidity(t, session, false)
+		s.checkActive(t, tokens.Access, true)
 		if _, err := s.Refresh(t.Context(), s.bases[0], tokens.Refresh); err != nil {
 			t.Errorf("a refresh after the session has timed out: %v", err)
 		}
@@ -265,7 +265,7 @@ func TestRevokedTokensAreInactiveOnAllMembers(t *testing.T) {
 // A logout also revokes tokens that are issued while the logout is in progress.
 func TestLogoutRevokesConcurrentlyIssuedTokens(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
-	withApp(t, func(t *testing.T, s *signer) {
+	withApp(t, func(t *testing.T, s *oauthFixture) {
 		given := 0
 		for round := range 100 {
 			session := s.login(t)
@@ -284,7 +284,7 @@ func TestLogoutRevokesConcurrentlyIssuedTokens(t *testing.T) {
 			both.Wait()
 			if tokens.Access != "" {
 				given++
-				s.says(t, tokens.Access, false)
+				s.checkActive(t, tokens.Access, false)
 			}
 		}
 		if given < 5 {
@@ -296,33 +296,33 @@ func TestLogoutRevokesConcurrentlyIssuedTokens(t *testing.T) {
 // A silent sign-in costs two writes, or one if tokens were already issued in its session. Introspection costs
 // none. All members must learn of the session's first write, so the Raft log also gets a no-op entry after it.
 func TestSilentSignInWriteCount(t *testing.T) {
-	withApp(t, func(t *testing.T, s *signer) {
+	withApp(t, func(t *testing.T, s *oauthFixture) {
 		session := s.login(t)
 		var access string
 		for i, most := range []uint64{2 + 1, 1, 1} {
 			time.Sleep(10 * time.Second) // so that no other write is counted
-			before := s.written(t)
+			before := s.raftCommands(t)
 			tokens, err := s.RedeemCode(t.Context(), s.bases[i], s.code(t, session))
 			must(t, err)
 			access = tokens.Access
-			if wrote := s.written(t) - before; wrote > most {
+			if wrote := s.raftCommands(t) - before; wrote > most {
 				t.Errorf("sign-in %d: %d writes, want at most %d", i+1, wrote, most)
 			}
 		}
-		before := s.written(t)
+		before := s.raftCommands(t)
 		for range 10 {
-			s.says(t, access, true)
+			s.checkActive(t, access, true)
 		}
-		if wrote := s.written(t) - before; wrote > 0 {
+		if wrote := s.raftCommands(t) - before; wrote > 0 {
 			t.Errorf("introspection caused %d writes, want 0", wrote)
 		}
 	})
 }
 
-// written returns how many commands the members have written to the Raft log.
-func (s *signer) written(t *testing.T) (all uint64) {
+// raftCommands returns how many commands the members have written to the Raft log.
+func (f *oauthFixture) raftCommands(t *testing.T) (all uint64) {
 	t.Helper()
-	for _, m := range s.cluster.members {
+	for _, m := range f.cluster.members {
 		body, err := m.scrape(t.Context())
 		must(t, err)
 		_, rest, _ := strings.Cut(string(body), "\nsojourn_store_commands_total ")

@@ -47,15 +47,15 @@ func answerPages(t *testing.T, seed uint64, dir string) {
 	draw := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 	c := newCluster(t, network, 3, dir)
-	defer c.end()
-	c.begin()
-	load, err := load.New(load.Config{BaseURLs: c.bases(), Operator: c.operator(), Dial: c.dial, Seed: seed, Users: 1})
+	defer c.stopAll()
+	c.startAll()
+	load, err := load.New(load.Config{BaseURLs: c.baseURLs(), Operator: c.operatorToken(), Dial: c.dial, Seed: seed, Users: 1})
 	must(t, err)
 	must(t, load.Prepare(t.Context())) // stores the load's journeys
-	g := newGuesser(t, c, daemon.Demo{})
+	g := newLoginDriver(t, c, daemon.Demo{})
 	whole, cancel := context.WithTimeout(t.Context(), formTime)
 	defer cancel()
-	if !c.whole(whole) {
+	if !c.waitHealthy(whole) {
 		t.Fatal("the cluster did not become healthy")
 	}
 	order := draw.Perm(3)
@@ -89,7 +89,7 @@ func answerPages(t *testing.T, seed uint64, dir string) {
 	network.Heal()
 	healed, cancel := context.WithTimeout(t.Context(), healTime)
 	defer cancel()
-	if !c.whole(healed) {
+	if !c.waitHealthy(healed) {
 		t.Fatalf("seed %d: the cluster did not recover", seed)
 	}
 

@@ -54,59 +54,59 @@ func TestQuota(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				q := newQuota(t, dir, tt.action)
 				defer q.close()
-				q.storm(logins)
-				q.judge(tt.alive, tt.refused)
-				q.inTurn(tt.action)
+				q.loginConcurrently(logins)
+				q.checkCounts(tt.alive, tt.refused)
+				q.checkEvictionOrder(tt.action)
 			})
 		})
 	}
 }
 
-// quota holds one test run: a cluster, and the responses that its clients received.
-type quota struct {
+// quotaFixture holds one test run: a cluster, and the responses that its clients received.
+type quotaFixture struct {
 	t *testing.T
-	*guesser
+	*loginDriver
 	cluster *cluster
 
-	mu      sync.Mutex
-	tokens  []wire.TokenID
-	refused int
-	looks   int
-	most    int // the most sessions that a member listed at once
+	mu        sync.Mutex
+	tokens    []wire.TokenID
+	refused   int
+	polls     int
+	maxListed int // the most sessions that a member listed at once
 }
 
-func newQuota(t *testing.T, dir, action string) *quota {
+func newQuota(t *testing.T, dir, action string) *quotaFixture {
 	t.Helper()
 	network := simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
 	c := newCluster(t, network, quotaMembers, dir)
-	c.begin()
+	c.startAll()
 	demo, err := c.members[0].running.Seed(t.Context())
 	must(t, err)
-	q := &quota{t: t, guesser: newGuesser(t, c, demo), cluster: c}
-	q.limit(action)
+	q := &quotaFixture{t: t, loginDriver: newLoginDriver(t, c, demo), cluster: c}
+	q.setLimit(action)
 	return q
 }
 
-// limit sets the realm's quota.
-func (q *quota) limit(action string) {
+// setLimit sets the realm's quota.
+func (q *quotaFixture) setLimit(action string) {
 	q.t.Helper()
 	must(q.t, q.clients[0].PutSettings(q.t.Context(), "/", "session", fmt.Appendf(nil,
 		`{"dynamic":{"quotaLimit":%d},"general":{"latestAccessTimeUpdateFrequency":0},"quotas":{"iplanet-am-session-enable-session-constraint":"ON","behaviourWhenQuotaExhausted":%q}}`,
 		quotaLimit, quotaClass+action)))
 }
 
-func (q *quota) close() {
-	if err := q.cluster.all((*member).close); err != nil {
+func (q *quotaFixture) close() {
+	if err := q.cluster.forAllMembers((*member).close); err != nil {
 		q.t.Error(err)
 	}
 	time.Sleep(probeTime)
 }
 
 // login logs in as the demo user with a single request, which it retries at other members if necessary.
-func (q *quota) login(at int) (wire.TokenID, error) {
+func (q *quotaFixture) login(at int) (wire.TokenID, error) {
 	ctx, cancel := context.WithTimeout(q.t.Context(), guessTime)
 	defer cancel()
-	reply, err := q.ask(ctx, at, func(ctx context.Context, c *client.Client) (wire.Reply, error) {
+	reply, err := q.tryMembers(ctx, at, func(ctx context.Context, c *client.Client) (wire.Reply, error) {
 		return c.Start(ctx, client.Journey{Tree: q.demo.Journey, Username: q.demo.User, Password: wire.Password(q.demo.Password)})
 	})
 	if err != nil {
@@ -118,15 +118,15 @@ func (q *quota) login(at int) (wire.TokenID, error) {
 	return reply.Success.TokenID, nil
 }
 
-// storm runs the logins concurrently, while it polls all members for the number of sessions.
-func (q *quota) storm(logins int) {
+// loginConcurrently runs the logins concurrently, while it polls all members for the number of sessions.
+func (q *quotaFixture) loginConcurrently(logins int) {
 	q.t.Helper()
 	over, stop := context.WithCancel(q.t.Context())
 	var looking, group sync.WaitGroup
 	for i := range q.clients {
 		looking.Go(func() {
 			for wait(over, lookPause) {
-				q.look(over, i)
+				q.pollSessions(over, i)
 			}
 		})
 	}
@@ -151,28 +151,28 @@ func (q *quota) storm(logins int) {
 	looking.Wait()
 }
 
-// look lists the user's sessions at one member, and records the highest count.
-func (q *quota) look(ctx context.Context, at int) {
+// pollSessions lists the user's sessions at one member, and records the highest count.
+func (q *quotaFixture) pollSessions(ctx context.Context, at int) {
 	all, err := q.clients[at].SessionsOf(ctx, "/", q.demo.User)
 	if err != nil {
 		return // the member is unavailable, or the test is over
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.looks++
-	q.most = max(q.most, len(all))
+	q.polls++
+	q.maxListed = max(q.maxListed, len(all))
 }
 
-// judge checks the number of remaining sessions and of refused logins, using the tokens that clients received.
-func (q *quota) judge(alive, refused int) {
+// checkCounts checks the number of remaining sessions and of refused logins, using the tokens that clients received.
+func (q *quotaFixture) checkCounts(alive, refused int) {
 	q.t.Helper()
 	left := q.valid(q.tokens)
-	q.t.Logf("%d sessions created, %d logins refused; at most %d sessions in %d polls, %d left", len(q.tokens), q.refused, q.most, q.looks, len(left))
-	if q.most > quotaLimit || len(left) > quotaLimit {
-		q.t.Errorf("there were %d sessions at a time, and %d are left, under a quota of %d", q.most, len(left), quotaLimit)
+	q.t.Logf("%d sessions created, %d logins refused; at most %d sessions in %d polls, %d left", len(q.tokens), q.refused, q.maxListed, q.polls, len(left))
+	if q.maxListed > quotaLimit || len(left) > quotaLimit {
+		q.t.Errorf("there were %d sessions at a time, and %d are left, under a quota of %d", q.maxListed, len(left), quotaLimit)
 	}
-	if q.looks < quotaMembers {
-		q.t.Errorf("only %d polls of the session list succeeded", q.looks)
+	if q.polls < quotaMembers {
+		q.t.Errorf("only %d polls of the session list succeeded", q.polls)
 	}
 	if alive >= 0 && len(left) != alive || len(left) == 0 {
 		q.t.Errorf("%d sessions are left, want %d", len(left), alive)
@@ -183,7 +183,7 @@ func (q *quota) judge(alive, refused int) {
 }
 
 // valid returns the tokens whose sessions are valid, and checks that all members agree.
-func (q *quota) valid(tokens []wire.TokenID) (valid []wire.TokenID) {
+func (q *quotaFixture) valid(tokens []wire.TokenID) (valid []wire.TokenID) {
 	q.t.Helper()
 	for i, token := range tokens {
 		says := 0
@@ -206,9 +206,9 @@ func (q *quota) valid(tokens []wire.TokenID) (valid []wire.TokenID) {
 	return valid
 }
 
-// inTurn fills the quota with sessions that differ in age and last access time, logs in once more, and checks
+// checkEvictionOrder fills the quota with sessions that differ in age and last access time, logs in once more, and checks
 // which sessions remain.
-func (q *quota) inTurn(action string) {
+func (q *quotaFixture) checkEvictionOrder(action string) {
 	q.t.Helper()
 	must(q.t, q.clients[0].LogoutByUser(q.t.Context(), "/", q.demo.User))
 	var made []wire.TokenID

@@ -39,11 +39,11 @@ func TestParallelRegistrationsCreateOneAccount(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond}), 3, dir)
-		defer c.end()
-		c.begin()
+		defer c.stopAll()
+		c.startAll()
 		demo, err := c.members[0].running.Seed(t.Context())
 		must(t, err)
-		clients := newGuesser(t, c, demo).clients
+		clients := newLoginDriver(t, c, demo).clients
 		export, err := builtin.Decode([]byte(registerJourney))
 		must(t, err)
 		text, err := tree.EncodeExport(export.Journeys, tree.ExportMeta{}, nodes.Builtin())

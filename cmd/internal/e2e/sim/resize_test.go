@@ -46,8 +46,8 @@ func (c *cluster) forEach(members []*member, do func(*member) error) {
 func (c *cluster) scaleOut(n int) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), formTime)
 	defer cancel()
-	c.forEach(c.addMembers(n, least, func(*member) {}), func(m *member) error { return m.ready(ctx) })
-	for _, base := range c.bases()[len(c.members)-n:] {
+	c.forEach(c.addMembers(n, minMembers, func(*member) {}), func(m *member) error { return m.ready(ctx) })
+	for _, base := range c.baseURLs()[len(c.members)-n:] {
 		must(c.t, c.load.AddMember(base))
 	}
 }
@@ -69,10 +69,10 @@ func (c *cluster) retire(members ...*member) {
 func TestSimulatedAutoscaling(t *testing.T) {
 	testenv.SkipUnlessLong(t, "runs up to twelve members")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
-		var seen told
+		var seen runResult
 		synctest.Test(t, func(t *testing.T) {
 			draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
-			c := newCluster(t, simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond}), least, dir)
+			c := newCluster(t, simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond}), minMembers, dir)
 			pause := func() { time.Sleep(time.Duration(draw.Int64N(int64(time.Second)))) }
 			seen = c.runUnderLoad(seed, func(context.Context) []string {
 				extra := 6 - draw.IntN(3)*draw.IntN(3)
@@ -91,7 +91,7 @@ func TestSimulatedAutoscaling(t *testing.T) {
 				return []string{fmt.Sprint(extra, " members join and leave"), "all are replaced"}
 			})
 		})
-		seen.judge(t, seed)
+		seen.check(t, seed)
 		failed := func(o history.Outcome) bool { return o == history.Unavailable || o == history.Timeout }
 		if slices.ContainsFunc(seen.sessions, func(op history.Op) bool { return failed(op.Outcome) }) ||
 			slices.ContainsFunc(seen.journeys, func(s history.Step) bool { return failed(s.Outcome) }) {
@@ -105,11 +105,11 @@ func TestSimulatedAutoscaling(t *testing.T) {
 func TestNewMembersJoinExistingCluster(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, simnet.New(1, simnet.Options{Latency: time.Millisecond}), least, dir)
-		defer c.end()
-		c.begin()
+		c := newCluster(t, simnet.New(1, simnet.Options{Latency: time.Millisecond}), minMembers, dir)
+		defer c.stopAll()
+		c.startAll()
 		old := slices.Clone(c.members)
-		c.addMembers(6, least, func(m *member) {
+		c.addMembers(6, minMembers, func(m *member) {
 			for _, o := range old {
 				c.network.Cut(m.name, o.name)
 			}
@@ -118,7 +118,7 @@ func TestNewMembersJoinExistingCluster(t *testing.T) {
 		c.network.Heal()
 		ctx, cancel := context.WithTimeout(t.Context(), formTime)
 		defer cancel()
-		if !c.whole(ctx) {
+		if !c.waitHealthy(ctx) {
 			t.Error("the nine members are not one cluster")
 		}
 	})

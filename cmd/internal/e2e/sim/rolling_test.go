@@ -32,13 +32,13 @@ func TestRollingRestart(t *testing.T) {
 
 func restartAll(t *testing.T, seed uint64, dir string) {
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
-	c := newCluster(t, network, least, dir)
-	defer c.end()
-	c.begin()
+	c := newCluster(t, network, minMembers, dir)
+	defer c.stopAll()
+	c.startAll()
 	load, err := load.New(load.Config{
-		BaseURLs: c.bases(), Operator: c.operator(), Dial: c.dial,
+		BaseURLs: c.baseURLs(), Operator: c.operatorToken(), Dial: c.dial,
 		Seed: seed, Writers: 4, Readers: 2, Pause: 50 * time.Millisecond, Users: 5, Watchers: 1, WatchPause: 40 * time.Millisecond,
-		Journeys: 4, IdleJourneys: 20, IdlePause: restTime,
+		Journeys: 4, IdleJourneys: 20, IdlePause: thinkTime,
 	})
 	must(t, err)
 	must(t, load.Prepare(t.Context()))
@@ -46,7 +46,7 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 	running, end := context.WithCancel(t.Context())
 	go func() { ended <- load.Run(running) }()
 	for _, m := range c.members {
-		time.Sleep(restTime / 4)
+		time.Sleep(thinkTime / 4)
 		leaving := time.Now()
 		must(t, m.close())
 		if took := time.Since(leaving); took > leavingTime {
@@ -54,7 +54,7 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 		}
 		must(t, m.start())
 		whole, cancel := context.WithTimeout(t.Context(), healTime)
-		if !c.whole(whole) {
+		if !c.waitHealthy(whole) {
 			t.Errorf("the cluster did not recover after the restart of %s", m.name)
 		}
 		cancel()
@@ -79,9 +79,9 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 func TestRestartedMemberRefusesConnectionsUntilReady(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, simnet.New(1, simnet.Options{Latency: time.Millisecond}), least, dir)
-		defer c.end()
-		c.begin()
+		c := newCluster(t, simnet.New(1, simnet.Options{Latency: time.Millisecond}), minMembers, dir)
+		defer c.stopAll()
+		c.startAll()
 		at := c.members[0]
 		firstAnswer := func() int {
 			must(t, at.close())
@@ -90,7 +90,7 @@ func TestRestartedMemberRefusesConnectionsUntilReady(t *testing.T) {
 			defer func() { must(t, <-started) }()
 			transport := &http.Transport{DialContext: c.dial, DisableKeepAlives: true}
 			for {
-				request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.bases()[0]+"/json/health/ready", nil)
+				request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.baseURLs()[0]+"/json/health/ready", nil)
 				must(t, err)
 				answer, err := transport.RoundTrip(request)
 				if err == nil {

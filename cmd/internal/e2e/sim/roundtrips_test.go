@@ -28,11 +28,11 @@ func TestLoginRoundTrips(t *testing.T) {
 func measureRoundTrips(t *testing.T, seed uint64, dir string) {
 	network := simnet.New(seed, simnet.Options{Latency: 50 * time.Microsecond})
 	c := newCluster(t, network, 3, dir)
-	defer c.end()
-	c.begin()
+	defer c.stopAll()
+	c.startAll()
 	demo, err := c.members[0].running.Seed(t.Context())
 	must(t, err)
-	clients := newGuesser(t, c, demo).clients
+	clients := newLoginDriver(t, c, demo).clients
 	for i, a := range c.members {
 		for _, b := range c.members[i+1:] {
 			network.Delay(a.name, b.name, roundTrip/2)

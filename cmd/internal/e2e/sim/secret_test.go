@@ -22,17 +22,17 @@ func TestChangeSecret(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "simulates a cluster for a long time, or many clusters")
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond}), least, dir)
-		defer c.end()
+		c := newCluster(t, simnet.New(1, simnet.Options{Latency: 200 * time.Microsecond}), minMembers, dir)
+		defer c.stopAll()
 		c.edit = func(s *config.Config) { s.Encryption.Enabled = true }
 		text, err := secret.Generate(rand.Reader)
 		must(t, err)
 		c.secret, err = secret.Parse([]byte(text))
 		must(t, err)
-		c.begin()
+		c.startAll()
 		demo, err := c.members[0].running.Seed(t.Context())
 		must(t, err)
-		g := newGuesser(t, c, demo)
+		g := newLoginDriver(t, c, demo)
 		var tokens []wire.TokenID
 		login := func(at *client.Client) {
 			reply, err := at.Start(t.Context(), client.Journey{Username: demo.User, Password: wire.Password(demo.Password)})
@@ -53,13 +53,13 @@ func TestChangeSecret(t *testing.T) {
 				must(t, m.close())
 				must(t, m.start())
 				whole, cancel := context.WithTimeout(t.Context(), healTime)
-				if !c.whole(whole) {
+				if !c.waitHealthy(whole) {
 					t.Fatalf("the cluster did not recover after the restart of %s", m.name)
 				}
 				cancel()
 				login(g.clients[i])
 				for _, token := range tokens {
-					g.agree(t, token, true)
+					g.checkValidity(t, token, true)
 				}
 			}
 		}

@@ -17,9 +17,9 @@ import (
 )
 
 var (
-	seeds = flag.Int("seeds", 1, "how many seeds to run")
-	first = flag.Uint64("seed", 1, "the first seed; a failing one is run again with -seeds 1")
-	store = flag.String("store", "", "where journeys wait: In-Memory, CTS or JWT; by default the seed says")
+	seeds     = flag.Int("seeds", 1, "how many seeds to run")
+	firstSeed = flag.Uint64("seed", 1, "the first seed; a failing one is run again with -seeds 1")
+	store     = flag.String("store", "", "where journeys wait: In-Memory, CTS or JWT; by default the seed says")
 )
 
 // storeOf returns the store for logins in progress that a seed's run uses.
@@ -35,9 +35,9 @@ func storeOf(seed uint64) string {
 // fourth may be present from the start or join later. Members leave and return, crash, and are cut off.
 func TestSimulatedFaults(t *testing.T) {
 	eachSeed(t, 2, func(t *testing.T, seed uint64, dir string) {
-		var seen told
+		var seen runResult
 		synctest.Test(t, func(t *testing.T) { seen = simulate(t, seed, dir) })
-		seen.judge(t, seed) // outside the bubble, because the linearizability check needs a real clock for its timeout
+		seen.check(t, seed) // outside the bubble, because the linearizability check needs a real clock for its timeout
 	})
 }
 
@@ -52,7 +52,7 @@ func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64, dir s
 	// The testing package applies -failfast only to tests that have not started, and all seeds start at once.
 	parent, failFast := t, flag.Lookup("test.failfast").Value.String() == "true"
 	for i := range count {
-		seed := *first + uint64(i) //nolint:gosec // a count
+		seed := *firstSeed + uint64(i) //nolint:gosec // a count
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			if failFast && parent.Failed() {
@@ -71,31 +71,31 @@ const (
 	// noticeTime is more than two members need to remove two unreachable members from their view.
 	noticeTime = 9 * time.Second
 	adaptTime  = 2 * time.Second        // for members to measure a new round trip or flush time
-	restTime   = 2 * time.Second        // average pause between two steps of an idle login
+	thinkTime  = 2 * time.Second        // average pause between two steps of an idle login
 	faultGap   = 500 * time.Millisecond // between faults, on average
 	faultTime  = 1200 * time.Millisecond
 	probeTime  = 10 * time.Second // the last probe of gossip may outlive its member
 )
 
-// told holds the responses that the clients of a run received, and the faults that were injected.
-type told struct {
+// runResult holds the responses that the clients of a run received, and the faults that were injected.
+type runResult struct {
 	sessions []history.Op
 	journeys []history.Step
 	members  int
-	story    []string
+	faults   []string
 	samples  []string
 }
 
-func (x told) judge(t *testing.T, seed uint64) {
+func (r runResult) check(t *testing.T, seed uint64) {
 	t.Helper()
-	sessions, journeys := history.CheckSessions(x.sessions, x.members), history.CheckJourneys(x.journeys)
+	sessions, journeys := history.CheckSessions(r.sessions, r.members), history.CheckJourneys(r.journeys)
 	t.Logf("seed %d, %s: %d requests for %d sessions, %d logouts; %d requests for %d logins, %d steps, %d of them at another member; faults: %q",
-		seed, storeOf(seed), len(x.sessions), sessions.Acknowledged, sessions.LoggedOut, len(x.journeys), journeys.Started, journeys.Steps, journeys.MemberChanges, x.story)
+		seed, storeOf(seed), len(r.sessions), sessions.Acknowledged, sessions.LoggedOut, len(r.journeys), journeys.Started, journeys.Steps, journeys.MemberChanges, r.faults)
 	if err := errors.Join(sessions.Err(), journeys.Err()); err != nil {
-		t.Errorf("seed %d: %v\n%q", seed, err, x.samples)
+		t.Errorf("seed %d: %v\n%q", seed, err, r.samples)
 		suspects := journeys.FailedJourneys()
 		for _, n := range suspects[:min(len(suspects), toldOf)] {
-			t.Logf("journey %d:\n%s", n, strings.Join(history.FormatJourney(x.journeys, n), "\n"))
+			t.Logf("journey %d:\n%s", n, strings.Join(history.FormatJourney(r.journeys, n), "\n"))
 		}
 	}
 }
@@ -104,33 +104,33 @@ func (x told) judge(t *testing.T, seed uint64) {
 const toldOf = 3
 
 // simulate runs TestSimulatedFaults for one seed.
-func simulate(t *testing.T, seed uint64, dir string) told {
+func simulate(t *testing.T, seed uint64, dir string) runResult {
 	draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
 	network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
-	c := newCluster(t, network, least+draw.IntN(4)/3*(most-least), dir)
+	c := newCluster(t, network, minMembers+draw.IntN(4)/3*(maxMembers-minMembers), dir)
 	return c.runUnderLoad(seed, func(ctx context.Context) []string {
 		within, over := context.WithTimeout(ctx, loadTime)
 		defer over()
-		return c.trouble(within, draw)
+		return c.injectFaults(within, draw)
 	})
 }
 
 // runUnderLoad starts the cluster and its load, calls injectFaults, lets the cluster recover, and
 // returns the responses that the clients received.
-func (c *cluster) runUnderLoad(seed uint64, injectFaults func(context.Context) (story []string)) told {
+func (c *cluster) runUnderLoad(seed uint64, injectFaults func(context.Context) (story []string)) runResult {
 	t := c.t
-	defer c.end()
-	c.begin()
+	defer c.stopAll()
+	c.startAll()
 
 	load, err := load.New(load.Config{
-		BaseURLs: c.bases(), Operator: c.operator(), Dial: c.dial,
+		BaseURLs: c.baseURLs(), Operator: c.operatorToken(), Dial: c.dial,
 		Seed: seed, Writers: 3, Readers: 2, Pause: 50 * time.Millisecond, Users: 5, Watchers: 1, WatchPause: 40 * time.Millisecond,
-		Journeys: 3, IdleJourneys: 4, IdlePause: restTime, HedgeProbability: 0.2,
+		Journeys: 3, IdleJourneys: 4, IdlePause: thinkTime, HedgeProbability: 0.2,
 	})
 	must(t, err)
 	must(t, load.Prepare(t.Context()))
 	c.load = load
-	must(t, c.journeysWait(storeOf(seed)))
+	must(t, c.setLoginStore(storeOf(seed)))
 
 	running, end := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -142,7 +142,7 @@ func (c *cluster) runUnderLoad(seed uint64, injectFaults func(context.Context) (
 	c.network.Heal()
 	well, give := context.WithTimeout(t.Context(), healTime)
 	defer give()
-	must(t, c.all(func(m *member) error {
+	must(t, c.forAllMembers(func(m *member) error {
 		if m.running == nil {
 			if err := m.start(); err != nil {
 				return err
@@ -154,21 +154,21 @@ func (c *cluster) runUnderLoad(seed uint64, injectFaults func(context.Context) (
 	defer giveUp()
 	must(t, load.FinishJourneys(ending))
 	must(t, load.ReadAllSessions(well))
-	return told{load.History(), load.JourneyHistory(), len(c.members), story, load.ErrorSamples()}
+	return runResult{load.History(), load.JourneyHistory(), len(c.members), story, load.ErrorSamples()}
 }
 
-// trouble injects faults until ctx ends, and returns their descriptions.
-func (c *cluster) trouble(ctx context.Context, draw *rand.Rand) (story []string) {
+// injectFaults injects faults until ctx ends, and returns their descriptions.
+func (c *cluster) injectFaults(ctx context.Context, draw *rand.Rand) (story []string) {
 	for wait(ctx, time.Duration(draw.Int64N(int64(2*faultGap)))) {
 		kind := draw.IntN(faultKinds)
-		if kind >= leaves && !c.whole(ctx) {
+		if kind >= leaves && !c.waitHealthy(ctx) {
 			break
 		}
 		f := c.fault(draw, kind)
-		story = append(story, f.what)
-		time.Sleep(f.least)
+		story = append(story, f.description)
+		time.Sleep(f.minDuration)
 		held := wait(ctx, time.Duration(draw.Int64N(int64(2*faultTime))))
-		if err := f.mend(); err != nil {
+		if err := f.heal(); err != nil {
 			c.t.Error(err)
 		}
 		if !held {
@@ -180,9 +180,9 @@ func (c *cluster) trouble(ctx context.Context, draw *rand.Rand) (story []string)
 
 // fault is an active fault.
 type fault struct {
-	what  string
-	least time.Duration // minimum duration
-	mend  func() error
+	description string
+	minDuration time.Duration // minimum duration
+	heal        func() error
 }
 
 // The kinds of faults. With leaves and the kinds after it, a member may lose its in-memory state. A cluster
@@ -201,7 +201,7 @@ const (
 	crashes
 	clockJumps
 	restartsWithWrongClock
-	parts
+	evenSplit
 	joins
 	restarts
 	replaced
@@ -218,75 +218,75 @@ func (c *cluster) fault(draw *rand.Rand, kind int) fault {
 	}
 	crash := func() fault {
 		a.crash()
-		return fault{what: a.name + " crashes", mend: a.restart}
+		return fault{description: a.name + " crashes", heal: a.restart}
 	}
 	switch kind {
 	case cut:
 		c.network.Cut(a.name, b.name)
-		return fault{what: fmt.Sprintf("%s | %s", a.name, b.name), mend: heal}
+		return fault{description: fmt.Sprintf("%s | %s", a.name, b.name), heal: heal}
 	case cutOneWay:
 		c.network.CutOneWay(a.name, b.name)
-		return fault{what: fmt.Sprintf("%s -| %s", a.name, b.name), mend: heal}
+		return fault{description: fmt.Sprintf("%s -| %s", a.name, b.name), heal: heal}
 	case alone: // cut off from all other members, but not from the clients
-		c.part(order[:1], order[1:])
-		return fault{what: a.name + " alone", mend: heal}
+		c.partition(order[:1], order[1:])
+		return fault{description: a.name + " alone", heal: heal}
 	case mute:
 		for _, m := range c.members {
 			if m != a {
 				c.network.CutOneWay(a.name, m.name)
 			}
 		}
-		return fault{what: a.name + " mute", mend: heal}
+		return fault{description: a.name + " mute", heal: heal}
 	case slow:
 		d := time.Duration(draw.Int64N(int64(400 * time.Millisecond)))
 		c.network.Delay(a.name, b.name, d)
-		return fault{what: fmt.Sprintf("%s %v %s", a.name, d.Round(time.Millisecond), b.name), mend: heal}
+		return fault{description: fmt.Sprintf("%s %v %s", a.name, d.Round(time.Millisecond), b.name), heal: heal}
 	case loss:
 		c.network.Loss(a.name, b.name, 0.5)
 		c.network.Break(a.name, b.name)
-		return fault{what: fmt.Sprintf("%s / %s", a.name, b.name), mend: heal}
+		return fault{description: fmt.Sprintf("%s / %s", a.name, b.name), heal: heal}
 	case distant:
-		c.moveAway(a, farRoundTrip, lossRate)
-		return fault{what: a.name + " distant", least: adaptTime, mend: heal}
+		c.setLatency(a, farRoundTrip, lossRate)
+		return fault{description: a.name + " distant", minDuration: adaptTime, heal: heal}
 	case spread:
 		d := time.Duration(draw.Int64N(int64(farRoundTrip)))
 		for _, m := range c.members {
-			c.moveAway(m, d, lossRate)
+			c.setLatency(m, d, lossRate)
 		}
 		time.Sleep(adaptTime)
-		c.part(order[:1], order[1:])
-		return fault{what: fmt.Sprintf("all %v apart, then %s alone", d.Round(time.Millisecond), a.name), mend: heal}
+		c.partition(order[:1], order[1:])
+		return fault{description: fmt.Sprintf("all %v apart, then %s alone", d.Round(time.Millisecond), a.name), heal: heal}
 	case slowDisk:
 		a.flushDelay.Store(int64(slowFlush))
-		return fault{what: a.name + " flushes slowly", least: adaptTime, mend: func() error { a.flushDelay.Store(0); return nil }}
+		return fault{description: a.name + " flushes slowly", minDuration: adaptTime, heal: func() error { a.flushDelay.Store(0); return nil }}
 	case leaves:
 		if err := a.close(); err != nil {
 			c.t.Error(err)
 		}
-		return fault{what: a.name + " leaves", mend: a.restart}
+		return fault{description: a.name + " leaves", heal: a.restart}
 	case crashes:
 		return crash()
 	case clockJumps, restartsWithWrongClock:
 		return c.clockFault(draw, a, kind == restartsWithWrongClock)
-	case parts:
-		if len(c.members) < most {
+	case evenSplit:
+		if len(c.members) < maxMembers {
 			return crash()
 		}
-		c.part(order[:2], order[2:])
-		return fault{what: fmt.Sprintf("%s %s | others", a.name, b.name), least: noticeTime, mend: heal}
+		c.partition(order[:2], order[2:])
+		return fault{description: fmt.Sprintf("%s %s | others", a.name, b.name), minDuration: noticeTime, heal: heal}
 	case joins:
-		if len(c.members) == most {
+		if len(c.members) == maxMembers {
 			return crash()
 		}
 		m, err := c.grow()
 		if err != nil {
 			c.t.Error(err)
 		}
-		return fault{what: m.name + " joins", mend: func() error { return nil }}
+		return fault{description: m.name + " joins", heal: func() error { return nil }}
 	case replaced:
 		c.scaleOut(1)
 		c.retire(a)
-		return fault{what: a.name + " is replaced", mend: func() error { return nil }}
+		return fault{description: a.name + " is replaced", heal: func() error { return nil }}
 	case restarts: // at the same address, while only one of two disconnected members has a copy of its state
 		again := c.members[order[2]]
 		c.network.Cut(a.name, b.name)
@@ -295,13 +295,13 @@ func (c *cluster) fault(draw *rand.Rand, kind int) fault {
 		if err := again.restart(); err != nil {
 			c.t.Error(err)
 		}
-		return fault{what: fmt.Sprintf("%s | %s, %s restarts", a.name, b.name, again.name), mend: heal}
+		return fault{description: fmt.Sprintf("%s | %s, %s restarts", a.name, b.name, again.name), heal: heal}
 	}
 	panic("no such fault")
 }
 
-// part partitions two groups of members, which are given by index.
-func (c *cluster) part(these, those []int) {
+// partition partitions two groups of members, which are given by index.
+func (c *cluster) partition(these, those []int) {
 	for _, i := range these {
 		for _, k := range those {
 			c.network.Cut(c.members[i].name, c.members[k].name)

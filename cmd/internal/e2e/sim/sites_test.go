@@ -38,7 +38,7 @@ func startSites(t *testing.T, seed uint64, dir string, primaries, standbys int) 
 	for i, m := range c.members {
 		m.expect, s.runsAsStandby[m.name] = primaries, i >= primaries
 		var err error
-		s.clients[m], err = client.New(client.Config{Base: c.bases()[i], Operator: c.operator(), Transport: &http.Transport{DialContext: c.dial}})
+		s.clients[m], err = client.New(client.Config{Base: c.baseURLs()[i], Operator: c.operatorToken(), Transport: &http.Transport{DialContext: c.dial}})
 		must(t, err)
 	}
 	c.edit = func(settings *config.Config) {
@@ -47,7 +47,7 @@ func startSites(t *testing.T, seed uint64, dir string, primaries, standbys int) 
 		}
 	}
 	s.connect()
-	must(t, c.all((*member).start))
+	must(t, c.forAllMembers((*member).start))
 	ctx, cancel := context.WithTimeout(t.Context(), formTime)
 	defer cancel()
 	for _, m := range s.primary {
@@ -64,7 +64,7 @@ func (s *sites) stop() {
 	for _, c := range s.clients {
 		c.Close()
 	}
-	s.end()
+	s.stopAll()
 }
 
 // connect removes all faults of the network.
@@ -128,7 +128,7 @@ func (s *sites) eventually(limit time.Duration, what string, check func() error)
 	start := time.Now()
 	err := check()
 	for ; err != nil && time.Since(start) < limit; err = check() {
-		time.Sleep(look)
+		time.Sleep(pollInterval)
 	}
 	if err != nil || time.Since(start) > limit {
 		s.t.Fatalf("%s: not within %v: %v", what, limit, err)

@@ -17,17 +17,17 @@ import (
 func TestSimulatedEvenSplit(t *testing.T) {
 	testenv.SkipUnlessLong(t, "takes seconds for each seed")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
-		var seen told
+		var seen runResult
 		synctest.Test(t, func(t *testing.T) {
 			network := simnet.New(seed, simnet.Options{Latency: 200 * time.Microsecond, Jitter: 300 * time.Microsecond})
-			c := newCluster(t, network, most, dir)
+			c := newCluster(t, network, maxMembers, dir)
 			seen = c.runUnderLoad(seed, func(context.Context) []string {
-				time.Sleep(restTime)
-				split := c.fault(rand.New(rand.NewPCG(seed, 0)), parts)
-				time.Sleep(split.least + 2*restTime)
-				return []string{split.what}
+				time.Sleep(thinkTime)
+				split := c.fault(rand.New(rand.NewPCG(seed, 0)), evenSplit)
+				time.Sleep(split.minDuration + 2*thinkTime)
+				return []string{split.description}
 			})
 		})
-		seen.judge(t, seed)
+		seen.check(t, seed)
 	})
 }

@@ -99,12 +99,12 @@ func TestStandbyTakesOverFromLostSite(t *testing.T) {
 			}
 		}
 		old := &cluster{members: s.primary}
-		must(t, old.all((*member).start))
+		must(t, old.forAllMembers((*member).start))
 		for range 40 {
 			if got, err := s.clients[home].Validate(ctx, kept); err == nil {
 				t.Fatalf("the returning site served a request: %+v", got)
 			}
-			time.Sleep(look / 2)
+			time.Sleep(pollInterval / 2)
 		}
 		s.wantFenced(s.primary...)
 		must(t, s.standby[0].restart())
@@ -116,7 +116,7 @@ func TestStandbyTakesOverFromLostSite(t *testing.T) {
 // beginLogins starts multi-step logins at m whose state is in memory, and returns their next pages.
 func (s *sites) beginLogins(m *member) (pages []wire.Step) {
 	ctx := s.t.Context()
-	journeys, err := load.New(load.Config{BaseURLs: s.bases()[:len(s.primary)], Operator: s.operator(), Dial: s.dial, Users: 1})
+	journeys, err := load.New(load.Config{BaseURLs: s.baseURLs()[:len(s.primary)], Operator: s.operatorToken(), Dial: s.dial, Users: 1})
 	must(s.t, err)
 	must(s.t, journeys.Prepare(ctx))
 	for range 5 {

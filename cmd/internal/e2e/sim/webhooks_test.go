@@ -72,37 +72,37 @@ func TestWebhooks(t *testing.T) {
 		c := newCluster(t, network, 3, dir)
 		c.edit = func(settings *config.Config) { settings.Webhooks.Hosts = []string{hooks.Addr(hookPort)} }
 		defer func() {
-			if err := c.all((*member).close); err != nil {
+			if err := c.forAllMembers((*member).close); err != nil {
 				t.Error(err)
 			}
 			must(t, r.server.Close())
 			time.Sleep(probeTime)
 		}()
-		c.begin()
+		c.startAll()
 		demo, err := c.members[0].running.Seed(t.Context())
 		must(t, err)
-		h := &hooked{guesser: newGuesser(t, c, demo), receiver: r}
+		h := &webhookFixture{loginDriver: newLoginDriver(t, c, demo), receiver: r}
 		h.prepare(t, "http://"+hooks.Addr(hookPort))
 
 		h.want(t, "LOGOUT", func() {
-			ended, err := h.at(1).Logout(t.Context(), h.session(t, 0))
+			ended, err := h.clientAt(1).Logout(t.Context(), h.session(t, 0))
 			if err != nil || !ended {
 				t.Errorf("logout: got %t, %v; want success", ended, err)
 			}
 		})
 		h.want(t, "UPGRADE", func() {
-			h.again(t, 2, h.session(t, 1))
+			h.upgradeSession(t, 2, h.session(t, 1))
 		})
-		must(t, h.at(0).LogoutByUser(t.Context(), "/", demo.User)) // ends the session that the upgrade created
+		must(t, h.clientAt(0).LogoutByUser(t.Context(), "/", demo.User)) // ends the session that the upgrade created
 		time.Sleep(hookTime)
 		h.want(t, "DESTROY", func() {
 			h.session(t, 2)
 			time.Sleep(applyTime) // a member lists only the sessions that it has applied
-			all, err := h.at(1).SessionsOf(t.Context(), "/", demo.User)
+			all, err := h.clientAt(1).SessionsOf(t.Context(), "/", demo.User)
 			if err != nil || len(all) != 1 {
 				t.Fatalf("got %d sessions, %v; want 1", len(all), err)
 			}
-			_, err = h.at(0).LogoutByHandle(t.Context(), all[0].Handle)
+			_, err = h.clientAt(0).LogoutByHandle(t.Context(), all[0].Handle)
 			must(t, err)
 		})
 		h.want(t, "IDLE_TIMEOUT", func() {
@@ -112,16 +112,16 @@ func TestWebhooks(t *testing.T) {
 		h.want(t, "MAX_TIMEOUT", func() {
 			token := h.session(t, 0)
 			for end := time.Now().Add(lifeLimit - time.Second); time.Now().Before(end); time.Sleep(idleLimit / 3) {
-				if _, err := h.at(1).Validate(t.Context(), token); err != nil {
+				if _, err := h.clientAt(1).Validate(t.Context(), token); err != nil {
 					t.Error(err)
 				}
 			}
 			time.Sleep(sweepTime)
 		})
 		// For a client-side session, the member that handles the logout calls the webhook.
-		must(t, h.at(0).PutSettings(t.Context(), "/", "authentication", []byte(`{"general":{"statelessSessionsEnabled":true}}`)))
+		must(t, h.clientAt(0).PutSettings(t.Context(), "/", "authentication", []byte(`{"general":{"statelessSessionsEnabled":true}}`)))
 		h.want(t, "LOGOUT", func() {
-			ended, err := h.at(1).Logout(t.Context(), h.session(t, 0))
+			ended, err := h.clientAt(1).Logout(t.Context(), h.session(t, 0))
 			if err != nil || !ended {
 				t.Errorf("logout of a client-side session: %t, %v", ended, err)
 			}
@@ -129,23 +129,23 @@ func TestWebhooks(t *testing.T) {
 	})
 }
 
-// hooked creates sessions that have a logout webhook.
-type hooked struct {
-	*guesser
+// webhookFixture creates sessions that have a logout webhook.
+type webhookFixture struct {
+	*loginDriver
 	receiver *receiver
 }
 
-func (h *hooked) at(i int) *client.Client { return h.clients[i] }
+func (w *webhookFixture) clientAt(i int) *client.Client { return w.clients[i] }
 
 // prepare stores the webhook, the journey that registers it, and short session timeouts.
-func (h *hooked) prepare(t *testing.T, url string) {
+func (w *webhookFixture) prepare(t *testing.T, url string) {
 	t.Helper()
-	must(t, h.at(0).PutWebhook(t.Context(), "/", "ends", fmt.Appendf(nil,
+	must(t, w.clientAt(0).PutWebhook(t.Context(), "/", "ends", fmt.Appendf(nil,
 		`{"url":"%s/ended","body":"${WebhookEventType} ${UserId} ${AMCtxId} ${nothing}","headers":{"Content-Type":"text/plain"}}`, url)))
-	must(t, h.at(1).PutSettings(t.Context(), "/", "session", fmt.Appendf(nil,
+	must(t, w.clientAt(1).PutSettings(t.Context(), "/", "session", fmt.Appendf(nil,
 		`{"dynamic":{"maxSessionTime":%d,"maxIdleTime":%d},"general":{"latestAccessTimeUpdateFrequency":1}}`,
 		int(lifeLimit/time.Minute), int(idleLimit/time.Minute))))
-	publish(t.Context(), t, h.at(2), hookTree, 1, map[int]sketch{
+	publish(t.Context(), t, w.clientAt(2), hookTree, 1, map[int]nodeSpec{
 		1: {"UsernameCollectorNode", map[string]any{}, map[string]string{"outcome": nodeID(2)}},
 		2: {"PasswordCollectorNode", map[string]any{}, map[string]string{"outcome": nodeID(3)}},
 		3: {"DataStoreDecisionNode", map[string]any{}, map[string]string{"true": nodeID(4), "false": treeFailure}},
@@ -154,25 +154,25 @@ func (h *hooked) prepare(t *testing.T, url string) {
 }
 
 // session logs in at a member.
-func (h *hooked) session(t *testing.T, at int) wire.TokenID {
+func (w *webhookFixture) session(t *testing.T, at int) wire.TokenID {
 	t.Helper()
-	s, err := h.at(at).Login(t.Context(), client.Journey{Tree: hookTree}, h.answer)
+	s, err := w.clientAt(at).Login(t.Context(), client.Journey{Tree: hookTree}, w.answer)
 	must(t, err)
 	return s.TokenID
 }
 
-// again upgrades a session by logging in again.
-func (h *hooked) again(t *testing.T, at int, token wire.TokenID) {
+// upgradeSession upgrades a session by logging in again.
+func (w *webhookFixture) upgradeSession(t *testing.T, at int, token wire.TokenID) {
 	t.Helper()
-	_, err := h.at(at).Login(t.Context(), client.Journey{Tree: hookTree, ForceAuth: true, Session: token}, h.answer)
+	_, err := w.clientAt(at).Login(t.Context(), client.Journey{Tree: hookTree, ForceAuth: true, Session: token}, w.answer)
 	must(t, err)
 }
 
-func (h *hooked) answer(step *wire.Step) error {
+func (w *webhookFixture) answer(step *wire.Step) error {
 	for i, asks := range step.Callbacks {
-		value := h.demo.User
+		value := w.demo.User
 		if asks.Type == callback.Type("PasswordCallback") {
-			value = h.demo.Password
+			value = w.demo.Password
 		}
 		step.Callbacks[i].Input[0].Value = value
 	}
@@ -180,17 +180,17 @@ func (h *hooked) answer(step *wire.Step) error {
 }
 
 // want checks that f causes exactly one webhook call, with the given reason.
-func (h *hooked) want(t *testing.T, reason string, f func()) {
+func (w *webhookFixture) want(t *testing.T, reason string, f func()) {
 	t.Helper()
-	before := len(h.receiver.since(0))
+	before := len(w.receiver.since(0))
 	f()
 	time.Sleep(hookTime)
-	calls := h.receiver.since(before)
+	calls := w.receiver.since(before)
 	var why, who, context, rest string
 	if len(calls) == 1 {
 		_, _ = fmt.Sscanf(calls[0], "/ended %s %s %s %s", &why, &who, &context, &rest)
 	}
-	if why != reason || who != h.demo.User || context == "" || rest != "${nothing}" {
+	if why != reason || who != w.demo.User || context == "" || rest != "${nothing}" {
 		t.Errorf("want one webhook call with reason %s, got %q", reason, calls)
 	}
 }

@@ -32,7 +32,7 @@ const (
 func TestSimulatedZoneLoss(t *testing.T) {
 	testenv.SkipUnlessLong(t, "runs up to nine members")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
-		var seen told
+		var seen runResult
 		var failures []time.Duration
 		synctest.Test(t, func(t *testing.T) {
 			draw := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // faults, not secrets
@@ -53,14 +53,14 @@ func TestSimulatedZoneLoss(t *testing.T) {
 					}
 					failures = append(failures, c.load.Now())
 					f := c.failZone(zone%zoneCount, draw.IntN(2) == 0)
-					story = append(story, f.what)
+					story = append(story, f.description)
 					time.Sleep(noticeTime)
-					must(t, f.mend())
+					must(t, f.heal())
 				}
 				return story
 			})
 		})
-		seen.judge(t, seed)
+		seen.check(t, seed)
 		for _, at := range failures {
 			outage := history.Summarize(seen.sessions, history.Login, at, at+noticeTime).Gap
 			stall := history.SummarizeStalls(history.StepWaits(withoutFormsLoadedBetween(seen.journeys, failures[0], at)), at, at+noticeTime).Max
@@ -92,7 +92,7 @@ func zoneName(memberIndex int) string { return fmt.Sprint("zone-", memberIndex%z
 
 // listMembers returns the members as the first member sees them.
 func (c *cluster) listMembers() []wire.ClusterMember {
-	first, err := client.New(client.Config{Base: c.bases()[0], Operator: c.operator(), Transport: &http.Transport{DialContext: c.dial}})
+	first, err := client.New(client.Config{Base: c.baseURLs()[0], Operator: c.operatorToken(), Transport: &http.Transport{DialContext: c.dial}})
 	must(c.t, err)
 	defer first.Close()
 	members, err := first.Members(c.t.Context())
@@ -113,7 +113,7 @@ func (c *cluster) leaderIndex() int {
 func (c *cluster) waitUntilRebalanced() {
 	ctx, cancel := context.WithTimeout(c.t.Context(), healTime)
 	defer cancel()
-	for c.whole(ctx) {
+	for c.waitHealthy(ctx) {
 		voters, perZone := 0, make([]int, zoneCount)
 		for _, m := range c.listMembers() {
 			if m.Zone != zoneName(c.indexOf(m.Name)) {
@@ -143,8 +143,8 @@ func (c *cluster) failZone(zone int, crash bool) fault {
 		}
 	}
 	if !crash {
-		c.part(inside, outside)
-		return fault{what: fmt.Sprintf("zone %d falls silent", zone), mend: func() error {
+		c.partition(inside, outside)
+		return fault{description: fmt.Sprintf("zone %d falls silent", zone), heal: func() error {
 			c.network.Heal()
 			return nil
 		}}
@@ -152,8 +152,8 @@ func (c *cluster) failZone(zone int, crash bool) fault {
 	for _, i := range inside {
 		c.members[i].crash()
 	}
-	return fault{what: fmt.Sprintf("zone %d crashes", zone), mend: func() error {
-		return c.all(func(m *member) error {
+	return fault{description: fmt.Sprintf("zone %d crashes", zone), heal: func() error {
+		return c.forAllMembers(func(m *member) error {
 			if !m.crashed {
 				return nil
 			}

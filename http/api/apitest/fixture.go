@@ -1,0 +1,243 @@
+package apitest
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"sojourn/actors/account"
+	"sojourn/actors/journey"
+	"sojourn/actors/nodes"
+	"sojourn/actors/script"
+	"sojourn/actors/tree"
+	cts "sojourn/cts/session"
+	"sojourn/cts/sessions"
+	"sojourn/http/api"
+	"sojourn/http/api/admin"
+	"sojourn/http/api/groups"
+	"sojourn/http/api/login"
+	"sojourn/http/api/session"
+	"sojourn/http/api/users"
+	"sojourn/http/clientstatus"
+	"sojourn/http/wire"
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
+)
+
+// Noon is the initial time on every fixture's clock.
+var Noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC) //nolint:gochecknoglobals // Go has no time.Time constants
+
+// OperatorToken is the operator token that every fixture accepts.
+const OperatorToken = "an operator token for tests"
+
+// Response bodies that many tests expect.
+const (
+	AccessDenied = `{"code":401,"reason":"Unauthorized","message":"Access Denied"}`
+	Forbidden    = `{"code":403,"reason":"Forbidden","message":"Forbidden"}`
+	NotFound     = `{"code":404,"reason":"Not Found","message":"Not Found"}`
+	Unavailable  = `{"code":503,"reason":"Service Unavailable","message":"Service Unavailable"}`
+	NotJSON      = `{"code":400,"reason":"Bad Request","message":"The request could not be processed because the provided content is not valid JSON"}`
+	// PageEnd is the JSON that follows the results on the last page of a list.
+	PageEnd = `,"pagedResultsCookie":null,"totalPagedResultsPolicy":"NONE","totalPagedResults":-1,"remainingPagedResults":-1}`
+)
+
+// Fixture serves the whole API from in-memory stores.
+type Fixture struct {
+	T testing.TB
+	*api.Handler
+
+	Store     *Sessions
+	Users     *Users
+	Docs      *Documents
+	Changes   *Changes
+	Grants    *Grants
+	Clients   *Clients
+	Members   *Members
+	Keyring   *Keys
+	Realms    Realms
+	Now       time.Time
+	HealthErr error // the error that health checks and Backup return; nil means healthy
+	// NotReady makes the test server's readiness check fail. It is atomic, so a test can set it
+	// while requests are running, which is not safe with the HealthErr field.
+	NotReady   atomic.Bool
+	BackupData []byte
+
+	logins atomic.Uint64 // number of calls to Login, which makes each session's ID unique
+}
+
+// Config holds the configuration of the router and of every API module.
+type Config struct {
+	API     api.Config
+	Login   login.Config
+	Session session.Config
+	Users   users.Config
+	Groups  groups.Config
+	Admin   admin.Config
+	Ops     admin.Cluster
+}
+
+// Modules returns the configured API modules, for passing to api.New.
+func (c Config) Modules() []api.Module {
+	return []api.Module{c.Login, c.Session, c.Users, c.Groups, c.Admin, c.Ops}
+}
+
+// New returns a Fixture that serves the REST API from in-memory stores, with the realms
+// "/" and "/alpha". The edit functions can change the configuration before the handler is built.
+func New(t testing.TB, edit ...func(*Config)) *Fixture {
+	t.Helper()
+	r := &Fixture{
+		T:       t,
+		Store:   newSessions(),
+		Users:   &Users{All: map[realm.Name]map[string]identity.Identity{}},
+		Docs:    &Documents{All: map[DocumentKey]realm.Document{}},
+		Grants:  &Grants{},
+		Changes: &Changes{},
+		Members: &Members{All: threeMembers()},
+		Keyring: &Keys{},
+		Realms:  Realms{"/": newSettings("AMCtxId"), "/alpha": newSettings("AMCtxId", "LoginLocation", "am.x")},
+		Now:     Noon,
+	}
+	r.Clients = &Clients{Recorder: clientstatus.NewRecorder(Noon), fixture: r}
+	editor := &account.Editor{Users: r.Users, Hash: r.Users.HashPassword, Sessions: r.Store, Now: func() time.Time { return r.Now }}
+	cfg := Config{
+		API: api.Config{
+			Path:          "/am",
+			Sessions:      r.Store,
+			Realms:        r.Realms,
+			OperatorToken: OperatorToken,
+			User:          r.Users.Identity,
+			Role: func(ctx context.Context, user cts.Principal) (realm.Role, error) {
+				found, err := r.Users.Lookup(ctx, user.Realm, user.Username)
+				if errors.Is(err, identity.ErrNotFound) {
+					err = nil
+				}
+				return found.Role(realm.RoleGroups{}), err
+			},
+			ProcessSettings: realm.DefaultDeployment(),
+			TransactionID:   func(context.Context) string { return "" },
+			ClientIP:        func(req *http.Request) string { return req.RemoteAddr },
+			Log:             slog.New(slog.NewTextHandler(t.Output(), nil)),
+			Now:             func() time.Time { return r.Now },
+		},
+		Login: login.Config{
+			Journeys:          noJourneys{},
+			Phones:            noJourneys{},
+			AuthIDKeys:        sync.OnceValue(func() *wire.AuthIDKeys { return &wire.AuthIDKeys{Active: bytes.Repeat([]byte{7}, wire.MinKey)} }),
+			EnsureKeysCurrent: func(context.Context) error { return nil },
+			AdmitLogin:        func(context.Context) bool { return true },
+		},
+		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
+		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
+		Groups:  r.groupsConfig(editor),
+		Admin: admin.Config{
+			Documents: r.Docs, Attachments: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{}, Logouts: noLogouts{}, Changes: r.Changes, Clients: r.Clients,
+			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
+			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
+			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,
+			ProviderTrials: admin.ProviderTrials{Runner: echoTrials{}, Key: []byte("test")},
+			Emails:         admin.Emails{BuiltIn: builtInEmails{}, Host: "login.example.com", LoginPage: "https://login.example.com/am/XUI/", Delivery: wire.DeliveryNone, User: r.Users.Identity},
+		},
+		Ops: admin.Cluster{
+			Health: r, Members: r.Members, Keys: r.Keyring, Backups: r,
+			Setup: func(context.Context) (wire.Setup, error) { return wire.Setup{}, nil },
+			Build: admin.Build{Version: "0.1.0", Revision: "abc", Date: "2026-March-01 12:00"},
+		},
+	}
+	for _, e := range edit {
+		e(&cfg)
+	}
+	h, err := api.New(cfg.API, cfg.Modules()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Handler = h
+	return r
+}
+
+// acceptAllScripts is an admin.ScriptValidator that reports no errors.
+func acceptAllScripts(context.Context, tree.Script, []tree.Script) ([]*script.Error, error) {
+	return nil, nil
+}
+
+// beginCanceledStream returns a context that is already canceled, so that event streams close at
+// once and tests can request them like any other endpoint.
+func beginCanceledStream(ctx context.Context, _ bool) (context.Context, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	cancel()
+	return ctx, nil
+}
+
+func (f *Fixture) Live() error { return f.HealthErr }
+
+// Ready is the fake readiness check. It returns a "no leader" error if f.NotReady is set, and
+// otherwise f.HealthErr.
+func (f *Fixture) Ready() error {
+	if f.NotReady.Load() {
+		return errors.New("no leader")
+	}
+	return f.HealthErr
+}
+
+// Backup writes f.BackupData to w as a fake backup, or returns f.HealthErr if that is set.
+func (f *Fixture) Backup(_ context.Context, w io.Writer) error {
+	if f.HealthErr != nil {
+		return f.HealthErr
+	}
+	_, err := w.Write(f.BackupData)
+	return err
+}
+
+// Restore fakes restoring a backup by saving its input in f.BackupData. It rejects the input "cut"
+// as a truncated backup, and "large" as one with an oversized record.
+func (f *Fixture) Restore(_ context.Context, src io.Reader) (err error) {
+	switch f.BackupData, err = io.ReadAll(src); string(f.BackupData) {
+	case "cut":
+		return fmt.Errorf("restore: %w", &api.InvalidError{Err: errors.New("not a whole backup")})
+	case "large":
+		return fmt.Errorf("restore: %w", &api.InvalidError{Err: errors.New("a thing of 2 bytes is larger than the store takes: at most 1")})
+	}
+	return err
+}
+
+// newSettings returns default realm settings that expose the given session properties and allow
+// redirects to app.example.com.
+func newSettings(sessionProperties ...string) *realm.Settings {
+	s := realm.DefaultSettings()
+	s.SessionProperties = sessionProperties
+	s.GotoPatterns = []string{"https://app.example.com/"}
+	return &s
+}
+
+type noJourneys struct{}
+
+var errNoJourneys = errors.New("no journeys in this test")
+
+func (noJourneys) HandleResponse(context.Context, realm.Name, bool, string, string) error {
+	return factor.ErrNoPendingPush
+}
+
+func (noJourneys) UpdateDeviceToken(context.Context, realm.Name, string, string, string) error {
+	return factor.ErrNoPendingPush
+}
+
+func (noJourneys) Start(context.Context, journey.StartRequest) (journey.Reply, error) {
+	return journey.Reply{}, errNoJourneys
+}
+
+func (noJourneys) Resume(context.Context, journey.ResumeRequest) (journey.Reply, error) {
+	return journey.Reply{}, errNoJourneys
+}
+
+func (noJourneys) ResumeSuspended(context.Context, journey.ResumeSuspendedRequest) (journey.Reply, error) {
+	return journey.Reply{}, errNoJourneys
+}
