@@ -347,8 +347,8 @@ metrics:
 logins:
   # Retention period of the login history. The default is 30 days.
   keep: 720h
-  # Maximum number of retained records of each kind: successful logins, other
-  # logins, and requests that could not start a login. A record takes about 100
+  # Maximum number of retained records of each kind: logins that succeeded, that
+  # failed, and that were never finished or started. A record takes about 100
   # bytes in the data directory.
   most: 2000000
 

@@ -26,7 +26,7 @@ func authenticationAttributes(b *builder) []attribute {
 			withDescription("How long a suspended journey, such as one that sent an email link, can be resumed. The suspending " +
 				"node can override it, and built-in journeys use at least 60. It cannot exceed `trees.authenticationSessionsMaxDuration`."),
 		boolAttr(journeys, "authenticationSessionsWhitelist", &b.AllowlistClaims).
-			withDescription("Adds AM's allowlist claims to each step of a journey. Sojourn accepts each step only once regardless of this setting."),
+			withDescription("Adds AM's allowlist claims to each step of a journey. Sojourn accepts each step only once even without it, unless the login is stored as a JWT and all members that tracked it have restarted."),
 		boolAttr(journeys, "authenticationTreeCookieHttpOnly", &b.HidesTokenID).
 			withDescription("Returns an empty `tokenId` when a login request already has a valid session. Applies only if the session cookie is HttpOnly."),
 
