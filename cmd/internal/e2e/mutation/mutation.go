@@ -85,7 +85,7 @@ func (o Overlay) Build(t *testing.T) Binary {
 // Run runs the binary as the named mutant. It returns the output, and an error if a test failed.
 func (b Binary) Run(t *testing.T, mutant string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(t.Context(), string(b), args...) //nolint:gosec // the test has built this binary
-	cmd.Env = append(os.Environ(), envVar+"="+mutant)
+	cmd.Env = append(os.Environ(), envVar+"="+mutant, "SLOW=1") // a skipped test catches no mutant
 	return cmd.CombinedOutput()
 }
 
