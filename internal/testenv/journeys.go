@@ -23,7 +23,7 @@ func JourneyFiles(t testing.TB, subdir string) (files []string, published bool) 
 		return []string{filepath.Join(own, "stay.json"), filepath.Join(own, "steps.json")}, false
 	}
 	dir = filepath.Join(dir, subdir)
-	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error { //nolint:gosec // the developer chooses the directory
 		if err == nil && filepath.Ext(path) == ".json" {
 			files = append(files, path)
 		}

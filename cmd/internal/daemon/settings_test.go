@@ -199,7 +199,7 @@ func (s *testServer) valid(token string) bool {
 // storedSession returns the member's session for a token.
 func (s *testServer) storedSession(token string) session.Session {
 	s.t.Helper()
-	x, err := s.member.sessions.Session(s.context(), session.TokenID(token))
+	x, err := s.sessions.Session(s.context(), session.TokenID(token))
 	if err != nil {
 		s.t.Fatal(err)
 	}

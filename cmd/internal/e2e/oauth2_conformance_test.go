@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/internal/testenv"
-
 	"github.com/go-jose/go-jose/v4"
+
+	"sojourn/internal/testenv"
 )
 
 // TestConformance reproduces the "Basic OP" profile of the OpenID Foundation's conformance suite

@@ -2,7 +2,6 @@ package clients
 
 import (
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -50,13 +49,13 @@ func TestEachPresetIsDetectedAndConfigured(t *testing.T) {
 }
 
 func TestPresetsAgreeWithGuides(t *testing.T) {
-	guides := map[string]string{"gitea": "gitea", "gitlab": "applications", "grafana": "applications", "kubernetes": "kubernetes-login", "nextcloud": "applications", "vault": "vault"}
+	raw, err := os.ReadFile("../../../docs/guides/applications.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	guide := string(raw)
 	for _, p := range slices.DeleteFunc(Presets(), func(p Preset) bool { return !p.IsProduct }) {
-		raw, err := os.ReadFile("../../../docs/guides/" + guides[p.Name] + ".md")
-		if err != nil {
-			t.Fatalf("the guide for %s: %v", p.Name, err)
-		}
-		guide, app := string(raw), addedFrom(t, p)
+		app := addedFrom(t, p)
 		steps, err := p.Configure(app)
 		if err != nil {
 			t.Fatal(err)
@@ -66,17 +65,12 @@ func TestPresetsAgreeWithGuides(t *testing.T) {
 				t.Errorf("the guide for %s has no block with the preset's text:\n%s", p.Name, step.Text)
 			}
 		}
-		args := strings.Fields(regexp.MustCompile(`clients add ` + p.Name + ` (.*\\\n)*.*`).FindString(guide))
-		valuesOf := func(flag string) (values []string) {
-			for i, arg := range args {
-				if arg == flag {
-					values = append(values, args[i+1])
-				}
-			}
-			return values
+		command := "clients add " + p.Name + " --preset " + p.Name
+		if p.ExampleURL != "" {
+			command += " --url " + p.ExampleURL
 		}
-		if !slices.Equal(valuesOf("--redirect"), app.Redirects) || !slices.Equal(valuesOf("--logout-redirect"), app.LogoutRedirects) || slices.Contains(args, "--public") != app.Public {
-			t.Errorf("the guide runs %q, but the preset %s creates %+v", args, p.Name, app)
+		if !strings.Contains(guide, command) {
+			t.Errorf("the guide does not run %q", command)
 		}
 	}
 }
