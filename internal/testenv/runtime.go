@@ -1,8 +1,10 @@
 package testenv
 
 import (
+	"flag"
 	"runtime"
 	"runtime/debug"
+	"testing"
 )
 
 // CollectGarbageRarely trades memory for about 15% of the CPU time of tests that start many members.
@@ -10,10 +12,11 @@ import (
 func CollectGarbageRarely() { debug.SetGCPercent(400) }
 
 // UseOneThread saves about 30% of the CPU time of tests in virtual time, which otherwise wake a
-// second thread at every timer. If Slow is true it does nothing, so that CI also runs them with real
-// parallelism. Call it from TestMain.
+// second thread at every timer. It does nothing with SLOW or -short, so that CI also runs them with
+// real parallelism, with and without the race detector. Call it from TestMain.
 func UseOneThread() {
-	if !Slow() {
+	flag.Parse()
+	if !Slow() && !testing.Short() {
 		runtime.GOMAXPROCS(1)
 	}
 }
