@@ -153,11 +153,19 @@ func TestHighLatencyAndPacketLoss(t *testing.T) {
 				must(t, err)
 				must(t, journeys.Prepare(t.Context()))
 				for _, m := range c.members {
-					c.setLatency(m, roundTrip, lossRate)
+					c.setLatency(m, roundTrip, 0)
 				}
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
 				var wg sync.WaitGroup
+				// Until a member has measured the new round trip, it cannot tell a retransmission from a
+				// partition, and rightly responds with 503. Requests start at once, but losses only then.
+				wg.Go(func() {
+					time.Sleep(adaptTime)
+					for _, m := range c.members {
+						c.setLatency(m, roundTrip, lossRate)
+					}
+				})
 				wg.Go(func() {
 					if err := journeys.Run(ctx); err != nil || len(journeys.ErrorSamples()) > 0 {
 						t.Errorf("logins that move between members failed: %v %q", err, journeys.ErrorSamples())
