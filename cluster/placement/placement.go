@@ -112,11 +112,11 @@ func (v View) Owner(key [16]byte) (Member, bool) {
 // Protocol is the newest version of the cluster protocol that this release supports. Increase it
 // when raft log entries or messages between members gain content that the previous release does not
 // understand.
-const Protocol = ProtocolAccountSecurity
+const Protocol = 10
 
-// OldestProtocol is the protocol version of release 0.2.0, the oldest release that can share a
+// OldestProtocol is the protocol version of release 0.4.0, the oldest release that can share a
 // cluster with this one.
-const OldestProtocol = 5
+const OldestProtocol = 9
 
 // ProtocolBinaryLoginState is the first protocol version whose members can read login state in the
 // binary format. That format is written only once every member supports this version.

@@ -105,10 +105,8 @@ func (e *Endpoint) AllSupport(protocol int) bool {
 	return e.peerInfo.minProtocol.Load() >= int64(protocol)
 }
 
-// Supports reports whether the live process of a store supports the given protocol version.
-func (e *Endpoint) Supports(store string, protocol int) bool {
-	return slices.ContainsFunc(e.Peers(), func(p placement.Member) bool { return p.Store == store && p.Protocol >= protocol })
-}
+// Supports reports whether the cluster has enabled a feature. It does not block.
+func (e *Endpoint) Supports(f placement.Feature) bool { return e.AllSupport(int(f)) }
 
 // ErrUpgradeIncomplete returns the error for an operation that is unavailable because a member
 // still runs an older release.
