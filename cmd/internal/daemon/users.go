@@ -65,7 +65,6 @@ func (d *Daemon) isMixedCluster() bool {
 func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 	return &account.Editor{
 		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Sessions: d.sessions, Now: d.clock.Now,
-		CanRename: func() bool { return !d.isMixedCluster() },
 		OnChange: func(ctx context.Context, e account.Event) {
 			d.changes.recordAccount(ctx, e)
 			auditAccountChange(d.audit, d.config.UserSuffix, e)
