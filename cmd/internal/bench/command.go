@@ -31,7 +31,7 @@ type benchFlags struct {
 func Command(env command.Env) *cobra.Command {
 	var f benchFlags
 	cmd := &cobra.Command{
-		Use: "bench", Short: "Benchmark a member or a cluster against an echo server",
+		Use: "bench [flags]", Short: "Benchmark a member or a cluster against an echo server",
 		Long: `Benchmark a Sojourn server on this machine, and verify every response. Each worker waits for
 a response before it sends its next request.
 
