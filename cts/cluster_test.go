@@ -88,8 +88,8 @@ func (c *cluster) open(name, folder string) (*member, error) {
 		Boottime: func() time.Duration { return time.Duration(time.Now().UnixNano()) },
 		bootID:   func() (string, error) { return "same", nil },
 
-		DiskBallast: testFileSize,
-		segmentSize: testFileSize,
+		DiskBallast: 1 << 20,
+		segmentSize: testSegmentSize(),
 	}
 	if c.editConfig != nil {
 		c.editConfig(&config)

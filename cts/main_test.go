@@ -9,9 +9,14 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// testFileSize is the size of the ballast and of log segments. Both are preallocated, which at their
-// default sizes takes longer than most tests.
-const testFileSize = 1 << 20
+// testSegmentSize returns the size of log segments. They are preallocated, which at their default size
+// takes longer than most tests.
+func testSegmentSize() int {
+	if testenv.Benchmarking() {
+		return 0 // the default
+	}
+	return 1 << 20
+}
 
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(childDir); dir != "" {

@@ -15,7 +15,7 @@ import (
 
 func testConfig(t testing.TB, dir string) Config {
 	t.Helper()
-	return Config{Dir: dir, Log: slog.New(slog.NewTextHandler(t.Output(), nil)), DiskMin: 64 << 20, DiskBallast: testFileSize, segmentSize: testFileSize}
+	return Config{Dir: dir, Log: slog.New(slog.NewTextHandler(t.Output(), nil)), DiskMin: 64 << 20, DiskBallast: 1 << 20, segmentSize: testSegmentSize()}
 }
 
 func openStore(t testing.TB, c Config) *Store {

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -34,7 +33,6 @@ func TestMain(m *testing.M) {
 	}
 	testenv.UseTmpfs()
 	testenv.CollectGarbageRarely()
-	debug.SetGCPercent(400)
 	m.Run()
 }
 
