@@ -62,7 +62,8 @@ func (l loader) fileCalledBy(node tree.Config) (string, error) {
 	if called == "" {
 		return "", nil
 	}
-	for _, f := range l.files {
+	for _, name := range slices.Sorted(maps.Keys(l.files)) {
+		f := l.files[name]
 		if !f.Inner {
 			continue
 		}
