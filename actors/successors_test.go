@@ -26,8 +26,8 @@ func newHeirCluster(t *testing.T, n, replicas int) (*testCluster, *fakeRegistry)
 func (c *testCluster) restart(runs *fakeRegistry, i int) {
 	old := c.members[i].config.Self
 	c.kill(old)
-	heir := c.add().config.Self
-	runs.setSuccessor(old, heir)
+	successor := c.add().config.Self
+	runs.setSuccessor(old, successor)
 	var all []placement.MemberID
 	for _, m := range c.alive() {
 		all = append(all, m.config.Self)
@@ -80,7 +80,7 @@ func TestFirstPageAfterInitialReplicasRestart(t *testing.T) {
 // member, which has no record, must not start the login again, whether or not the successor could contact the
 // partitioned member. The login continues when the partition heals.
 func TestSuccessorDoesNotRestartExistingLogin(t *testing.T) {
-	for name, informed := range map[string]bool{"the heir was told": true, "the heir could not ask": false} {
+	for name, informed := range map[string]bool{"successor notified": true, "successor not notified": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, runs := newHeirCluster(t, 3, 3)

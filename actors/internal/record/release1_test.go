@@ -21,7 +21,7 @@ var rewrite = flag.Bool("rewrite", false, "write the first release's messages in
 func TestFirstRelease(t *testing.T) {
 	const file = "testdata/release1.txt"
 	if *rewrite {
-		if err := os.WriteFile(file, said(t), 0o600); err != nil {
+		if err := os.WriteFile(file, encodeSampleMessages(t), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -48,9 +48,9 @@ func TestFirstRelease(t *testing.T) {
 	}
 }
 
-// said returns one encoded request and response of each kind, with every field set. It omits the messages that the
+// encodeSampleMessages returns one encoded request and response of each kind, with every field set. It omits the messages that the
 // first release sends only to older members.
-func said(t *testing.T) []byte {
+func encodeSampleMessages(t *testing.T) []byte {
 	t.Helper()
 	var b strings.Builder
 	message := func(m Message) {

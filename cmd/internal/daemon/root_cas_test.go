@@ -30,9 +30,9 @@ func authority(t *testing.T) (file string, signed []tls.Certificate) {
 	return file, s.TLS.Certificates
 }
 
-// sceptic starts a TLS server that closes each connection after the handshake, and reports whether the client
+// startTLSProbe starts a TLS server that closes each connection after the handshake, and reports whether the client
 // trusted its certificate.
-func sceptic(t *testing.T, signed []tls.Certificate) (address string, believed <-chan bool) {
+func startTLSProbe(t *testing.T, signed []tls.Certificate) (address string, trusted <-chan bool) {
 	t.Helper()
 	port, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -66,7 +66,7 @@ func TestCustomCACertificates(t *testing.T) {
 			handshakes := map[string]<-chan bool{}
 			at := map[string]string{}
 			for _, who := range []string{"mail", "mail of a node", "directory", "directory of a node", "webhook", "node", "traces"} {
-				at[who], handshakes[who] = sceptic(t, signed)
+				at[who], handshakes[who] = startTLSProbe(t, signed)
 			}
 			s := newTestServer(t, func(c *config.Config) {
 				c.CA = known
@@ -108,9 +108,9 @@ func TestCustomCACertificates(t *testing.T) {
 				t.Fatalf("%d %s", a.status, a.text)
 			}
 			s.do(http.MethodGet, "/realms/root/realms/elsewhere/users/ann", "", s.operatorHeader()...)
-			for who, believed := range handshakes {
+			for who, trusted := range handshakes {
 				select {
-				case is := <-believed:
+				case is := <-trusted:
 					if is != (known != "") {
 						t.Errorf("%s: the certificate was trusted: %t, want the opposite", who, is)
 					}

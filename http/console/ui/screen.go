@@ -57,7 +57,7 @@ type Route struct {
 	MaxBodyBytes int64
 }
 
-// loadedScreen is a Screen with its templates parsed and its assets assembled.
+// loadedScreen is a Screen with its assets assembled.
 type loadedScreen struct {
 	Screen
 

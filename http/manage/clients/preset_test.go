@@ -72,6 +72,11 @@ func TestPresetsAgreeWithGuides(t *testing.T) {
 		if !strings.Contains(guide, command) {
 			t.Errorf("the guide does not run %q", command)
 		}
+		for _, redirect := range app.Redirects {
+			if !strings.Contains(guide, strings.TrimPrefix(redirect, p.ExampleURL)) {
+				t.Errorf("the guide does not name the redirect URI %s of the preset %s", redirect, p.Name)
+			}
+		}
 	}
 }
 
