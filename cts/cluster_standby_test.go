@@ -13,21 +13,6 @@ import (
 	"sojourn/internal/realm"
 )
 
-func TestStandbyMemberStopsWithAnOlderRelease(t *testing.T) {
-	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.waitUntilFormed(3)
-		c.mu.Lock()
-		c.oldProtocols = map[string]int{"c": placement.ProtocolOAuthGrants}
-		c.mu.Unlock()
-		c.editConfig = func(config *Config) { config.Standby = true }
-		standby := c.start("s")
-		time.Sleep(time.Second)
-		if err := standby.Failure(); err == nil || !strings.Contains(err.Error(), "runs a release before 0.4.0") {
-			t.Errorf("the standby member failed with %v", err)
-		}
-	})
-}
-
 func TestStandbyMembersNeverBootstrap(t *testing.T) {
 	inCluster(t, 2, "", func(t *testing.T, c *cluster) {
 		c.editConfig = func(config *Config) { config.Standby = true }

@@ -113,7 +113,6 @@ func (d *Daemon) journeysConfig(
 		CheckQuorum:     d.store.AwaitReadLease,
 		CheckClock:      d.clock.Err,
 		InMinority:      d.isPartitioned,
-		IsMixedCluster:  d.isMixedCluster,
 		CanServeReads:   d.store.CanServeReads,
 		IsLeaseOverdue:  d.store.IsLeaseOverdue,
 		DefaultReplicas: c.Journeys.Replicas,

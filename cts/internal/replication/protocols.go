@@ -10,7 +10,6 @@ import (
 
 	"sojourn/cluster/incarnation"
 	"sojourn/cluster/placement"
-	"sojourn/cts/record"
 )
 
 // peerTracker records the protocol version of each store and when it was last alive.
@@ -86,7 +85,7 @@ func (t *peerTracker) findProtocol(store string, peers []placement.Member, looku
 	case wasSeen:
 		return lastSeen
 	case hasEntry:
-		return placement.ProtocolOAuthGrants // the last protocol version whose members did not record it in the registry
+		return placement.OldestProtocol - 1 // releases before 0.4.0 did not record their protocol version
 	}
 	return placement.Protocol
 }
@@ -107,9 +106,3 @@ func (e *Endpoint) AllSupport(protocol int) bool {
 
 // Supports reports whether the cluster has enabled a feature. It does not block.
 func (e *Endpoint) Supports(f placement.Feature) bool { return e.AllSupport(int(f)) }
-
-// ErrUpgradeIncomplete returns the error for an operation that is unavailable because a member
-// still runs an older release.
-func ErrUpgradeIncomplete() error {
-	return record.Unavailable("a member of the cluster runs an older release: finish the rolling upgrade first")
-}

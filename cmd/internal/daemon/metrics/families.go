@@ -242,7 +242,7 @@ func storeFamilies() []family {
 		{"sojourn_store_misses_total", "Session cache misses: sessions that were read from disk.", counter, nil, singleValue(func(s *Sample) float64 { return float64(s.StoreWork.CacheMisses) })},
 		{"sojourn_store_denied_sessions", "Client-side sessions on the denylist, which were revoked before their expiry.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Store.Revocations.Sessions) })},
 		{"sojourn_store_revocations", "Stored revocations of client-side sessions, OAuth tokens and users. 0 while the member counts them after a start.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Store.Revocations.Sessions + s.Store.Revocations.Cutoffs) })},
-		{"sojourn_store_revocations_fill_ratio", "Stored revocations relative to the capacity of the in-memory filter. Above 1, more token checks read the disk. While a member runs 0.3.0, logouts can fail at 1.", gauge, nil, singleValue(func(s *Sample) float64 { return s.Store.Revocations.Fill })},
+		{"sojourn_store_revocations_fill_ratio", "Stored revocations relative to the capacity of the in-memory filter. Above 1, more token checks read the disk.", gauge, nil, singleValue(func(s *Sample) float64 { return s.Store.Revocations.Fill })},
 		{"sojourn_store_revocation_reads_total", "Revocation lookups that were read from disk, because the in-memory filter and cache could not answer them.", counter, nil, singleValue(func(s *Sample) float64 { return float64(s.Store.Revocations.DiskReads) })},
 		{
 			"sojourn_disk_flush_seconds", "Time to flush raft log entries to this member's disk. Every login waits for the leader's flush.",
