@@ -129,8 +129,8 @@ func (s *Tokens) PutToken(ctx context.Context, p token.Put) (current token.Token
 // the compare-and-set when it applies the command.
 func (s *Tokens) executePutToken(ctx context.Context, op record.PutToken) (record.OperationResult, error) {
 	op.At = s.config.Now()
-	partOfLogout := op.Put.Kind == token.PendingLogout || op.Put.Kind == token.AppSession && len(op.Put.Body) == 0 // logouts continue on a nearly full disk
-	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: !partOfLogout}, op)
+	isEssential := op.Put.Kind.IsJob() || op.Put.Kind == token.AppSession && len(op.Put.Body) == 0 // logouts and jobs continue on a nearly full disk
+	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: !isEssential}, op)
 	switch {
 	case err != nil:
 		return record.OperationResult{}, err

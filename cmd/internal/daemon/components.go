@@ -65,7 +65,7 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 		OnDocument:      events.onDocumentChange,
 		UniqueEmail:     events.requiresUniqueEmail,
 		OnSession:       events.onSessionEvent,
-		OnLogoutQueued:  events.onLogoutQueued,
+		OnJob:           events.onJobStored,
 		OnLeadership:    events.onLeadershipChange,
 	}
 }

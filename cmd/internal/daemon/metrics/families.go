@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sojourn/cts"
+	"sojourn/cts/logout"
 	"sojourn/internal/telemetry"
 )
 
@@ -274,11 +275,11 @@ func miscFamilies() []family {
 		}},
 		{"sojourn_webhook_waiting", "Logout webhook calls in the queue.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Webhooks.Waiting) })},
 		{"sojourn_backchannel_logouts_total", "Attempts to deliver back-channel logout tokens. delivered: accepted by the application. retrying: failed, and will be repeated. abandoned: failed for the last time, or the client's queue was full.", counter, []string{"outcome"}, func(r *rowSet, cur, _ *Sample) {
-			r.addCount(nonNegative(cur.Logouts.Delivered), "delivered")
-			r.addCount(nonNegative(cur.Logouts.Retried), "retrying")
-			r.addCount(nonNegative(cur.Logouts.Abandoned), "abandoned")
+			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Done), "delivered")
+			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Retried), "retrying")
+			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Failed), "abandoned")
 		}},
-		{"sojourn_backchannel_logouts_pending", "Back-channel logout tokens that wait for delivery. Only the leader reports more than 0.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Logouts.Pending) })},
+		{"sojourn_backchannel_logouts_pending", "Back-channel logout tokens that wait for delivery. Only the leader reports more than 0.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Jobs[logout.JobKind].Pending) })},
 		{"sojourn_mails_total", "Emails and SMS messages. sent: accepted by the server. failed: abandoned after errors.", counter, []string{"outcome"}, func(r *rowSet, cur, _ *Sample) {
 			r.addCount(nonNegative(cur.Mail.Sent), "sent")
 			r.addCount(nonNegative(cur.Mail.Failed), "failed")
