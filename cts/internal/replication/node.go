@@ -50,6 +50,9 @@ type Options struct {
 	// BeforeLogWrite, if not nil, is called before entries are written to the raft log. Tests use
 	// it to simulate a slow or stalled disk.
 	BeforeLogWrite func()
+	// OnConflict is called with the index of an applied log entry that a leader has tried to replace.
+	// The leader's request is rejected. It must not block.
+	OnConflict func(index uint64)
 }
 
 // Node is this member's raft node.

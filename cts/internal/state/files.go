@@ -53,6 +53,8 @@ type Files struct {
 	// These flags describe how the previous process ended: whether it was installing a snapshot,
 	// whether all of its writes survived, and whether its background integrity check had failed.
 	installInterrupted, writesIntact, integrityFailed bool
+	// appliedBeforeStart is the index of the newest log entry that an earlier process applied.
+	appliedBeforeStart uint64
 }
 
 // Open creates or locks the data directory and opens the state machine. Call Recover before reading
@@ -145,6 +147,7 @@ func (f *Files) Recover() error {
 	if err != nil {
 		return err
 	}
+	f.appliedBeforeStart = newestIndex
 	if !hadLog && newestIndex > 0 {
 		return &disk.DamagedError{Path: path, Err: errors.New("is empty, but the store has data")}
 	}

@@ -82,6 +82,7 @@ type Machine struct {
 	changesBuf    []change // buffer reused between transactions; used only by raft's goroutine
 	committed     atomic.Uint64
 	applied       appliedIndex
+	recent        recentTotals
 	err           atomic.Pointer[error]
 
 	entries, commands, bytes atomic.Uint64 // totals applied since the state machine was opened

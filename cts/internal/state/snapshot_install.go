@@ -198,6 +198,7 @@ func (f *Machine) install(src io.Reader) error {
 	f.metaMu.Lock()
 	f.meta = next
 	f.metaMu.Unlock()
+	f.recent.restart(Summary{Applied: next.Applied, Totals: next.Totals})
 	f.committed.Store(next.Applied)
 	f.opts.Observe([]record.Effect{l.effect()})
 	f.applied.publish(next.Applied)
