@@ -192,6 +192,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, fmt.Errorf("open the token store: %w", err)
 	}
 	d.addCleanup(d.closeStore)
+	d.links.ClaimDirectory(d.store.ID(), d.store.LockID())
 	if err := recordSecretID(c); err != nil {
 		return nil, err
 	}
