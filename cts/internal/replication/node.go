@@ -16,6 +16,7 @@ import (
 	"sojourn/cts/internal/disk"
 	"sojourn/cts/internal/roster"
 	"sojourn/cts/internal/state"
+	"sojourn/internal/telemetry"
 )
 
 const (
@@ -70,6 +71,9 @@ type Node struct {
 	transport  *transport
 	savedEpoch uint64
 	decoded    atomic.Pointer[decodedConfiguration]
+
+	refusedSnapshot atomic.Pointer[refusedSnapshot]
+	throttle        telemetry.LogMinutely
 }
 
 // New returns a Node. Call Start to start raft.

@@ -75,7 +75,9 @@ func (n *Node) newTransport(log *observedLog, onHeartbeat func(store string)) *t
 		Stream:                streams,
 		MaxPool:               transportPoolSize, MaxRPCsInFlight: 2, Timeout: n.opts.RPC.Scale(transportTimeout),
 	})}
-	t.checkRequest = n.checkConflict
+	t.checkRequest = func(r *raft.Raft, request any) error {
+		return errors.Join(n.checkConflict(r, request), n.checkSnapshotSpace(request))
+	}
 	t.filter.admitted, t.filter.local = make(chan raft.RPC), make(chan raft.RPC)
 	if n.savedEpoch != 0 {
 		t.filter.epoch.Store(&n.savedEpoch)
