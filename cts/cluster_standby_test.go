@@ -1,6 +1,7 @@
 package cts
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 	"testing"
@@ -9,6 +10,8 @@ import (
 	"sojourn/cluster/incarnation"
 	"sojourn/cluster/placement"
 	"sojourn/cts/internal/site"
+	"sojourn/cts/internal/state"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
 )
@@ -106,6 +109,26 @@ func TestIdleTimeoutIgnoresStandbyMembers(t *testing.T) {
 		time.Sleep(61 * time.Second)
 		if _, err := c.member("a").Session(t.Context(), sess.ID, 0); !errors.Is(err, session.ErrNotFound) {
 			t.Errorf("got %v, want %v", err, session.ErrNotFound)
+		}
+	})
+}
+
+func TestStandbyMemberTakesBackups(t *testing.T) {
+	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
+		c.waitUntilFormed(3)
+		c.addStandby("s")
+		_, index := login(t, c.member("a"), 1)
+		var backup bytes.Buffer
+		if err := c.member("s").Backup(t.Context(), &backup); err != nil {
+			t.Fatal(err)
+		}
+		header, _, err := state.ReadStream(&backup, nil, func(state.StreamHeader, []record.KeyValue) error { return nil })
+		if err != nil || header.Index < index {
+			t.Errorf("the backup ends at entry %d, but entry %d was acknowledged: %v", header.Index, index, err)
+		}
+		c.isolate("s")
+		if reason := unavailableReason(c.member("s").Backup(t.Context(), &backup)); !strings.Contains(reason, "cannot catch up") {
+			t.Errorf("without the primary site: %q", reason)
 		}
 	})
 }
