@@ -6,9 +6,11 @@ import "slices"
 // them fails.
 const minZones = 3
 
-// usesZones reports whether placement among the members takes zones into account.
+// usesZones reports whether placement among the members takes zones into account. Members before
+// ProtocolZones would undo the choices of the others, so zones apply only after the last upgrade.
 func usesZones(members []Member) bool {
-	return slices.ContainsFunc(members, func(m Member) bool { return m.Zone != "" })
+	return slices.ContainsFunc(members, func(m Member) bool { return m.Zone != "" }) &&
+		!slices.ContainsFunc(members, func(m Member) bool { return m.Protocol < ProtocolZones })
 }
 
 // UsesZones reports whether the view spreads replica sets over zones.

@@ -193,7 +193,9 @@ func TestRegistrationRefusals(t *testing.T) {
 	}
 	valid := metadataFor(appRedirectURI, "none")
 	expect(metadataFor("http://app.example.com/", "none"), 400, "invalid_redirect_uri")
-	policy.RequireSoftwareStatement = true
+	s.mixed = true
+	expect(valid, 503, "temporarily_unavailable")
+	s.mixed, policy.RequireSoftwareStatement = false, true
 	expect(valid, 400, "unapproved_software_statement")
 	policy.RequireSoftwareStatement, policy.MaxClients = false, 3
 	for range 30 {

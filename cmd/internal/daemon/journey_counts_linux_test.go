@@ -61,7 +61,9 @@ func measureCounting(b *testing.B, gotoURL string) {
 	failed.Visits = []journey.Visit{{Tree: "Login", Node: usernameNodeID, Name: "Sign in", Outcome: "outcome"}, {Tree: "Login", Node: extraNodeID, Name: "Check", Outcome: "false"}}
 	before = usedCPU(b)
 	for range repetitions {
-		started.Attribution = catalog.AttributeLogin(b.Context(), plan, settings, gotoURL)
+		if !m.isMixedCluster() {
+			started.Attribution = catalog.AttributeLogin(b.Context(), plan, settings, gotoURL)
+		}
 		failed.Attribution = started.Attribution
 		m.logins.History.Traffic.Count(started)
 		m.logins.History.Traffic.Count(failed)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"sojourn/cluster/incarnation"
+	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/daemon/metrics"
 	"sojourn/http/wire"
 )
@@ -46,7 +47,7 @@ const recordStandbysInterval = time.Second
 func (d *Daemon) recordStandbys(ctx context.Context, isLeader func() bool) {
 	for d.ClusterAddr() != "" && sleepContext(ctx, recordStandbysInterval) {
 		for _, m := range d.links.View().Members() {
-			if !m.Standby || m.ID == d.links.ID() || !isLeader() {
+			if !m.Standby || m.ID == d.links.ID() || !isLeader() || !d.store.AllSupportProtocol(placement.ProtocolStandby) {
 				continue
 			}
 			if err := d.registry.updateEntry(ctx, m.Store, func(entry incarnation.Entry) (incarnation.Entry, bool) {

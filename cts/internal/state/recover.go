@@ -70,7 +70,6 @@ func (f *Machine) setRecoveredMeta(m Meta) {
 	f.metaMu.Lock()
 	f.meta = m
 	f.metaMu.Unlock()
-	f.recent.restart(Summary{Applied: m.Applied, Totals: m.Totals})
 	f.committed.Store(m.Applied)
 	f.applied.publish(m.Applied)
 }

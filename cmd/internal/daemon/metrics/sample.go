@@ -9,7 +9,7 @@ import (
 	"sojourn/cluster/clock"
 	"sojourn/cts"
 	"sojourn/cts/grant"
-	"sojourn/cts/job"
+	"sojourn/cts/logout"
 	"sojourn/cts/sessions"
 	"sojourn/http/logbook"
 	"sojourn/http/outbound"
@@ -41,7 +41,7 @@ type Sample struct {
 	Server         server.Metrics
 	Requests       []server.RouteStats
 	Webhooks       outbound.WebhookMetrics
-	Jobs           map[job.Kind]job.Metrics
+	Logouts        logout.Metrics
 	Mail           smtp.Metrics
 	// AuditDropped counts audit events that could not be written. It is nil if the audit log is
 	// disabled.
