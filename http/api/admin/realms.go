@@ -14,6 +14,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/journeyhistory"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
@@ -287,18 +288,34 @@ func (c Config) deleteRealmContents(r *api.Request, realmName realm.Name) error 
 		return err
 	}
 	for _, kind := range append(realm.RealmScopedKinds(), realm.KindVersion, realm.KindRegistration) {
-		documents, err := c.Documents.Documents(r.Context(), kind, realmName)
-		if err != nil {
+		if err := c.deleteDocuments(r.Context(), kind, realmName); err != nil {
 			return err
-		}
-		for _, d := range documents {
-			_, err := c.Documents.DeleteDocument(r.Context(), kind, realmName, d.ID, realm.Precondition{})
-			if err != nil && !errors.Is(err, realm.ErrNoDocument) {
-				return err
-			}
 		}
 	}
 	return c.deleteDirectoryRecords(r.Context(), realmName) // last, so that no journey is left that would accept a password alone
+}
+
+// deleteDocuments deletes a realm's documents of one kind. The parts of journeys go in batches, because
+// each write of one reads the history of all journeys.
+func (c Config) deleteDocuments(ctx context.Context, kind realm.DocumentKind, realmName realm.Name) error {
+	documents, err := c.Documents.Documents(ctx, kind, realmName)
+	if err != nil {
+		return err
+	}
+	var parts []realm.DocumentWrite
+	for _, d := range documents {
+		if journeyhistory.IsPart(kind) {
+			parts = append(parts, realm.DocumentWrite{Document: realm.Document{Kind: kind, Realm: realmName, ID: d.ID}, Delete: true})
+		} else if _, err := c.Documents.DeleteDocument(ctx, kind, realmName, d.ID, realm.Precondition{}); err != nil && !errors.Is(err, realm.ErrNoDocument) {
+			return err
+		}
+	}
+	for batch := range slices.Chunk(parts, pageSize) {
+		if _, err := c.Documents.WriteDocuments(ctx, batch); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // deleteUsers deletes users and ends their sessions. Sessions are ended before the deletion,
