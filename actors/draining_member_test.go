@@ -178,31 +178,6 @@ func TestNewLoginsHaveLowPriorityOnAnyMember(t *testing.T) {
 	}
 }
 
-// TestStateFormatIsReadableByAllMembers: a login's state is encoded in a format that every member can read.
-func TestStateFormatIsReadableByAllMembers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, 2)
-		defer c.close()
-		form := func(other int) byte {
-			view := placement.NewView(c.version.Add(1),
-				placement.Member{ID: "member-0", Protocol: placement.Protocol}, placement.Member{ID: "member-1", Protocol: other})
-			c.views[0].Store(&view)
-			next, err := c.members[0].answer(t, c.members[0].start(t, "Steps").Ref, "demo")
-			if err != nil {
-				t.Fatal(err)
-			}
-			b := c.members[0].guardRecord(t, next.Ref.Journey)
-			if done, err := c.members[1].answer(t, next.Ref, "secret"); err != nil || done.Ask == nil {
-				t.Errorf("the other member cannot continue the login: %+v, %v", done, err)
-			}
-			return b.State[0]
-		}
-		if old, now := form(placement.ProtocolBinaryLoginState-1), form(placement.ProtocolBinaryLoginState); old != 1 || now != 2 {
-			t.Errorf("the state has the format %d with an older member and %d without, want 1 and 2", old, now)
-		}
-	})
-}
-
 // TestMalformedAnswersLeaveNothing: malformed answers to a first page leave no state on any member, even if the
 // login's first replica is draining.
 func TestMalformedAnswersLeaveNothing(t *testing.T) {

@@ -26,12 +26,8 @@ type Progress struct {
 	Done *journey.Done
 }
 
-// attributeLogin returns the version and the application under which a new login is counted. They are unknown
-// in a mixed cluster, whose encoding of a login's state cannot retain them.
+// attributeLogin returns the version and the application under which a new login is counted.
 func (js *Journeys) attributeLogin(ctx context.Context, req *journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) journey.Attribution {
-	if js.isMixedCluster() {
-		return journey.Attribution{}
-	}
 	var gotoURL string
 	if values := req.Request.Parameters["goto"]; len(values) > 0 {
 		gotoURL = values[0]

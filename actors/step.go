@@ -8,7 +8,6 @@ import (
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
-	"sojourn/cluster/placement"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
@@ -165,7 +164,7 @@ func (j *Journey) commitStep(ctx context.Context) error {
 		j.reply = journey.Reply{Ref: j.answer.Request.Ref, Ask: j.ask, Realm: j.plan.Realm}
 		return nil
 	}
-	state, err := j.state.Encode(j.journeys.stateFormat())
+	state, err := j.state.Encode(journey.FormatWithLogin)
 	if err != nil {
 		return err
 	}
@@ -368,27 +367,8 @@ func (j *Journey) loadPlan(ctx context.Context) error {
 func (js *Journeys) newEnv(id journey.ID, answersDigest record.Digest, settings *realm.Settings, req *node.Request) journey.Env {
 	return journey.Env{
 		Now: js.config.Now(), Rand: js.config.Rand, Settings: settings, Request: req,
-		SuspendIDs: js, JourneyID: id, AnswersDigest: answersDigest, LoginPage: js.config.LoginPage, MixedCluster: js.isMixedCluster(),
+		SuspendIDs: js, JourneyID: id, AnswersDigest: answersDigest, LoginPage: js.config.LoginPage,
 	}
-}
-
-// isMixedCluster reports whether the cluster has members of release 0.3.0 or earlier.
-func (js *Journeys) isMixedCluster() bool {
-	if js.config.IsMixedCluster != nil {
-		return js.config.IsMixedCluster()
-	}
-	return !js.config.View().AllSupport(placement.ProtocolAccountSecurity)
-}
-
-// stateFormat returns the newest encoding of login state that all members can read.
-func (js *Journeys) stateFormat() journey.Format {
-	switch {
-	case !js.isMixedCluster():
-		return journey.FormatWithLogin
-	case js.config.View().AllSupport(placement.ProtocolBinaryLoginState):
-		return journey.FormatBinary
-	}
-	return journey.FormatJSON
 }
 
 // loadTracePlan loads the compiled journey version that the authId of the login's first page names,

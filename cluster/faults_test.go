@@ -242,3 +242,22 @@ func TestCloseDoesNotWaitForAPeer(t *testing.T) {
 		}
 	})
 }
+
+// A copy that gossip has learned of through another member does not displace the original.
+func TestDuplicateStaysOutOfTheView(t *testing.T) {
+	inBubble(t, func(w *testCluster) {
+		runs := w.startMembers(2)
+		duplicate := w.start(3, func(c *cluster.Config) { c.Self.Store = "store-2" })
+		w.waitFor(3*time.Second, "the duplicate", func() bool {
+			id, _, _ := runs[0].FindHolder("store-2", duplicate.id)
+			return id == duplicate.id
+		})
+		runs[0].NotifyDuplicate(duplicate.id, runs[1].id)
+		for range 100 {
+			if !runs[0].hasView(runs...) {
+				t.Fatalf("the view is %v", runs[0].View().Members())
+			}
+			time.Sleep(50 * time.Millisecond)
+		}
+	})
+}

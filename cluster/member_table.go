@@ -54,6 +54,8 @@ type peer struct {
 	// has the same address or data directory. Stale peers are left out of the published list of
 	// live members.
 	stale bool
+	// duplicateOf, if set, is the process of whose data directory this peer uses a copy.
+	duplicateOf placement.MemberID
 	// firstSeen is when gossip first reported the peer's process, and lastHeard is when a message
 	// from it last arrived, or 0 if none has. Both are values of a logical clock, the counter
 	// memberTable.events.
@@ -251,6 +253,7 @@ func (t *memberTable) storePeer(n *memberlist.Node) bool {
 	p := &peer{metadata: r, address: n.Address(), firstSeen: t.events}
 	if known := t.peers[n.Name]; known != nil {
 		p.firstSeen, p.lastHeard = known.firstSeen, known.lastHeard
+		p.duplicateOf = known.duplicateOf
 	}
 	t.peers[n.Name] = p
 	delete(t.lost, n.Address())

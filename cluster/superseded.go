@@ -50,9 +50,11 @@ func (t *memberTable) markStale() {
 // supersedes reports whether process p has replaced process q, given that they share an address or
 // data directory and so cannot both be running. If a message has arrived from either since both
 // became known, the latest sender wins. Otherwise the later start time wins, although a wrong clock
-// can falsify it. Member IDs break ties.
+// can falsify it. Member IDs break ties. A process that is known to run on a copy always loses.
 func (p *peer) supersedes(q *peer) bool {
 	switch {
+	case p.duplicateOf == q.member.ID, q.duplicateOf == p.member.ID:
+		return q.duplicateOf == p.member.ID
 	case max(p.lastHeard, q.lastHeard) > max(p.firstSeen, q.firstSeen):
 		return p.lastHeard > q.lastHeard
 	case !p.started.Equal(q.started):

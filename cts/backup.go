@@ -44,12 +44,16 @@ func writeBackup(dst io.Writer, fsm *state.Machine, c *Config) error {
 }
 
 // Backup writes a point-in-time backup of all data to w. The store keeps serving requests, even if
-// w is slow. The backup is encrypted if a backup key is configured.
+// w is slow. The backup is encrypted if a backup key is configured. It also works on a standby member.
 func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)() //nolint:contextcheck // closing the store also cancels the caller's ctx
-	err := s.leases.AwaitLease(ctx)
+	catchUp := s.leases.AwaitLease
+	if s.gate.IsSet(coherence.Standby) {
+		catchUp = s.Site.CatchUp
+	}
+	err := catchUp(ctx)
 	if err == nil {
 		err = writeBackup(ctxWriter{ctx, w}, s.fsm, s.config)
 	}
@@ -109,7 +113,7 @@ func (s *Store) restoreFrom(ctx context.Context, r io.Reader) error {
 		return err
 	}
 	defer spool.remove()
-	return s.replicateBackup(ctx, spool)
+	return s.replicateBackup(ctx, spool.read)
 }
 
 // spooledBackup is a backup that has been saved to a temporary file and fully verified.
@@ -209,15 +213,16 @@ func (w spaceCheckingWriter) Write(p []byte) (int, error) {
 }
 
 // replicateBackup restores a verified backup on all members through the raft log. It wipes the
-// store, writes the data in chunks, and waits until every member has applied the final entry.
-func (s *Store) replicateBackup(ctx context.Context, backup *spooledBackup) error {
+// store, writes the data in chunks, and waits until every member has applied the final entry. read
+// passes the chunks to visit, and returns their totals.
+func (s *Store) replicateBackup(ctx context.Context, read func(visit func([]record.KeyValue) error) (record.Totals, error)) error {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // crypto/rand.Read never fails
 	term := s.actor.LeaderTerm()
 	if _, err := s.commitRestoreCommand(ctx, record.Wipe{RestoreID: id}, term); err != nil {
 		return err
 	}
-	totals, err := backup.read(func(pairs []record.KeyValue) error {
+	totals, err := read(func(pairs []record.KeyValue) error {
 		_, err := s.commitRestoreCommand(ctx, record.RestoreChunk{RestoreID: id, Pairs: pairs}, term)
 		return err
 	})

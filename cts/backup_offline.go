@@ -20,7 +20,13 @@ import (
 //
 // It uses only the fields Dir, Key, BackupKey, Release, Now and Log of c. It does not modify the
 // data directory. It works on a temporary copy under tempDir, which must have enough free space.
-func BackupDataDir(ctx context.Context, c Config, tempDir string, w io.Writer) (err error) {
+func BackupDataDir(ctx context.Context, c Config, tempDir string, w io.Writer) error {
+	return withReplayedCopy(ctx, c, tempDir, func(fsm *state.Machine) error { return writeBackup(ctxWriter{ctx, w}, fsm, &c) })
+}
+
+// withReplayedCopy copies the data directory c.Dir to tempDir, applies all entries in its raft log,
+// and calls use with the result. It then deletes the copy.
+func withReplayedCopy(ctx context.Context, c Config, tempDir string, use func(*state.Machine) error) (err error) {
 	if c.Key != nil && !state.KeyMatches(c.Dir, c.Key) {
 		return fmt.Errorf("%s is encrypted with a different key: specify the cluster secret or the encryption.keyFile that it was created with", c.Dir)
 	}
@@ -58,7 +64,7 @@ func BackupDataDir(ctx context.Context, c Config, tempDir string, w io.Writer) (
 	}); err != nil {
 		return err
 	}
-	return writeBackup(ctxWriter{ctx, w}, files.State, &c)
+	return use(files.State)
 }
 
 // replayLog applies all raft log entries after the last checkpoint to the state machine, without

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/clientside"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
@@ -120,18 +119,4 @@ func pollDevice(ctx context.Context, s *grant.Service, deviceCode string) error 
 		return err
 	}
 	return s.RedeemDeviceApproval(ctx, approval, time.Hour)
-}
-
-func TestDeviceFlowWaitsForTheUpgrade(t *testing.T) {
-	keys := newGrantKeys(t)
-	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.waitUntilFormed(3)
-		c.mu.Lock()
-		c.oldProtocols = map[string]int{"c": placement.ProtocolDeviceFlow - 1}
-		c.mu.Unlock()
-		time.Sleep(time.Second) // simulated time
-		if _, _, err := c.member("a").grants(keys).StartDeviceRequest(t.Context(), newDeviceStart()); unavailableReason(err) == "" {
-			t.Errorf("got %v, want an unavailable error", err)
-		}
-	})
 }

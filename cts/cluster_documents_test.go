@@ -9,9 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/internal/realm"
-	"sojourn/internal/users/identity"
 )
 
 // generation returns writes for 40 documents that all contain the number n.
@@ -77,38 +75,5 @@ func TestDocumentBatchIsAtomic(t *testing.T) {
 		}
 		writing.Store(false)
 		readers.Wait()
-	})
-}
-
-// Account lockout stores known client IP addresses in nested fields of a user, which an earlier release would drop.
-// They are therefore recorded only after all members have been upgraded.
-func TestKnownClientIPsWaitForTheUpgrade(t *testing.T) {
-	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.waitUntilFormed(3)
-		name, _ := c.leader()
-		users := c.member(name).Directory
-		if err := users.PutIdentity(t.Context(), identity.Identity{Realm: realm.Root, Name: "demo"}, true); err != nil {
-			t.Fatal(err)
-		}
-		for i, old := range []map[string]int{{c.others(name)[0]: placement.OldestProtocol}, nil} {
-			c.mu.Lock()
-			c.oldProtocols = old
-			c.mu.Unlock()
-			time.Sleep(time.Second)
-			guess := identity.Digest{byte(i + 1)}
-			var who identity.Identity
-			for _, change := range []identity.Change{
-				identity.ReservePermit{Journey: guess, CheckID: 1, At: time.Now(), Policy: realm.Lockout{Enabled: true, Failures: 5, Window: time.Minute}, ClientAddress: "192.0.2.1"},
-				identity.SettlePermit{Journey: guess, CheckID: 1, Outcome: identity.Correct, Until: time.Now().Add(time.Minute), ClientAddress: "192.0.2.1"},
-			} {
-				var err error
-				if who, err = users.UpdateIdentity(t.Context(), realm.Root, "demo", change); err != nil {
-					t.Fatal(err)
-				}
-			}
-			if known := len(who.KnownAddresses) > 0; known != (old == nil) {
-				t.Errorf("with old members %v, the user's known IP addresses are %v; want some if and only if no member is old", old, who.KnownAddresses)
-			}
-		}
 	})
 }

@@ -10,9 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/grant"
-	"sojourn/cts/token"
 	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 	"sojourn/internal/unavailable"
@@ -171,22 +169,4 @@ func (l *oauthLoad) requireUnavailable(err error) {
 	if _, isOutage := errors.AsType[*unavailable.Error](err); !isOutage {
 		l.Errorf("got %v, want an unavailable error", err)
 	}
-}
-
-// A member of an earlier release would log a user out without revoking the OAuth tokens. While such a member is in
-// the cluster, no tokens are issued, and codes stay valid.
-func TestGrantsWaitForTheUpgrade(t *testing.T) {
-	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.waitUntilFormed(3)
-		for _, old := range []map[string]int{{"c": placement.ProtocolOAuthGrants - 1}, nil} {
-			c.mu.Lock()
-			c.oldProtocols = old
-			c.mu.Unlock()
-			time.Sleep(time.Second)
-			p := token.Put{Kind: token.Grant, ID: token.ID{1}, Expires: time.Now().Add(time.Hour)}
-			if _, won, err := c.member("a").PutToken(t.Context(), p); won != (old == nil) || (unavailableReason(err) == "") != won {
-				t.Errorf("with old members %v: PutToken = %v, %v; want an unavailable error if a member is old, else success", old, won, err)
-			}
-		}
-	})
 }

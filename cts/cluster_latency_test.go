@@ -2,12 +2,10 @@ package cts
 
 import (
 	"errors"
-	"fmt"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
 )
@@ -26,13 +24,6 @@ func (c *cluster) addLatency(names ...string) {
 	time.Sleep(2500 * time.Millisecond)
 }
 
-// runPreviousRelease makes a member announce the protocol of the release before read indexes.
-func (c *cluster) runPreviousRelease(name string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.oldProtocols = map[string]int{name: placement.ProtocolReadIndex - 1}
-}
-
 // loseRequests drops the requests of a member that match.
 func (m *member) loseRequests(match func(to string, req record.Message) bool) {
 	m.network.mu.Lock()
@@ -43,41 +34,34 @@ func (m *member) loseRequests(match func(to string, req record.Message) bool) {
 	}
 }
 
-// A distant leader serves reads with or without an extended lease, and its successor waits for that
+// A distant leader serves reads with an extended lease, and its successor waits for that
 // lease before it acknowledges a logout.
 func TestDistantLeader(t *testing.T) {
-	for _, mixed := range []bool{false, true} {
-		t.Run(fmt.Sprint("previous release ", mixed), func(t *testing.T) {
-			inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-				c.waitUntilFormed(3)
-				name, old := c.leader()
-				others := c.others(name)
-				if mixed {
-					c.runPreviousRelease(others[0])
-				}
-				x, index := login(t, old, 1)
-				c.addLatency(c.names()...)
-				start := time.Now()
-				if _, err := old.Session(t.Context(), x.ID, index); err != nil || (time.Since(start) > 0) != mixed {
-					t.Errorf("a read at the leader took %v: %v", time.Since(start), err)
-				}
-				var ended atomic.Bool
-				read := make(chan int)
-				go func() { read <- old.pollSession(t, x, index, &ended) }()
-				c.net.Heal() // a fast election gives the old lease the best chance to outlast the logout
-				for _, other := range others {
-					c.refuse(other, name)
-					c.refuse(name, other)
-				}
-				if _, _, err := c.member(others[0]).Delete(t.Context(), session.Logout, x.ID); err != nil {
-					t.Error(err)
-				}
-				ended.Store(true)
-				<-read
-				c.heal()
-			})
-		})
-	}
+	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
+		c.waitUntilFormed(3)
+		name, old := c.leader()
+		others := c.others(name)
+		x, index := login(t, old, 1)
+		c.addLatency(c.names()...)
+		start := time.Now()
+		if _, err := old.Session(t.Context(), x.ID, index); err != nil || time.Since(start) > 0 {
+			t.Errorf("a read at the leader took %v: %v", time.Since(start), err)
+		}
+		var ended atomic.Bool
+		read := make(chan int)
+		go func() { read <- old.pollSession(t, x, index, &ended) }()
+		c.net.Heal() // a fast election gives the old lease the best chance to outlast the logout
+		for _, other := range others {
+			c.refuse(other, name)
+			c.refuse(name, other)
+		}
+		if _, _, err := c.member(others[0]).Delete(t.Context(), session.Logout, x.ID); err != nil {
+			t.Error(err)
+		}
+		ended.Store(true)
+		<-read
+		c.heal()
+	})
 }
 
 // A distant member without a read lease rejects a session as soon as its logout is acknowledged,
@@ -110,24 +94,6 @@ func TestDistantFollower(t *testing.T) {
 			t.Errorf("a read after a partition: %v; Ready = %v", err, far.Ready())
 		}
 		c.heal()
-	})
-}
-
-// A leader of the previous release would reject a request for a read index.
-func TestPreviousLeaderGetsPlainLeaseRequests(t *testing.T) {
-	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.waitUntilFormed(3)
-		name, _ := c.leader()
-		c.runPreviousRelease(name)
-		far := c.member(c.others(name)[0])
-		far.loseRequests(func(_ string, req record.Message) bool {
-			r, ok := req.(record.LeaseRequest)
-			return ok && r.AcceptsReadIndex
-		})
-		c.addLatency(far.config.Name)
-		if far.leases.Remaining() == 0 {
-			t.Error("the distant member has no lease")
-		}
 	})
 }
 

@@ -1,6 +1,7 @@
 package cts
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 	"testing"
@@ -9,24 +10,11 @@ import (
 	"sojourn/cluster/incarnation"
 	"sojourn/cluster/placement"
 	"sojourn/cts/internal/site"
+	"sojourn/cts/internal/state"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
 )
-
-func TestStandbyMemberStopsWithAnOlderRelease(t *testing.T) {
-	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
-		c.waitUntilFormed(3)
-		c.mu.Lock()
-		c.oldProtocols = map[string]int{"c": placement.ProtocolOAuthGrants}
-		c.mu.Unlock()
-		c.editConfig = func(config *Config) { config.Standby = true }
-		standby := c.start("s")
-		time.Sleep(time.Second)
-		if err := standby.Failure(); err == nil || !strings.Contains(err.Error(), "runs a release before 0.4.0") {
-			t.Errorf("the standby member failed with %v", err)
-		}
-	})
-}
 
 func TestStandbyMembersNeverBootstrap(t *testing.T) {
 	inCluster(t, 2, "", func(t *testing.T, c *cluster) {
@@ -121,6 +109,26 @@ func TestIdleTimeoutIgnoresStandbyMembers(t *testing.T) {
 		time.Sleep(61 * time.Second)
 		if _, err := c.member("a").Session(t.Context(), sess.ID, 0); !errors.Is(err, session.ErrNotFound) {
 			t.Errorf("got %v, want %v", err, session.ErrNotFound)
+		}
+	})
+}
+
+func TestStandbyMemberTakesBackups(t *testing.T) {
+	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
+		c.waitUntilFormed(3)
+		c.addStandby("s")
+		_, index := login(t, c.member("a"), 1)
+		var backup bytes.Buffer
+		if err := c.member("s").Backup(t.Context(), &backup); err != nil {
+			t.Fatal(err)
+		}
+		header, _, err := state.ReadStream(&backup, nil, func(state.StreamHeader, []record.KeyValue) error { return nil })
+		if err != nil || header.Index < index {
+			t.Errorf("the backup ends at entry %d, but entry %d was acknowledged: %v", header.Index, index, err)
+		}
+		c.isolate("s")
+		if reason := unavailableReason(c.member("s").Backup(t.Context(), &backup)); !strings.Contains(reason, "cannot catch up") {
+			t.Errorf("without the primary site: %q", reason)
 		}
 	})
 }

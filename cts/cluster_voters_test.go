@@ -173,7 +173,7 @@ func TestExitedMemberBlocksNothing(t *testing.T) {
 	inCluster(t, 3, "abcd", func(t *testing.T, c *cluster) {
 		c.waitUntilFormed(3)
 		a, store := c.member("a"), c.member("d").ID()
-		entry, _ := incarnation.Entry{Protocol: placement.ProtocolOAuthGrants}.Register("d", time.Now())
+		entry, _ := incarnation.Entry{Protocol: placement.OldestProtocol}.Register("d", time.Now())
 		entry, _ = entry.Retire("d", time.Now())
 		if _, _, err := a.PutDocument(t.Context(), realm.Document{Kind: realm.KindIncarnation, Realm: realm.Root, ID: store, Body: entry.Encode()}, realm.Precondition{}); err != nil {
 			t.Fatal(err)
@@ -184,9 +184,9 @@ func TestExitedMemberBlocksNothing(t *testing.T) {
 		if a.queryPeerAccessTimes(t.Context(), x.ID).incomplete {
 			t.Error("an idle check waits for the member that has exited")
 		}
-		if a.AllSupportProtocol(placement.Protocol) {
+		if a.Cluster.AllSupport(placement.Protocol) {
 			t.Error("new features are enabled while the older member may be restarting")
 		}
-		c.waitFor("removal", func() bool { return a.AllSupportProtocol(placement.Protocol) })
+		c.waitFor("removal", func() bool { return a.Cluster.AllSupport(placement.Protocol) })
 	})
 }

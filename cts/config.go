@@ -66,9 +66,9 @@ type Config struct {
 	// properties, once the change is readable on this member. Every member calls it from one
 	// goroutine, in raft log order. It must not block or call the store.
 	OnSession func(session.Event)
-	// OnLogoutQueued, if set, is called for each new token of kind token.PendingLogout, once the token
+	// OnJob, if set, is called for each write of a token that holds a job, once the token
 	// is readable on this member. It must not block or call the store.
-	OnLogoutQueued func(token.Token)
+	OnJob func(token.Token)
 	// OnLeadership, if set, is called after this member has started or stopped accepting writes as the
 	// leader. It must not block.
 	OnLeadership func()
@@ -148,8 +148,8 @@ func (c Config) withDefaults() (Config, error) {
 	if c.bootID == nil {
 		c.bootID = state.BootID
 	}
-	if c.OnLogoutQueued == nil {
-		c.OnLogoutQueued = func(token.Token) {}
+	if c.OnJob == nil {
+		c.OnJob = func(token.Token) {}
 	}
 	if c.OnLeadership == nil {
 		c.OnLeadership = func() {}

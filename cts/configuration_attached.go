@@ -4,26 +4,23 @@ import (
 	"context"
 	"slices"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/record"
 	"sojourn/internal/realm"
 )
 
 // Attached writes record something about a write of documents, such as its entry in the change
 // history. They are committed in the same raft entry, so a failure cannot separate the two. If that
-// is impossible, because the batch is too large or a member runs an earlier release, they follow in
-// a second entry. The documents that they write are not locked.
+// is impossible, because the batch is too large, they follow in a second entry. The documents that
+// they write are not locked.
 
 // PutDocumentWith is like PutDocument, and applies the attached writes if it succeeds.
 func (s *Configuration) PutDocumentWith(ctx context.Context, d realm.Document, p realm.Precondition, attached []realm.DocumentWrite) (
 	stored realm.Document, created bool, err error,
 ) {
-	together, later := s.splitAttached(attached)
-	result, err := s.actor.Write(ctx, record.StoreDocument{Document: d, Precondition: p, Attached: together})
+	result, err := s.actor.Write(ctx, record.StoreDocument{Document: d, Precondition: p, Attached: attached})
 	if err != nil {
 		return stored, false, err
 	}
-	s.writeSeparately(ctx, later)
 	return *result.Document, !result.Existed, nil
 }
 
@@ -31,12 +28,10 @@ func (s *Configuration) PutDocumentWith(ctx context.Context, d realm.Document, p
 func (s *Configuration) DeleteDocumentWith(
 	ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition, attached []realm.DocumentWrite,
 ) (realm.Document, error) {
-	together, later := s.splitAttached(attached)
-	result, err := s.actor.Write(ctx, record.RemoveDocument{Kind: kind, Realm: r, ID: id, Precondition: p, Attached: together})
+	result, err := s.actor.Write(ctx, record.RemoveDocument{Kind: kind, Realm: r, ID: id, Precondition: p, Attached: attached})
 	if err != nil {
 		return realm.Document{}, err
 	}
-	s.writeSeparately(ctx, later)
 	return *result.Document, nil
 }
 
@@ -50,16 +45,6 @@ func (s *Configuration) WriteDocumentsWith(ctx context.Context, writes, attached
 		s.writeSeparately(ctx, attached)
 	}
 	return existed, err
-}
-
-// splitAttached decides when to commit the writes that accompany a document write, such as its history
-// entry. It returns them in the result together if the leader can commit them atomically with a
-// conditional write, and otherwise in the result later.
-func (s *Configuration) splitAttached(attached []realm.DocumentWrite) (together, later []realm.DocumentWrite) {
-	if len(attached) > 0 && s.rpc.AllSupport(placement.ProtocolAttachedWrites) {
-		return attached, nil
-	}
-	return nil, attached
 }
 
 // writeSeparately commits attached writes, such as a history entry, after the document write that they

@@ -405,7 +405,7 @@ func TestInterruptedRestore(t *testing.T) {
 	}
 	cutOff, cancel := context.WithCancel(t.Context())
 	file := &afterTwoReads{bytes.NewReader(backup.Bytes()), 0, cancel}
-	if err := s.replicateBackup(cutOff, &spooledBackup{src: file}); err == nil {
+	if err := s.replicateBackup(cutOff, (&spooledBackup{src: file}).read); err == nil {
 		t.Fatal("the interrupted restore returned no error")
 	}
 	refuses := func(s *Store) {

@@ -4,30 +4,16 @@ import (
 	"context"
 	"errors"
 
-	"sojourn/cluster/placement"
-	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
-	"sojourn/internal/users/password"
 )
-
-// wrappedHashProtocol is the first protocol version in which members can verify wrapped password
-// hashes and store client addresses for account lockout.
-const wrappedHashProtocol = 6
-
-// cryptHashProtocol is the first cluster protocol whose members verify MD5 crypt, SHA-crypt and
-// yescrypt hashes.
-const cryptHashProtocol = 9
 
 // PutIdentity creates or replaces a user. If createOnly is set and the user exists, it returns
 // ErrExists. As with all writes of users, the change is visible on every member after a successful
 // call, and it fails with identity.ErrEmailTaken if it violates Config.UniqueEmail.
 func (s *Directory) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) error {
-	if err := s.CheckHashSupported(user.Hash); err != nil {
-		return err
-	}
 	_, err := s.actor.Write(ctx, record.StoreIdentity{Identity: user, CreateOnly: createOnly})
 	return err
 }
@@ -35,21 +21,8 @@ func (s *Directory) PutIdentity(ctx context.Context, user identity.Identity, cre
 // PutRestoredIdentity creates or replaces a user from a backup. It allows duplicate email addresses,
 // because the realm may have had them before it required unique ones.
 func (s *Directory) PutRestoredIdentity(ctx context.Context, user identity.Identity) error {
-	if err := s.CheckHashSupported(user.Hash); err != nil {
-		return err
-	}
-	_, err := s.actor.Write(ctx, record.StoreIdentity{Identity: user, AllowDuplicateEmail: s.rpc.AllSupport(placement.ProtocolEmailIdentifier)})
+	_, err := s.actor.Write(ctx, record.StoreIdentity{Identity: user, AllowDuplicateEmail: true})
 	return err
-}
-
-// CheckHashSupported returns an error if some member runs an older release that cannot verify
-// passwords against the hash h.
-func (s *Directory) CheckHashSupported(h identity.Hash) error {
-	if password.NeedsWrapSupport(h) && !s.rpc.AllSupport(wrappedHashProtocol) ||
-		!s.rpc.AllSupport(cryptHashProtocol) && password.NeedsCryptSupport(h) {
-		return replication.ErrUpgradeIncomplete()
-	}
-	return nil
 }
 
 // UpdateIdentity applies change to a stored user and returns the updated user. Changes to one user
@@ -58,33 +31,11 @@ func (s *Directory) CheckHashSupported(h identity.Hash) error {
 // beyond Once.Until. A change of type identity.CompareAndSet fails with realm.ErrConflict if the
 // user has changed since the caller read it.
 func (s *Directory) UpdateIdentity(ctx context.Context, r realm.Name, name string, change identity.Change) (identity.Identity, error) {
-	if p, ok := change.(identity.SetPassword); ok {
-		if err := s.CheckHashSupported(p.Hash); err != nil {
-			return identity.Identity{}, err
-		}
-	}
-	if m, ok := change.(identity.CompareAndSet); ok {
-		if err := s.CheckHashSupported(m.Hash); err != nil {
-			return identity.Identity{}, err
-		}
-		if m.Name != "" && !s.rpc.AllSupport(placement.ProtocolEmailIdentifier) {
-			return identity.Identity{}, replication.ErrUpgradeIncomplete()
-		}
-	}
 	result, err := s.actor.Write(ctx, record.UpdateIdentity{Realm: r, Name: name, Change: change})
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	return *result.Identity, checkAdminApplied(change, *result.Identity)
-}
-
-// checkAdminApplied returns an error if change sets the administrator flag but the stored user does
-// not reflect it. That happens when the leader runs an older release, which ignores the flag.
-func checkAdminApplied(change identity.Change, stored identity.Identity) error {
-	if m, ok := change.(identity.CompareAndSet); ok && m.Admin != nil && stored.IsAdmin() != *m.Admin {
-		return replication.ErrUpgradeIncomplete()
-	}
-	return nil
+	return *result.Identity, nil
 }
 
 // DeleteIdentity deletes the named user in realm r, or returns identity.ErrNotFound.
@@ -211,7 +162,6 @@ func (s *Directory) planUpdate(op record.UpdateIdentity) (updatePlan, error) {
 	if hasKey {
 		change = once.Change
 	}
-	change = s.stripAddressIfUnsupported(change)
 	plan := updatePlan{current: current, updated: current, awaitMembers: !isLeaderOnlyChange(change)}
 	if hasKey {
 		saved, applied, err := s.lookupIdempotencyKey(once)
@@ -237,24 +187,6 @@ func (s *Directory) planUpdate(op record.UpdateIdentity) (updatePlan, error) {
 		}
 	}
 	return plan, nil
-}
-
-// stripAddressIfUnsupported removes the client IP address from a change that records a password
-// attempt for account lockout, if some member runs a release that cannot store the address. Other
-// changes are returned as they are.
-func (s *Directory) stripAddressIfUnsupported(c identity.Change) identity.Change {
-	if s.rpc.AllSupport(wrappedHashProtocol) {
-		return c
-	}
-	switch c := c.(type) {
-	case identity.ReservePermit:
-		c.ClientAddress = ""
-		return c
-	case identity.SettlePermit:
-		c.ClientAddress = ""
-		return c
-	}
-	return c
 }
 
 // isLeaderOnlyChange reports whether change records the start or the result of a password attempt,

@@ -65,6 +65,8 @@ func (s *Store) handlePeerRequest(ctx context.Context, from string, request reco
 		return s.Cluster.HandleDeparture(from, r)
 	case record.SiteRequest, record.TakeOverRequest:
 		return s.Site.HandleRequest(ctx, r)
+	case record.FingerprintRequest:
+		return s.divergence.HandleRequest(r), nil
 	case record.LastAccessRequest:
 		return s.handleAccessQuery(r)
 	default:

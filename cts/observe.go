@@ -29,8 +29,8 @@ func (s *Store) observe(effects []record.Effect) {
 			}
 		case record.DocumentChanged:
 			s.config.OnDocument(e.Kind, e.Realm)
-		case record.LogoutQueued:
-			s.config.OnLogoutQueued(e.Token)
+		case record.JobStored:
+			s.config.OnJob(e.Token)
 		case record.ClusterIDSet:
 			s.Cluster.NotifyClusterID()
 		case record.RestoreStarted:

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/internal/membership"
 	"sojourn/cts/internal/memory"
 	"sojourn/cts/internal/state"
@@ -20,7 +19,6 @@ import (
 // Every request with a token checks it, so an index in memory answers most lookups.
 type Revocations struct {
 	storeDeps
-	cluster *Cluster
 	// index summarizes the stored revocations in memory, so that most checks need no disk read. A
 	// new index is created whenever a backup or a raft snapshot replaces the store's data.
 	index atomic.Pointer[memory.RevocationIndex]
@@ -33,23 +31,16 @@ type Revocations struct {
 
 // newRevocations returns a store's revocation list, which reads every lookup from Badger until
 // resetIndex is called.
-func newRevocations(deps storeDeps, cluster *Cluster) *Revocations {
-	rev := &Revocations{storeDeps: deps, cluster: cluster, scanDue: make(chan struct{}, 1)}
+func newRevocations(deps storeDeps) *Revocations {
+	rev := &Revocations{storeDeps: deps, scanDue: make(chan struct{}, 1)}
 	rev.index.Store(memory.NewRevocationIndex(deps.config.revocationFilterBytes))
 	return rev
 }
 
-const (
-	// revocationPadding extends each revocation so that it outlasts session.MaxClockSkew. The state
-	// machine adds the remaining minute. The padding is part of the command, so that members of all
-	// releases store the same expiry.
-	revocationPadding = session.MaxClockSkew - time.Minute
-	// These constants limit the number of stored revocations while any member runs release 0.3.0.
-	// That release holds all revocations in memory, so the leader enforces its limits to keep such
-	// a member from running out of memory.
-	legacyMaxRevokedSessions = 4 << 20
-	legacyMaxCutoffs         = 16 << 20
-)
+// revocationPadding extends each revocation so that it outlasts session.MaxClockSkew. The state
+// machine adds the remaining minute. The padding is part of the command, so that members of all
+// releases store the same expiry.
+const revocationPadding = session.MaxClockSkew - time.Minute
 
 // ErrNoExpiry means that a revocation has no expiry time, so it would have to be stored forever.
 var ErrNoExpiry = errors.New("a denylist entry must have an expiry time")
@@ -202,9 +193,6 @@ func (s *Revocations) checkIndexCurrent(index *memory.RevocationIndex) error {
 // executeRevoke runs Revoke on the leader. It commits the revocations and waits until every member
 // rejects the sessions.
 func (s *Revocations) executeRevoke(ctx context.Context, op record.RevokeSessions) error {
-	if counts, _ := s.index.Load().Counts(); counts.Sessions+len(op.Revocations) > legacyMaxRevokedSessions && s.hasLegacyLimits() {
-		return legacyLimitError("session denylist", counts.Sessions)
-	}
 	op.At = s.config.Now()
 	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
 	if err != nil {
@@ -224,23 +212,11 @@ func (s *Revocations) executeRevokeBefore(ctx context.Context, op record.RevokeB
 	if err != nil {
 		return err
 	}
-	if counts, _ := s.index.Load().Counts(); counts.Cutoffs >= legacyMaxCutoffs && s.hasLegacyLimits() {
-		return legacyLimitError("denylist of users, logouts and OAuth clients", counts.Cutoffs)
-	}
 	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
 	if err != nil {
 		return err
 	}
 	return s.leases.AwaitAppliedEverywhere(ctx, done.Position)
-}
-
-// hasLegacyLimits reports whether the cluster has a member that holds all revocations in memory.
-func (s *Revocations) hasLegacyLimits() bool {
-	return !s.cluster.AllSupport(placement.ProtocolUnlimitedRevocations)
-}
-
-func legacyLimitError(list string, entries int) error {
-	return record.Unavailable("the %s is full (%d entries), because a member of an older release holds it in memory: finish the rolling upgrade", list, entries)
 }
 
 // RevocationStats describes the revocation list of a member.
@@ -254,8 +230,7 @@ type RevocationStats struct {
 	// all of a user's sessions.
 	Sessions, Cutoffs int
 	// Fill is how full the revocation list is, where 1 is the number of revocations that its Bloom
-	// filter can hold at its maximum size. While any member runs release 0.3.0, Fill also reaches 1
-	// when the list reaches that release's limits.
+	// filter can hold at its maximum size.
 	Fill        float64
 	FilterBytes int    // memory used by the Bloom filter
 	DiskReads   uint64 // lookups that read Badger since the store was opened
@@ -266,9 +241,6 @@ func (s *Revocations) stats() RevocationStats {
 	index := s.index.Load()
 	counts, known := index.Counts()
 	fill := float64(counts.Total()) / float64(index.Capacity())
-	if counts.Total() > 0 && s.hasLegacyLimits() {
-		fill = max(fill, float64(counts.Sessions)/legacyMaxRevokedSessions, float64(counts.Cutoffs)/legacyMaxCutoffs)
-	}
 	return RevocationStats{
 		Counted: known, Sessions: counts.Sessions, Cutoffs: counts.Cutoffs, Fill: fill, FilterBytes: index.FilterBytes(), DiskReads: s.diskReads.Load(),
 	}

@@ -3,13 +3,11 @@ package cts
 import (
 	"bytes"
 	"encoding/binary"
-	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/internal/coherence"
 	"sojourn/cts/internal/memory"
 	"sojourn/cts/record"
@@ -159,33 +157,4 @@ func TestUnreadableRevocationIsUnavailable(t *testing.T) {
 	commit(record.RestoreChunk{Pairs: []record.KeyValue{{Key: record.CutoffKey(record.HashRevocationKey(logoutKey(0))), Value: []byte{1}}}})
 	commit(record.RestoreDone{Totals: s.fsm.Meta().Totals})
 	checkUnavailable("with a truncated record")
-}
-
-func TestRevocationLimitsApplyOnlyWithOlderMembers(t *testing.T) {
-	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-		for _, name := range []string{"a", "b", "c"} {
-			c.start(name)
-		}
-		c.waitUntilFormed(3)
-		name, leader := c.leader()
-		leader.index.Load().Changed(nil, memory.RevocationCounts{Sessions: legacyMaxRevokedSessions, Cutoffs: legacyMaxCutoffs})
-		for _, old := range []map[string]int{{c.others(name)[0]: placement.ProtocolUnlimitedRevocations - 1}, nil} {
-			c.mu.Lock()
-			c.oldProtocols = old
-			c.mu.Unlock()
-			time.Sleep(time.Second)
-			end := time.Now().Add(time.Hour)
-			for _, err := range []error{
-				leader.RevokeBefore(t.Context(), logoutKey(1), end, end),
-				leader.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{1}, Until: end}),
-			} {
-				if old == nil && err != nil || old != nil && !strings.Contains(unavailableReason(err), "finish the rolling upgrade") {
-					t.Errorf("with old members %v: got %v; want an upgrade error if a member is old, else success", old, err)
-				}
-			}
-			if fill := leader.Revocations.stats().Fill; fill >= 1 != (old != nil) {
-				t.Errorf("with old members %v, the fill level is %v; want 1 or more if and only if a member is old", old, fill)
-			}
-		}
-	})
 }

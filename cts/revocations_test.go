@@ -173,7 +173,7 @@ func BenchmarkDenied(b *testing.B) {
 // A lookup fails instead of returning "not revoked" if a snapshot replaced the revocation index while it was
 // reading.
 func TestRevocationLookupFailsIfIndexIsReplaced(t *testing.T) {
-	d := newRevocations(storeDeps{gate: coherence.NewGate(func() error { return nil }), config: &Config{}}, nil)
+	d := newRevocations(storeDeps{gate: coherence.NewGate(func() error { return nil }), config: &Config{}})
 	all := d.index.Load()
 	if err := d.checkIndexCurrent(all); err != nil {
 		t.Errorf("checkIndexCurrent with an unchanged index: %v", err)

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/internal/memory"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
@@ -145,7 +144,7 @@ func (s *Sessions) Create(ctx context.Context, c session.CreateRequest) (_ sessi
 	if c.Replaces != nil && !c.KeepReplaced {
 		op.Replaces = &c.Replaces.ID
 	}
-	if r := c.Release; r != nil && c.Quota.Limit == 0 && s.rpc.AllSupport(placement.ProtocolAccountSecurity) {
+	if r := c.Release; r != nil && c.Quota.Limit == 0 {
 		op.Release = &record.UpdateIdentity{Realm: r.Realm, Name: r.User, Change: r.Settle}
 	}
 	result, err := s.actor.Write(ctx, op)

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"time"
 
-	"sojourn/cluster/placement"
-	"sojourn/cts/internal/replication"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/token"
@@ -113,12 +111,6 @@ func (s *Tokens) PutToken(ctx context.Context, p token.Put) (current token.Token
 		operation = opCreate
 	}
 	defer s.opStats.Observe(ctx, kindOfToken(p.Kind), operation, time.Now(), &err)
-	if p.Kind == token.Grant && !s.rpc.AllSupport(placement.ProtocolOAuthGrants) { // a member of an older release would not revoke the grant at logout
-		return token.Token{}, false, replication.ErrUpgradeIncomplete()
-	}
-	if p.Kind.IsDeviceFlow() && !s.rpc.AllSupport(placement.ProtocolDeviceFlow) { // a member of an older release would reject the device's polls
-		return token.Token{}, false, replication.ErrUpgradeIncomplete()
-	}
 	result, err := s.actor.Write(ctx, record.PutToken{Put: p})
 	if err != nil {
 		return token.Token{}, false, err
@@ -137,8 +129,8 @@ func (s *Tokens) PutToken(ctx context.Context, p token.Put) (current token.Token
 // the compare-and-set when it applies the command.
 func (s *Tokens) executePutToken(ctx context.Context, op record.PutToken) (record.OperationResult, error) {
 	op.At = s.config.Now()
-	partOfLogout := op.Put.Kind == token.PendingLogout || op.Put.Kind == token.AppSession && len(op.Put.Body) == 0 // logouts continue on a nearly full disk
-	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: !partOfLogout}, op)
+	isEssential := op.Put.Kind.IsJob() || op.Put.Kind == token.AppSession && len(op.Put.Body) == 0 // logouts and jobs continue on a nearly full disk
+	done, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm(), addsData: !isEssential}, op)
 	switch {
 	case err != nil:
 		return record.OperationResult{}, err

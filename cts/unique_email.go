@@ -8,7 +8,6 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/internal/realm"
@@ -74,12 +73,10 @@ func appendLockKeys(keys [][]byte, r realm.Name, names ...string) [][]byte {
 	return keys
 }
 
-// addressesToCheck returns the email addresses that no other user may have for the write to succeed. It
-// returns none while a cluster member runs an earlier release, because that member would not enforce
-// unique addresses if it became the leader.
+// addressesToCheck returns the email addresses that no other user may have for the write to succeed.
 func (s *Directory) addressesToCheck(ctx context.Context, r realm.Name, w userWrite) ([]string, error) {
 	addresses := identity.NewEmailClaims(w.before, w.after)
-	if len(addresses) == 0 || w.allowDuplicateEmail || s.config.UniqueEmail == nil || !s.rpc.AllSupport(placement.ProtocolEmailIdentifier) {
+	if len(addresses) == 0 || w.allowDuplicateEmail || s.config.UniqueEmail == nil {
 		return nil, nil
 	}
 	if unique, err := s.config.UniqueEmail(ctx, r); err != nil || !unique {

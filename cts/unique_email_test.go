@@ -10,10 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/internal/filter"
 	"sojourn/internal/realm"
-	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userstore"
 )
@@ -113,21 +111,16 @@ func TestParallelClaimsHaveOneWinner(t *testing.T) {
 	})
 }
 
-func TestRenameMovesIndexesOnceAllMembersSupportIt(t *testing.T) {
+func TestRenameMovesIndexes(t *testing.T) {
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
-		c.oldProtocols = map[string]int{"c": placement.ProtocolEmailIdentifier - 1}
 		members := []*member{c.start("a"), c.start("b"), c.start("c")}
 		c.waitUntilFormed(3)
 		ann := userWith("ann", "mail", "ann@x")
 		ann.Attributes["isMemberOf"] = []string{"staff"}
 		putUsers(t, members[0].Store, ann)
-		if _, refused := errors.AsType[*unavailable.Error](renameUser(t.Context(), members[0].Store, "ann", "zoe")); !refused {
-			t.Error("a user was renamed in a mixed cluster")
+		if err := renameUser(t.Context(), members[0].Store, "ann", "zoe"); err != nil {
+			t.Fatal(err)
 		}
-		c.mu.Lock()
-		c.oldProtocols = nil
-		c.mu.Unlock()
-		c.waitFor("the rename is accepted", func() bool { return renameUser(t.Context(), members[0].Store, "ann", "zoe") == nil })
 		for _, m := range members {
 			expectMembers(t, m.Store, "staff", "zoe")
 			found, err := m.SearchIdentity(t.Context(), "/", "mail", "ann@x")

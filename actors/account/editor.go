@@ -51,9 +51,6 @@ type Editor struct {
 	// Sessions revokes the sessions that an edit invalidates. It may be nil if there are no
 	// sessions.
 	Sessions Sessions
-	// CanRename reports whether all members support renaming users. If it is nil or returns false, a
-	// name does not follow its email address.
-	CanRename func() bool
 	// OnChange is called once for each edit that was stored. It may be nil, and must not block.
 	OnChange func(ctx context.Context, e Event)
 	Now      func() time.Time
@@ -316,13 +313,7 @@ func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Iden
 		}
 	}
 	change = change.IfUnchanged(before, op.Now())
-	after, err := op.Users.Update(ctx, op.realm, before.Name, change)
-	if err == nil && change.Hash != "" && after.MustChangePassword() && !identity.Apply(before, change).MustChangePassword() {
-		// A Raft leader of release 0.2.0 does not clear the must-change-password flag when the
-		// password changes, so clear it here.
-		return op.Users.Update(ctx, op.realm, after.Name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: nil}})
-	}
-	return after, err
+	return op.Users.Update(ctx, op.realm, before.Name, change)
 }
 
 // writeUnconditionally stores each part of a change separately and without compare-and-set, so that

@@ -13,7 +13,7 @@ import (
 // planRename adds the account's new name to change. The result has no name if the edit does not rename
 // the account. A rename also records the old name for the devices that store it.
 func (op *editOperation) planRename(ctx context.Context, before identity.Identity, change identity.CompareAndSet) (identity.CompareAndSet, error) {
-	if change.Name == "" && op.edit.NameFollowsEmail && op.CanRename != nil && op.CanRename() {
+	if change.Name == "" && op.edit.NameFollowsEmail {
 		change.Name = identity.NameAfterEmailChange(before, identity.Apply(before, change))
 	}
 	if change.Name == "" || change.Name == before.Name {

@@ -5,16 +5,16 @@ import (
 	"sojourn/actors/tree"
 )
 
-// CanSignIn reports whether an existing user who has no session may complete the named journey, on a path
-// that verifies at least the given number of credentials. A path whose result is unknown counts.
-func CanSignIn(set *tree.Set, name string, credentials int, types *node.Registry) bool {
+// CanSignIn reports whether an existing user who has no session may complete the named journey. A path
+// whose result is unknown counts.
+func CanSignIn(set *tree.Set, name string, types *node.Registry) bool {
 	g := buildGraph(set, name, types)
 	for _, s := range allSituations() {
 		if g == nil || s.signedIn {
 			continue
 		}
-		for _, end := range findSuccesses(g, s, max(credentials, 1)) {
-			if !end.state.created && (end.state.verified.Count() >= credentials || end.state.isUncertain()) {
+		for _, end := range findSuccesses(g, s, 1) {
+			if !end.state.created {
 				return true
 			}
 		}

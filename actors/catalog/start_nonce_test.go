@@ -29,13 +29,13 @@ func TestPasskeyChallengeNeedsNoStoredLogin(t *testing.T) {
 		t.Error("the link is not recognized as a passkey login")
 	}
 	settings := realm.DefaultSettings()
-	newEnv := func(id byte, mixed bool) journey.Env {
-		return journey.Env{Now: time.Unix(1000, 0), Rand: rand.Reader, Settings: &settings, Request: &node.Request{}, JourneyID: journey.ID{id}, MixedCluster: mixed}
+	newEnv := func(id byte) journey.Env {
+		return journey.Env{Now: time.Unix(1000, 0), Rand: rand.Reader, Settings: &settings, Request: &node.Request{}, JourneyID: journey.ID{id}}
 	}
-	start := func(id byte, mixed bool) journey.State {
-		state, _, err := plan.Start(newEnv(id, mixed), false, nil)
-		if err != nil || state.MustStore != mixed {
-			t.Fatalf("mixed cluster %t: stored %t, %v", mixed, state.MustStore, err)
+	start := func(id byte) journey.State {
+		state, _, err := plan.Start(newEnv(id), false, nil)
+		if err != nil || state.MustStore {
+			t.Fatalf("stored %t, %v", state.MustStore, err)
 		}
 		return state
 	}
@@ -43,16 +43,16 @@ func TestPasskeyChallengeNeedsNoStoredLogin(t *testing.T) {
 		options, _ := s.Asked.Callbacks[0].Out("data").(map[string]any)
 		return options[name]
 	}
-	first := start(1, false)
-	if option(first, "challenge") != option(start(1, false), "challenge") || option(first, "mediation") != "conditional" {
+	first := start(1)
+	if option(first, "challenge") != option(start(1), "challenge") || option(first, "mediation") != "conditional" {
 		t.Errorf("the start cannot be replayed, or has no mediation: %v", first.Asked)
 	}
 	answers := []callback.Answer{{Type: callback.Metadata}, {Type: callback.HiddenValue, Values: []any{"unsupported"}}}
-	retry, _, err := journey.Advance(plan.Plan, first, journey.Input{Answers: answers}, newEnv(1, false))
+	retry, _, err := journey.Advance(plan.Plan, first, journey.Input{Answers: answers}, newEnv(1))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, other := range map[string]journey.State{"another login": start(2, false), "a retry": retry, "a mixed cluster": start(1, true)} {
+	for name, other := range map[string]journey.State{"another login": start(2), "a retry": retry} {
 		if option(other, "challenge") == option(first, "challenge") {
 			t.Errorf("%s gets the same challenge", name)
 		}

@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-const noTransactionsMessage = "backchannel authentication is not available: it requires release 0.4.0 on all members"
+const noTransactionsMessage = "backchannel authentication is not available in this environment"
 
 // startForNode creates the transaction of a Backchannel Initialize node. The transaction's ID depends
 // on a server secret, so the client of the initiating login cannot compute that ID.

@@ -83,23 +83,21 @@ func TestEmbeddedMustChange(t *testing.T) {
 			return err
 		},
 	} {
-		for _, users := range []userstore.Users{userstoretest.New(marked), userstoretest.OldLeader{Users: userstoretest.New(marked)}} {
-			e := newEmbedded(t, userstore.EmbeddedConfig{Users: users})
-			for range 2 {
-				if verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{}); err != nil || verdict != identity.Expired || who.Name != "demo" {
-					t.Fatalf("old password: got verdict %d, %v; want Expired", verdict, err)
-				}
+		e := newEmbedded(t, userstore.EmbeddedConfig{Users: userstoretest.New(marked)})
+		for range 2 {
+			if verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{}); err != nil || verdict != identity.Expired || who.Name != "demo" {
+				t.Fatalf("old password: got verdict %d, %v; want Expired", verdict, err)
 			}
-			if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", "wrong", identity.Guess{}); err != nil || verdict != identity.Mismatch {
-				t.Fatalf("wrong password: got verdict %d, %v; want Mismatch", verdict, err)
-			}
-			if err := change(e); err != nil {
-				t.Fatal(err)
-			}
-			verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", "next", identity.Guess{})
-			if err != nil || verdict != identity.Match || who.MustChangePassword() || len(who.Attributes["sn"]) != 1 {
-				t.Fatalf("new password (%s, store %T): got verdict %d, %v, %+v", name, users, verdict, err, who)
-			}
+		}
+		if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", "wrong", identity.Guess{}); err != nil || verdict != identity.Mismatch {
+			t.Fatalf("wrong password: got verdict %d, %v; want Mismatch", verdict, err)
+		}
+		if err := change(e); err != nil {
+			t.Fatal(err)
+		}
+		verdict, who, err := e.Authenticate(t.Context(), realm.Root, "demo", "next", identity.Guess{})
+		if err != nil || verdict != identity.Match || who.MustChangePassword() || len(who.Attributes["sn"]) != 1 {
+			t.Fatalf("new password (%s): got verdict %d, %v, %+v", name, verdict, err, who)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (tx *Transaction) applyData(values *node.State) {
 func (e *executor) completeTransactionEffect(effect any) any {
 	switch effect := effect.(type) {
 	case node.StartTransaction:
-		if e.env.SuspendIDs != nil && !e.env.MixedCluster { // a member of release 0.3.0 would drop the transaction's new fields
+		if e.env.SuspendIDs != nil {
 			effect.Seed = []byte(e.env.SuspendIDs.DeriveID(e.env.JourneyID, e.state.Step, e.env.AnswersDigest))
 		}
 		effect.LoginPage, e.state.MustStore = e.env.LoginPage, true

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
@@ -144,9 +143,6 @@ func (e *executor) issuePersistentCookie(spec node.PersistentCookieSpec) error {
 	cookie, maxAge := spec.NewCookie(e.env.Now, e.user.Name, e.plan.Realm, e.request.ClientIP)
 	cookie.Account, cookie.Seen = e.user.AccountID(), e.user.Revocation().Logins
 	cookie.Methods = e.state.combinedProof(e.env, e.user.Name).Methods.WithoutTimes()
-	if e.env.MixedCluster { // while members of release 0.3.0 run, the methods of earlier steps are not stored
-		cookie.Methods = cookie.Methods.With(account.Unrecorded, time.Time{})
-	}
 	effect.Cookie = cookie
 	value := node.Do(&e.context, effect)
 	e.state.Ending.SetCookie(node.Cookie{Name: spec.Name, Value: string(value), MaxAge: maxAge, Secure: spec.Secure, HTTPOnly: spec.HTTPOnly})

@@ -81,7 +81,7 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if s.reliesOnRevokedSession(env, user) {
 		return errRevoked
 	}
-	if env.MixedCluster || !env.Settings.Account.StrongestLogin {
+	if !env.Settings.Account.StrongestLogin {
 		return nil
 	}
 	gap := account.Check(user, s.combinedProof(env, user.Name), account.ChangeRequirement(env.Settings, env.Now))
@@ -115,7 +115,7 @@ func (e *executor) missingFactor(user identity.Identity) account.Gap {
 	mfa := slices.Contains(requested, RequireMFA) || account.PolicyRequiresMFA(settings, user)
 	enrolled := mfa || slices.Contains(requested, RequireEnrolled) || settings.MFA.Mode == realm.MFAEnrolled ||
 		settings.MFA.Mode == realm.MFABuiltIn && e.plan.builtIn
-	if !enrolled || !mfa && (e.env.MixedCluster || !account.HasSecondFactor(user)) {
+	if !enrolled || !mfa && !account.HasSecondFactor(user) {
 		return account.Satisfied
 	}
 	proof := e.state.combinedProof(e.env, user.Name)
@@ -138,8 +138,6 @@ func (e *executor) missingFactor(user identity.Identity) account.Gap {
 func (e *executor) enterStepUp(user identity.Identity, gap account.Gap) error {
 	name, available := e.plan.stepUpTrees[gap]
 	switch {
-	case e.env.MixedCluster:
-		return node.Refusal{Reason: node.MFARequired, Text: "MFA is required, and the server cannot ask for it until all members run release 0.4.0"}
 	case gap == account.NeedsPassword && !user.HasPassword():
 		return node.Refusal{Reason: node.LoginRequired, Text: "a new login is required, and the user has no password to confirm"}
 	case !available || len(e.state.Frames) >= maxFrames:

@@ -129,21 +129,9 @@ func emailDigest(user identity.Identity) string {
 // because the authId rounds the start time down to a second.
 func (s *State) earliestReadTime() time.Time {
 	if s.Login.FirstAnswer.IsZero() {
-		return s.Started.Add(s.startTolerance)
+		return s.Started
 	}
 	return s.Login.FirstAnswer
-}
-
-// tolerateRoundedStart allows one second of tolerance on the login's start time while the cluster
-// has members of release 0.3.0. Such a cluster detects revoked logins by their start time, which
-// the authId rounds down to a second. Without the tolerance, a login that began just after a
-// revocation would count as revoked. The risk is small, because the older members do not check for
-// revocation at all.
-func (s *State) tolerateRoundedStart(env Env) {
-	s.startTolerance = 0
-	if env.MixedCluster && s.Started.Nanosecond() == 0 {
-		s.startTolerance = time.Second
-	}
 }
 
 // loginOf returns how the named user has authenticated in this login, and the state of the account

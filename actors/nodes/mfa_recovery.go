@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"encoding/base64"
 	"html"
 	"strings"
 	"time"
@@ -9,7 +8,6 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
-	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
@@ -112,7 +110,7 @@ func recoveryCollectorType() node.Type {
 		Help:     describeRecoveryCollector(),
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "wrong recovery code"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyUsername, attemptIDKey(c.ID))
+			c.Inputs(node.KeyUsername)
 			c.Outcomes(node.True, node.False)
 			c.String("recoveryCodeType", "Recovery Code Type", node.Default("OATH"), node.OneOf("OATH", "PUSH", "WEB_AUTHN"))
 			return recoveryCollector{}, nil
@@ -133,7 +131,7 @@ func describeRecoveryCollector() node.Help {
 
 // Process prompts for a recovery code. If the code is valid, it marks the code as used and takes
 // the outcome "true"; otherwise it takes "false".
-func (n recoveryCollector) Process(c *node.Context) (node.Action, error) {
+func (recoveryCollector) Process(c *node.Context) (node.Action, error) {
 	code := ""
 	if len(c.Answers) > 0 {
 		var err error
@@ -145,9 +143,8 @@ func (n recoveryCollector) Process(c *node.Context) (node.Action, error) {
 	case c.User() == "":
 		return nil, errNoUser
 	case code == "":
-		return n.buildPrompt(c)
+		return node.Ask{Callbacks: []callback.Callback{callback.NewName("Recovery Code", "")}}, nil
 	}
-	c.State.Remove(attemptIDKey(c.ID))
 	result := node.Do(c, node.VerifyProof{
 		User: c.User(), Authenticator: identity.RecoveryAuthenticator, Proof: recoveryCodeProof{identity.Secret(code), c.Now}, Lockout: c.Settings.Lockout,
 	})
@@ -172,19 +169,4 @@ func (p recoveryCodeProof) Verify(user identity.Identity, attemptID string) (val
 		change = identity.CompareAndSet{Fingerprint: user.Fingerprint(p.At), At: p.At, Attributes: changed}
 	}
 	return valid, change, err
-}
-
-// attemptIDKey returns the state key for the random ID of a recovery code attempt. The ID is needed
-// only if a cluster member that runs release 0.3.0 receives the user's answer.
-func attemptIDKey(id tree.NodeID) string { return string(id) + ".passkey" }
-
-// buildPrompt returns the prompt for a recovery code. It also saves a random attempt ID in shared
-// state, which a member that runs release 0.3.0 needs if it receives the user's answer.
-func (recoveryCollector) buildPrompt(c *node.Context) (node.Action, error) {
-	attemptID, err := randomBytes(c, 16, "an attempt ID")
-	if err != nil {
-		return nil, err
-	}
-	c.State.PutShared(attemptIDKey(c.ID), base64.RawURLEncoding.EncodeToString(attemptID))
-	return node.Ask{Callbacks: []callback.Callback{callback.NewName("Recovery Code", "")}}, nil
 }

@@ -56,8 +56,7 @@ func (s *state) check(jump time.Duration) error {
 // next returns the new state of this member's wall clock (confirmed, unconfirmed or wrong) after a
 // comparison with the other members' clocks. now is the local reading, and v is the comparison's
 // result. A confirmed clock that has not jumped normally stays confirmed without a majority, so
-// that a cluster with one member down survives a wrong clock on another. Members whose release
-// cannot compare clocks do not count in favor of a clock that has jumped or was found wrong.
+// that a cluster with one member down survives a wrong clock on another.
 func (s state) next(now sample, v verdict) state {
 	jump := s.jump(now)
 	steady := s.isSteady(jump)
@@ -65,7 +64,7 @@ func (s state) next(now sample, v verdict) state {
 		s.offset = v.offset
 	}
 	switch {
-	case v.outcome == agreed, v.outcome == unopposed && (steady || !s.confirmed && s.skew == nil):
+	case v.outcome == agreed:
 		return state{anchor: now, confirmed: true, offset: v.offset}
 	case v.outcome == outvoted:
 		s.confirmed, s.skew = false, skewError("is %s the clocks of most members", describeOffset(v.offset))

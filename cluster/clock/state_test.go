@@ -14,21 +14,21 @@ import (
 var epoch = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func TestFindElectorate(t *testing.T) {
-	member := func(id string, protocol int) placement.Member {
-		return placement.Member{ID: placement.MemberID(id), Store: id, Protocol: protocol, Standby: id == "standby"}
+	member := func(id string) placement.Member {
+		return placement.Member{ID: placement.MemberID(id), Store: id, Standby: id == "standby"}
 	}
-	live := []placement.Member{member("a", 9), member("b", 9), member("old", 8), member("standby", 9)}
+	live := []placement.Member{member("a"), member("b"), member("c"), member("standby")}
 	for _, tt := range []struct {
 		voters []string
 		want   string
 	}{
-		{nil, "size 0, self false, peers 0, legacy 0"},
-		{[]string{"a"}, "size 3, self true, peers 1, legacy 1"},
-		{[]string{"a", "b", "down"}, "size 3, self true, peers 1, legacy 0"},
-		{[]string{"b", "old", "down"}, "size 3, self false, peers 1, legacy 1"},
+		{nil, "size 0, self false, peers 0"},
+		{[]string{"a"}, "size 3, self true, peers 2"},
+		{[]string{"a", "b", "down"}, "size 3, self true, peers 1"},
+		{[]string{"b", "c", "down"}, "size 3, self false, peers 2"},
 	} {
 		e := findElectorate("a", tt.voters, live)
-		if got := fmt.Sprintf("size %d, self %v, peers %d, legacy %d", e.size, e.includesSelf, len(e.peers), e.legacy); got != tt.want {
+		if got := fmt.Sprintf("size %d, self %v, peers %d", e.size, e.includesSelf, len(e.peers)); got != tt.want {
 			t.Errorf("voters %v: %s, want %s", tt.voters, got, tt.want)
 		}
 	}
@@ -37,36 +37,31 @@ func TestFindElectorate(t *testing.T) {
 func TestNextState(t *testing.T) {
 	const serves, waits, refuses = "serves", "waits", "refuses"
 	starting, confirmed := state{anchor: sample{wall: epoch}}, state{anchor: sample{wall: epoch}, confirmed: true}
-	skewed := state{anchor: sample{wall: epoch}, skew: errors.New("wrong")}
 	near, far, farConfirmed := reading{offset: time.Minute}, reading{offset: time.Hour}, reading{offset: time.Hour, confirmed: true}
 	for _, tt := range []struct {
-		name         string
-		from         state
-		jump         time.Duration
-		size, legacy int
-		readings     []reading
-		want         string
+		name     string
+		from     state
+		jump     time.Duration
+		size     int
+		readings []reading
+		want     string
 	}{
-		{"outside a cluster", starting, 0, 0, 0, nil, waits},
-		{"single server", starting, 0, 1, 0, nil, serves},
-		{"single server jumps", confirmed, time.Hour, 1, 0, nil, serves},
-		{"no response at startup", starting, 0, 3, 0, nil, waits},
-		{"no response later", confirmed, 0, 3, 0, nil, serves},
-		{"jump without a response", confirmed, time.Hour, 3, 0, nil, refuses},
-		{"one of two others agrees", starting, 0, 3, 0, []reading{far, near}, serves},
-		{"outvoted without a jump", confirmed, 0, 3, 0, []reading{far, far}, refuses},
-		{"the others disagree with each other", confirmed, 0, 3, 0, []reading{far, {offset: -time.Hour}}, serves},
-		{"the other of two has jumped", confirmed, 0, 2, 0, []reading{far}, serves},
-		{"two confirmed clocks have drifted apart", confirmed, 0, 2, 0, []reading{farConfirmed}, refuses},
-		{"one drifted clock against two", confirmed, 0, 5, 0, []reading{near, farConfirmed}, serves},
-		{"uncertain reading at startup", starting, 0, 2, 0, []reading{{offset: Tolerance, uncertainty: time.Second}}, waits},
-		{"start among 0.3.0 members", starting, 0, 3, 2, nil, serves},
-		{"jump among 0.3.0 members", confirmed, time.Hour, 3, 2, nil, refuses},
-		{"0.3.0 member does not break a tie", starting, 0, 3, 1, []reading{far}, refuses},
-		{"0.3.0 member does not clear a wrong clock", skewed, 0, 3, 1, nil, refuses},
+		{"outside a cluster", starting, 0, 0, nil, waits},
+		{"single server", starting, 0, 1, nil, serves},
+		{"single server jumps", confirmed, time.Hour, 1, nil, serves},
+		{"no response at startup", starting, 0, 3, nil, waits},
+		{"no response later", confirmed, 0, 3, nil, serves},
+		{"jump without a response", confirmed, time.Hour, 3, nil, refuses},
+		{"one of two others agrees", starting, 0, 3, []reading{far, near}, serves},
+		{"outvoted without a jump", confirmed, 0, 3, []reading{far, far}, refuses},
+		{"the others disagree with each other", confirmed, 0, 3, []reading{far, {offset: -time.Hour}}, serves},
+		{"the other of two has jumped", confirmed, 0, 2, []reading{far}, serves},
+		{"two confirmed clocks have drifted apart", confirmed, 0, 2, []reading{farConfirmed}, refuses},
+		{"one drifted clock against two", confirmed, 0, 5, []reading{near, farConfirmed}, serves},
+		{"uncertain reading at startup", starting, 0, 2, []reading{{offset: Tolerance, uncertainty: time.Second}}, waits},
 	} {
 		now := sample{wall: epoch.Add(tt.jump)}
-		e := electorate{size: tt.size, includesSelf: tt.size > 0, legacy: tt.legacy}
+		e := electorate{size: tt.size, includesSelf: tt.size > 0}
 		next := tt.from.next(now, e.evaluate(tt.readings))
 		got := refuses
 		if err := next.check(next.jump(now)); err == nil {

@@ -21,9 +21,8 @@ type electorate struct {
 	size         int
 	includesSelf bool
 	// peers are the other live members that vote on the correct time and can be asked for their
-	// clock. legacy counts the live voting members that run a release too old to report its clock.
-	peers  []placement.Member
-	legacy int
+	// clock.
+	peers []placement.Member
 }
 
 // findElectorate returns the members whose clocks vote on whether the clock of member self is
@@ -43,12 +42,9 @@ func findElectorate(self placement.MemberID, voters []string, live []placement.M
 			}
 			e.size++
 		}
-		switch {
-		case m.ID == self:
+		if m.ID == self {
 			e.includesSelf = true
-		case m.Protocol < placement.ProtocolClockComparison:
-			e.legacy++
-		default:
+		} else {
 			e.peers = append(e.peers, m)
 		}
 	}
@@ -84,9 +80,6 @@ const (
 	// agreed means that a majority of the members that vote on the time agree with this member's
 	// clock.
 	agreed
-	// unopposed means that no member disagrees with this member's clock, but the agreeing members
-	// are a majority only together with members whose release is too old to compare clocks.
-	unopposed
 	// outvoted means that the clocks of a majority of members agree with each other and disagree
 	// with this member's clock.
 	outvoted
@@ -148,8 +141,6 @@ func (e electorate) evaluate(readings []reading) verdict {
 		return verdict{opposed, median(confirmed), true}
 	case len(disagreeing) > 0:
 		return verdict{opposed, median(group), false}
-	case support+e.legacy >= majority:
-		return verdict{unopposed, median(agreeing), false}
 	}
 	return verdict{}
 }

@@ -13,6 +13,7 @@
 //	kind     1   1 gossip, 2 raft, 3 RPC
 //	cluster  16  sender's cluster ID, or zero if it has none yet
 //	member   1+n sender's member ID, prefixed with its length
+//	claim    n   optional, see below
 //
 // The response is:
 //
@@ -23,6 +24,14 @@
 //	cluster  16  acceptor's cluster ID
 //	member   1+n acceptor's member ID
 //	detail   1+n human-readable reason for a refusal
+//	claim    n   optional, see below
+//
+// A process that has opened its data directory adds a claim, by which its peers recognize and refuse
+// a copy of a running member's directory (see Directory):
+//
+//	store    1+n ID of the data directory
+//	lock     1+n identifies the process's lock on the directory, and may be empty
+//	age      8   nanoseconds since the process opened the directory
 //
 // This preamble opens an RPC connection from member "7f", which supports only version 1 and has no
 // cluster ID:

@@ -21,6 +21,12 @@ var errHandshakeTimeout = errors.New("handshake timed out")
 // performs the TLS handshake and exchanges the preamble, the opening message that identifies each
 // member. If it fails, the peer has received no request.
 func (l *Link) connect(ctx context.Context, kind Kind, addr string) (*stream, error) {
+	return l.connectAs(ctx, l.claims.own.Load(), kind, addr)
+}
+
+// connectAs is connect with the claim own. If own is nil, neither side checks the other's data
+// directory.
+func (l *Link) connectAs(ctx context.Context, own *ownClaim, kind Kind, addr string) (*stream, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(l.ctx, func() { cancel(ErrClosed) })() //nolint:contextcheck // closing the link must cancel the dial too
@@ -37,7 +43,7 @@ func (l *Link) connect(ctx context.Context, kind Kind, addr string) (*stream, er
 		_ = raw.Close()
 		return nil, ErrClosed
 	}
-	s, err := l.clientHandshake(ctx, kind, addr, raw)
+	s, err := l.clientHandshake(ctx, own, kind, addr, raw)
 	if err != nil {
 		l.untrack(raw)
 		_ = raw.Close()
@@ -48,19 +54,19 @@ func (l *Link) connect(ctx context.Context, kind Kind, addr string) (*stream, er
 // clientHandshake turns the dialed connection raw into an authenticated stream. It performs the TLS
 // handshake and exchanges the preamble, the opening message that identifies each member. It gives
 // up after setupTimeout, and logs failures.
-func (l *Link) clientHandshake(ctx context.Context, kind Kind, addr string, raw net.Conn) (*stream, error) {
+func (l *Link) clientHandshake(ctx context.Context, own *ownClaim, kind Kind, addr string, raw net.Conn) (*stream, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, setupTimeout*l.slow, errHandshakeTimeout)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	conn := tls.Client(raw, l.currentTLS().client)
-	resp, err := l.exchangePreamble(ctx, conn, raw, kind)
+	resp, err := l.exchangePreamble(ctx, own, conn, raw, kind)
 	if !stop() {
 		return nil, context.Cause(ctx)
 	}
 	var refused *RefusedError
 	switch {
 	case err == nil:
-		return &stream{Conn: conn, raw: raw, link: l, member: resp.member}, nil
+		return &stream{Conn: conn, raw: raw, link: l, member: resp.member, claim: resp.claim}, nil
 	case errors.As(err, &refused):
 		l.logRefusal(refused, addr, "connection refused by member",
 			slog.String("addr", addr), slog.String("member", resp.member), slog.String("kind", kind.String()), slog.Any("err", err))
@@ -76,14 +82,14 @@ func (l *Link) clientHandshake(ctx context.Context, kind Kind, addr string, raw 
 // exchangePreamble completes the TLS handshake and sends the preamble, the opening message that
 // identifies this member and the kind of connection. It then checks the protocol version, member ID
 // and cluster ID in the response.
-func (l *Link) exchangePreamble(ctx context.Context, conn *tls.Conn, raw net.Conn, kind Kind) (preambleResponse, error) {
+func (l *Link) exchangePreamble(ctx context.Context, own *ownClaim, conn *tls.Conn, raw net.Conn, kind Kind) (preambleResponse, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return preambleResponse{}, fmt.Errorf("handshake: %w", err)
 	}
 	l.mu.Lock()
 	cluster := l.cluster
 	l.mu.Unlock()
-	p := preamble{min: protocolMin, max: protocolMax, kind: kind, cluster: cluster, member: l.config.Member}
+	p := preamble{min: protocolMin, max: protocolMax, kind: kind, cluster: cluster, member: l.config.Member, claim: own.current()}
 	// In TLS 1.3, the client's handshake succeeds even if the peer rejects our certificate, and the
 	// peer's alert arrives only with the next read. So read the response even if this write fails.
 	_, writeErr := conn.Write(p.encode())
@@ -99,7 +105,11 @@ func (l *Link) exchangePreamble(ctx context.Context, conn *tls.Conn, raw net.Con
 		return preambleResponse{}, err
 	}
 	if resp.refusal != 0 {
-		return resp, &RefusedError{resp.refusal, sanitizeASCII(resp.detail)}
+		refusal := &RefusedError{resp.refusal, sanitizeASCII(resp.detail)}
+		if own != nil && resp.refusal == RefusedCopy {
+			own.OnRefused(refusal)
+		}
+		return resp, refusal
 	}
 	if resp.version < protocolMin || resp.version > protocolMax {
 		return resp, &RefusedError{RefusedProtocol, fmt.Sprintf("peer chose version %d", resp.version)}
@@ -107,8 +117,11 @@ func (l *Link) exchangePreamble(ctx context.Context, conn *tls.Conn, raw net.Con
 	if certMember := memberFromCert(conn.ConnectionState().PeerCertificates[0]); certMember != "" && certMember != resp.member {
 		return resp, &RefusedError{RefusedMember, fmt.Sprintf("the certificate is for %s", certMember)}
 	}
-	if ours, ok := l.recordPeerCluster(raw, resp.cluster); !ok {
+	if ours, ok := l.recordPeer(raw, connPeer{member: resp.member, cluster: resp.cluster}); !ok {
 		return resp, clusterMismatchError(ours, resp.cluster)
+	}
+	if refusal := l.admit(own, resp.member, resp.claim); refusal != nil { //nolint:contextcheck // the probe's result also serves later connections
+		return resp, refusal
 	}
 	return resp, nil
 }
@@ -218,11 +231,15 @@ func (l *Link) respondToPreamble(conn *tls.Conn, raw net.Conn) (preamble, *liste
 		return preamble{}, nil, err
 	}
 	ln, refused := l.validatePreamble(p, memberFromCert(conn.ConnectionState().PeerCertificates[0]))
-	ours, ok := l.recordPeerCluster(raw, p.cluster)
+	ours, ok := l.recordPeer(raw, connPeer{member: p.member, cluster: p.cluster})
 	if refused == nil && !ok {
 		refused = clusterMismatchError(ours, p.cluster)
 	}
-	resp := preambleResponse{version: min(p.max, protocolMax), cluster: ours, member: l.config.Member}
+	own := l.claims.own.Load()
+	if refused == nil {
+		refused = l.admit(own, p.member, p.claim)
+	}
+	resp := preambleResponse{version: min(p.max, protocolMax), cluster: ours, member: l.config.Member, claim: own.current()}
 	if refused != nil {
 		resp.refusal, resp.detail = refused.Reason, refused.Detail
 	}

@@ -63,6 +63,7 @@ type Link struct {
 	handshakeSlots chan struct{} // semaphore that limits concurrent incoming handshakes
 	handlers       handlerRegistry
 	workers        workerPool
+	claims         claims
 
 	ctx    context.Context // canceled by Close
 	cancel context.CancelCauseFunc
@@ -72,8 +73,14 @@ type Link struct {
 	closed    bool
 	cluster   [clusterIDLen]byte
 	listeners map[Kind]*listener
-	conns     map[net.Conn][clusterIDLen]byte // all open connections, each with its peer's cluster ID
-	peers     map[string]*peer                // outgoing RPC connections, by address
+	conns     map[net.Conn]connPeer // all open connections
+	peers     map[string]*peer      // outgoing RPC connections, by address
+}
+
+// connPeer identifies the other end of a connection. It is zero until the handshake has finished.
+type connPeer struct {
+	member  string
+	cluster [clusterIDLen]byte
 }
 
 // New returns a Link that immediately starts accepting connections. It refuses streams of a kind
@@ -103,7 +110,7 @@ func New(c Config) (*Link, error) {
 		log:            c.Log,
 		handshakeSlots: make(chan struct{}, maxHandshakes),
 		listeners:      map[Kind]*listener{},
-		conns:          map[net.Conn][clusterIDLen]byte{},
+		conns:          map[net.Conn]connPeer{},
 		peers:          map[string]*peer{},
 	}
 	l.handlers.services, l.handlers.inline = map[byte]Handler{}, map[byte]InlineHandler{}
@@ -126,8 +133,8 @@ func (l *Link) SetCluster(id [16]byte) {
 		return
 	}
 	l.cluster = id
-	for conn, peerCluster := range l.conns {
-		if clustersConflict(id, peerCluster) {
+	for conn, peer := range l.conns {
+		if clustersConflict(id, peer.cluster) {
 			_ = conn.Close()
 		}
 	}
@@ -233,7 +240,7 @@ func (l *Link) track(conn net.Conn) bool {
 	if l.ctx.Err() != nil {
 		return false
 	}
-	l.conns[conn] = [clusterIDLen]byte{}
+	l.conns[conn] = connPeer{}
 	return true
 }
 
@@ -243,16 +250,16 @@ func (l *Link) untrack(conn net.Conn) {
 	l.mu.Unlock()
 }
 
-// recordPeerCluster stores the peer's cluster ID for conn and returns this member's cluster ID. ok
-// is false if the two belong to different clusters.
-func (l *Link) recordPeerCluster(conn net.Conn, peerCluster [clusterIDLen]byte) (ownCluster [clusterIDLen]byte, ok bool) {
+// recordPeer stores the peer's member ID and cluster ID for conn, and returns this member's
+// cluster ID. ok is false if the two belong to different clusters.
+func (l *Link) recordPeer(conn net.Conn, peer connPeer) (ownCluster [clusterIDLen]byte, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if clustersConflict(l.cluster, peerCluster) {
+	if clustersConflict(l.cluster, peer.cluster) {
 		return l.cluster, false
 	}
 	if _, open := l.conns[conn]; open {
-		l.conns[conn] = peerCluster
+		l.conns[conn] = peer
 	}
 	return l.cluster, true
 }

@@ -49,6 +49,7 @@ type preamble struct {
 	kind     Kind
 	cluster  [clusterIDLen]byte
 	member   string
+	claim    claim
 }
 
 // preambleResponse is the accepting side's response to a preamble. A zero refusal means that the
@@ -59,6 +60,7 @@ type preambleResponse struct {
 	cluster [clusterIDLen]byte
 	member  string
 	detail  string
+	claim   claim
 }
 
 func (p preamble) encode() []byte {
@@ -66,7 +68,7 @@ func (p preamble) encode() []byte {
 	b = append(b, p.min, p.max, byte(p.kind))
 	b = append(b, p.cluster[:]...)
 	b = appendString(b, p.member, maxMemberIDLen)
-	return endBlock(b)
+	return endBlock(p.claim.appendTo(b))
 }
 
 func (r preambleResponse) encode() []byte {
@@ -75,7 +77,7 @@ func (r preambleResponse) encode() []byte {
 	b = append(b, r.cluster[:]...)
 	b = appendString(b, r.member, maxMemberIDLen)
 	b = appendString(b, r.detail, maxDetail)
-	return endBlock(b)
+	return endBlock(r.claim.appendTo(b))
 }
 
 func decodePreamble(b []byte) (preamble, error) {
@@ -85,10 +87,12 @@ func decodePreamble(b []byte) (preamble, error) {
 	}
 	p.min, p.max, p.kind = b[0], b[1], Kind(b[2])
 	copy(p.cluster[:], b[3:])
-	var err error
-	if p.member, _, err = cutString(b[3+clusterIDLen:]); err != nil {
+	member, rest, err := cutString(b[3+clusterIDLen:])
+	if err != nil {
 		return preamble{}, err
 	}
+	p.member = member
+	p.claim = decodeClaim(rest)
 	if p.min == 0 || p.max < p.min {
 		return preamble{}, fmt.Errorf("%w: protocol versions %d to %d", errPreamble, p.min, p.max)
 	}
@@ -107,9 +111,10 @@ func decodePreambleResponse(b []byte) (preambleResponse, error) {
 	if resp.member, rest, err = cutString(rest); err != nil {
 		return preambleResponse{}, err
 	}
-	if resp.detail, _, err = cutString(rest); err != nil {
+	if resp.detail, rest, err = cutString(rest); err != nil {
 		return preambleResponse{}, err
 	}
+	resp.claim = decodeClaim(rest)
 	return resp, checkMemberID(resp.member)
 }
 

@@ -112,57 +112,11 @@ func (v View) Owner(key [16]byte) (Member, bool) {
 // Protocol is the newest version of the cluster protocol that this release supports. Increase it
 // when raft log entries or messages between members gain content that the previous release does not
 // understand.
-const Protocol = ProtocolAccountSecurity
+const Protocol = 10
 
-// OldestProtocol is the protocol version of release 0.2.0, the oldest release that can share a
+// OldestProtocol is the protocol version of release 0.4.0, the oldest release that can share a
 // cluster with this one.
-const OldestProtocol = 5
-
-// ProtocolBinaryLoginState is the first protocol version whose members can read login state in the
-// binary format. That format is written only once every member supports this version.
-const ProtocolBinaryLoginState = 7
-
-// ProtocolOAuthGrants is the protocol version of release 0.3.0, whose members revoke a session's
-// OAuth grants when the session ends.
-const ProtocolOAuthGrants = 8
-
-// ProtocolDeviceFlow is the first protocol version whose members serve the OAuth device flow.
-const ProtocolDeviceFlow = 9
-
-// ProtocolAccountSecurity is the protocol version of release 0.4.0, whose members record
-// authentication methods and check revocation markers.
-const ProtocolAccountSecurity = 9
-
-// ProtocolUnlimitedRevocations is the first protocol version whose members do not hold all
-// revocations in memory.
-const ProtocolUnlimitedRevocations = 9
-
-// ProtocolZones is the first protocol version whose members spread replica sets over zones.
-const ProtocolZones = 9
-
-// ProtocolStandby is the first protocol version whose members know standby members and epochs.
-const ProtocolStandby = 9
-
-// ProtocolClockComparison is the first protocol version whose members report their time to each
-// other.
-const ProtocolClockComparison = 9
-
-// ProtocolReadIndex is the protocol version that added read indexes for slow members and extended
-// read leases for distant leaders.
-const ProtocolReadIndex = 9
-
-// ProtocolAttachedWrites is the first protocol version whose leader commits further document writes
-// together with a conditional one.
-const ProtocolAttachedWrites = 9
-
-// ProtocolEmailIdentifier is the first protocol version whose members rename users and enforce unique
-// email addresses.
-const ProtocolEmailIdentifier = 9
-
-// AllSupport reports whether every member in the view supports the given protocol version.
-func (v View) AllSupport(protocol int) bool {
-	return !slices.ContainsFunc(v.members, func(m Member) bool { return m.Protocol < protocol })
-}
+const OldestProtocol = 9
 
 // usualSetSize is the largest replica set that needs no allocation.
 const usualSetSize = 8

@@ -6,11 +6,9 @@ import "slices"
 // them fails.
 const minZones = 3
 
-// usesZones reports whether placement among the members takes zones into account. Members before
-// ProtocolZones would undo the choices of the others, so zones apply only after the last upgrade.
+// usesZones reports whether placement among the members takes zones into account.
 func usesZones(members []Member) bool {
-	return slices.ContainsFunc(members, func(m Member) bool { return m.Zone != "" }) &&
-		!slices.ContainsFunc(members, func(m Member) bool { return m.Protocol < ProtocolZones })
+	return slices.ContainsFunc(members, func(m Member) bool { return m.Zone != "" })
 }
 
 // UsesZones reports whether the view spreads replica sets over zones.

@@ -167,8 +167,8 @@ func TestRankStartsWithReplicas(t *testing.T) {
 	})
 }
 
-// Zones never change the owner, and change nothing while a 0.3.0 member is in the view.
-func TestMixedReleasesAgree(t *testing.T) {
+// Zones never change the owner.
+func TestZonesKeepTheOwner(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all, k := drawMembers(t), drawKey(t)
 		all[0].Standby = false
@@ -180,10 +180,6 @@ func TestMixedReleasesAgree(t *testing.T) {
 		got, _ := placement.NewView(1, all...).Owner(k)
 		if want, _ := without.Owner(k); got.ID != want.ID {
 			t.Fatalf("the owner is %s, and %s without zones", got.ID, want.ID)
-		}
-		all[0].Protocol = placement.ProtocolOAuthGrants
-		if got, want := placement.NewView(1, all...).Replicas(nil, k, 3), without.Replicas(nil, k, 3); !slices.Equal(got, want) {
-			t.Fatalf("the replicas are %v, and %v without zones", got, want)
 		}
 	})
 }

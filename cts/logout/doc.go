@@ -4,7 +4,7 @@
 //	Service.Track           the token endpoint stores an AppSession for the ID token that it issues
 //	Service.NotifySession   ending a session turns each of its AppSessions into a Notification
 //	Service.NotifyUser      ending all of a user's sessions does that for all of the user's AppSessions
-//	Dispatcher              the raft leader delivers the Notifications
+//	Service.NewHandler      the job queue delivers the Notifications
 //
 // All records are generic tokens in the replicated store, so a new leader continues where the old one
 // stopped. Delivery is at least once: if the leader fails before it has recorded a delivery, the

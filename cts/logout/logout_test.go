@@ -5,81 +5,28 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"pgregory.net/rapid"
-
+	"sojourn/cts/job"
+	"sojourn/cts/job/jobtest"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
 
-// memoryStore is a Store without timers, so that tests can let hours pass.
-type memoryStore struct {
-	mu       sync.Mutex
-	tokens   map[string]token.Token // by kind and ID
-	writes   int
-	failPut  func(token.Put) bool
-	onQueued func(token.Token)
-}
-
-func storeKey(kind token.Kind, id []byte) string { return string(rune(kind)) + string(id) }
-
-func (*memoryStore) CatchUp(context.Context) error { return nil }
-
-func (*memoryStore) Token(context.Context, token.Kind, token.ID, uint64) (token.Token, error) {
-	return token.Token{}, nil
-}
-
-func (m *memoryStore) PutToken(_ context.Context, put token.Put) (token.Token, bool, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.failPut != nil && m.failPut(put) {
-		return token.Token{}, false, &unavailable.Error{Reason: "no leader"}
-	}
-	m.writes++
-	key := storeKey(put.Kind, put.ID[:])
-	switch old := m.tokens[key]; {
-	case old.Expires.After(time.Now()) && old.Seq != put.Seq:
-		return old, false, nil
-	case !old.Expires.After(time.Now()) && put.Seq > 0:
-		return token.Token{}, false, token.ErrNotFound
-	}
-	m.tokens[key] = token.Token{Kind: put.Kind, ID: put.ID, Seq: put.Seq + 1, Expires: put.Expires, Body: put.Body}
-	if put.Kind == token.PendingLogout && put.Seq == 0 {
-		m.onQueued(m.tokens[key])
-	}
-	return m.tokens[key], true, nil
-}
-
-func (m *memoryStore) ListTokens(_ context.Context, kind token.Kind, prefix []byte, limit int) (list []token.Token, _ error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for key, t := range m.tokens {
-		if strings.HasPrefix(key, storeKey(kind, prefix)) && t.Expires.After(time.Now()) {
-			list = append(list, t)
-		}
-	}
-	slices.SortFunc(list, func(a, b token.Token) int { return slices.Compare(a.ID[:], b.ID[:]) })
-	return list[:min(len(list), limit)], nil
-}
-
-// fixture is a Service and a Dispatcher in a synctest bubble, for a realm with the clients wiki and shop.
+// fixture is a Service and a job queue in a synctest bubble, for a realm with the clients wiki and shop.
 type fixture struct {
 	*Service
-	t          *testing.T
-	store      *memoryStore
-	clients    map[string]*realm.Client
-	dispatcher *Dispatcher
-	isLeader   atomic.Bool
-	respond    func(ctx context.Context, client string) (int, error)
+	t       *testing.T
+	store   *jobtest.Store
+	clients map[string]*realm.Client
+	queue   *jobtest.Member
+	respond func(ctx context.Context, client string) (int, error)
 
 	mu       sync.Mutex
 	attempts []Attempt
@@ -89,27 +36,23 @@ const testQueueLimit = 40
 
 func withFixture(t *testing.T, test func(f *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fixture{t: t, store: &memoryStore{tokens: map[string]token.Token{}}, clients: map[string]*realm.Client{"wiki": {}, "shop": {}}}
+		f := &fixture{t: t, store: &jobtest.Store{}, clients: map[string]*realm.Client{"wiki": {}, "shop": {}}}
 		f.respond = func(context.Context, string) (int, error) { return 200, nil }
 		f.Service = New(Config{
 			Store: f.store, Now: time.Now, Rand: rand.Reader,
 			Clients: func(context.Context, realm.Name) (map[string]*realm.Client, error) { return f.clients, nil },
 		})
-		f.dispatcher = f.NewDispatcher(DispatcherConfig{
-			IsLeader: f.isLeader.Load, QueueLimit: testQueueLimit,
-			Send: func(ctx context.Context, _ *realm.Client, n Notification) (int, error) {
-				return f.respond(ctx, n.Client)
-			},
-			OnAttempt: func(a Attempt) {
-				f.mu.Lock()
-				defer f.mu.Unlock()
-				f.attempts = append(f.attempts, a)
-			},
+		send := func(ctx context.Context, _ *realm.Client, n Notification) (int, error) {
+			return f.respond(ctx, n.Client)
+		}
+		handler := f.NewHandler(send, func(a Attempt) {
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			f.attempts = append(f.attempts, a)
 		})
-		f.store.onQueued = f.dispatcher.Add
-		f.isLeader.Store(true)
-		go f.dispatcher.Run(t.Context())
-		synctest.Wait()
+		handler.Limit = testQueueLimit
+		f.queue = f.store.Start(t, map[job.Kind]job.Handler{JobKind: handler})
+		f.queue.SetLeader(true)
 		test(f)
 	})
 }
@@ -131,12 +74,6 @@ func (f *fixture) track(user string, sid byte, clients ...string) {
 func (f *fixture) end(user string, sid byte, reason session.EndReason) {
 	f.t.Helper()
 	f.must(f.NotifySession(f.t.Context(), "/alpha", user, session.ID{sid}, reason))
-}
-
-func (f *fixture) setLeader(isLeader bool) {
-	f.isLeader.Store(isLeader)
-	f.dispatcher.Restart()
-	synctest.Wait()
 }
 
 // expect checks how many attempts since its last call had each client and outcome.
@@ -166,8 +103,8 @@ func TestEachApplicationSessionIsNotifiedOnce(t *testing.T) {
 		f.track("ann", 1, "wiki", "shop", "wiki")
 		f.track("ann", 2, "wiki")
 		f.track("bob", 3, "wiki")
-		if f.store.writes != 4 {
-			f.t.Errorf("%d writes for 4 application sessions", f.store.writes)
+		if f.store.Writes() != 4 {
+			f.t.Errorf("%d writes for 4 application sessions", f.store.Writes())
 		}
 		f.end("ANN", 1, session.Logout)
 		f.end("ann", 1, session.Logout)
@@ -201,12 +138,12 @@ func TestOnlyCurrentClientsAreNotified(t *testing.T) {
 
 		f.track("ann", 2, "wiki")
 		clear(f.clients)
-		before := f.store.writes
+		before := f.store.Writes()
 		f.end("ann", 2, session.Logout)
 		f.must(f.NotifyUser(f.t.Context(), "/alpha", "ann"))
 		f.must(f.RememberOwner(f.t.Context(), session.Session{ClientSide: true}))
-		if f.store.writes != before {
-			f.t.Errorf("%d writes in a realm without back-channel logout", f.store.writes-before)
+		if f.store.Writes() != before {
+			f.t.Errorf("%d writes in a realm without back-channel logout", f.store.Writes()-before)
 		}
 	})
 }
@@ -215,12 +152,12 @@ func TestRepeatedLogoutCompletesFailedOne(t *testing.T) {
 	for _, kind := range []token.Kind{token.PendingLogout, token.AppSession} {
 		withFixture(t, func(f *fixture) {
 			f.track("ann", 1, "wiki")
-			f.store.failPut = func(put token.Put) bool { return put.Kind == kind }
+			f.store.FailPut = func(put token.Put) bool { return put.Kind == kind }
 			if f.NotifySession(f.t.Context(), "/alpha", "ann", session.ID{1}, session.Logout) == nil {
 				f.t.Error("the logout succeeded although the store write failed")
 			}
 			synctest.Wait()
-			f.store.failPut = nil
+			f.store.FailPut = nil
 			f.end("ann", 1, session.Logout)
 			f.expect("wiki/delivered:1")
 		})
@@ -242,14 +179,14 @@ func TestRetriesAreBoundedAndListed(t *testing.T) {
 		if s := f.status("wiki"); s.Pending != 1 || len(s.Failures) != 1 || s.Failures[0].NextAttempt.IsZero() {
 			f.t.Errorf("status during the retries: %+v", s)
 		}
-		f.setLeader(true) // a new leader continues with the stored count and delay
+		f.queue.Reload() // a restarted leader continues with the stored count and delay
 		f.expect("")
 		time.Sleep(5 * time.Hour)
 		f.expect("wiki/abandoned:1 wiki/retrying:9")
 		if s := f.status("wiki"); s.Pending != 0 || len(s.Failures) != 1 || !s.Failures[0].NextAttempt.IsZero() || s.Failures[0].Error != "connection refused" {
 			f.t.Errorf("status after the retries: %+v", s)
 		}
-		if m := f.dispatcher.Metrics(); m != (Metrics{Retried: 19, Abandoned: 2}) {
+		if m := f.queue.Metrics()[JobKind]; m != (job.Metrics{Retried: 19, Failed: 2}) {
 			f.t.Errorf("metrics: %+v", m)
 		}
 	})
@@ -290,26 +227,10 @@ func TestHangingApplicationDelaysNoOther(t *testing.T) {
 		if s := f.status("shop"); s.Pending != testQueueLimit || len(s.Failures) != 5 || hanging.Load() != maxWorkersPerClient {
 			f.t.Errorf("got %d pending, %d failures and %d requests; want a full queue, 5 failures and maxWorkersPerClient requests", s.Pending, len(s.Failures), hanging.Load())
 		}
-		f.setLeader(false)
+		f.queue.SetLeader(false)
 		f.expect("")
-		f.setLeader(true)
+		f.queue.SetLeader(true)
 		f.expect("shop/delivered:40")
-	})
-}
-
-func TestRetryDelayIsBoundedAndGrows(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		var previous time.Duration
-		for attempts := 1; ; attempts++ {
-			delay, ok := retryDelay(attempts, rapid.IntRange(0, 599).Draw(t, "status"))
-			if !ok && attempts >= maxRejectedAttempts {
-				return
-			}
-			if attempts >= maxAttempts || delay < max(previous, firstRetryDelay) || delay > maxRetryDelay {
-				t.Fatalf("attempt %d has the delay %s after %s, want a bounded delay that never shrinks", attempts, delay, previous)
-			}
-			previous = delay
-		}
 	})
 }
 

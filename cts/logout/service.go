@@ -185,10 +185,8 @@ func (s *Service) endSessions(ctx context.Context, list []storedSession, clients
 	for _, stored := range list {
 		if body := string(stored.token.Body); !seen[body] && stored.findClient(clients) != nil {
 			seen[body] = true
-			notifications = append(notifications, token.Put{
-				Kind: token.PendingLogout, ID: pendingID(&stored.AppSession, stored.token.ID), Expires: now.Add(pendingLifetime),
-				Body: encode(&Notification{AppSession: stored.AppSession, Reason: reason, EndedAt: now}),
-			})
+			n := Notification{AppSession: stored.AppSession, Reason: reason, EndedAt: now}
+			notifications = append(notifications, pendingPut(pendingID(&stored.AppSession, stored.token.ID), &n, now))
 		}
 		deletions = append(deletions, token.Put{Kind: token.AppSession, ID: stored.token.ID, Seq: stored.token.Seq, Expires: now})
 	}

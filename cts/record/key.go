@@ -1,6 +1,7 @@
 package record
 
 import (
+	"bytes"
 	"encoding/binary"
 	"strings"
 	"time"
@@ -50,6 +51,17 @@ const presenceMarker = 1
 // IsMetadataKey reports whether key holds the store's internal metadata, which is excluded from
 // backups and checksums.
 func IsMetadataKey(key []byte) bool { return len(key) > 0 && key[0] == tagMetadata }
+
+// IsCredentialKey reports whether key holds a signing key, a session or a token, or a record that
+// only serves those. A copy of a cluster must not share them with the original.
+func IsCredentialKey(key []byte) bool {
+	switch key[0] {
+	case tagSession, tagAccess, tagUser, tagExpiry, tagJourney, tagToken, tagRevocation, tagCutoff:
+		return true
+	default:
+		return bytes.HasPrefix(key, DocumentsPrefix(realm.KindKeys, realm.Root))
+	}
+}
 
 // MetaKey returns the database key of the raft state machine's metadata, such as the last applied
 // index.

@@ -22,6 +22,9 @@ const (
 	kindTermRequestWithExtension = 30 // a TermRequest that asks for an extended lease
 	kindLeaseRequestWithDelays   = 31 // a LeaseRequest that reports measurements and accepts a read index
 
+	kindFingerprintRequest  = 34
+	kindFingerprintResponse = 94
+
 	kindResult                 = 65
 	kindTermResponse           = 66
 	kindLeaseResponse          = 67
@@ -48,7 +51,7 @@ const (
 )
 
 // Message is a request or response between the stores of two members. The types are defined in
-// request.go, response.go and site.go.
+// request.go, response.go, site.go and history.go.
 type Message interface {
 	kind() byte
 	// serialize encodes or decodes the message's payload, depending on the direction of c. It
@@ -87,6 +90,9 @@ func zeroMessage(kind byte) Message {
 		kindTermRequestWithExtension: TermRequest{},
 		kindLeaseRequestWithDelays:   LeaseRequest{},
 		kindReadIndexResponse:        LeaseResponse{},
+
+		kindFingerprintRequest:  FingerprintRequest{},
+		kindFingerprintResponse: FingerprintResponse{},
 	}
 	switch {
 	case kind == kindFailure:

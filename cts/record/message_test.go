@@ -220,6 +220,12 @@ func requests() []struct {
 			record.StatusRequest{},
 			"0106",
 		},
+		{"fingerprint request", record.FingerprintRequest{Index: 5}, "0122" + "0000000000000005"},
+		{
+			"fingerprint",
+			record.FingerprintResponse{Epoch: 1, Fingerprint: record.Fingerprint{Index: 2, Entry: 3, Totals: record.Totals{Count: 4, Sum: 5}}},
+			"015e" + "0000000000000001" + "0000000000000002" + "0000000000000003" + "0000000000000004" + "0000000000000005",
+		},
 		{"site", record.SiteRequest{PauseFor: time.Second}, "0114" + "000000003b9aca00"},
 		{
 			"take over",

@@ -76,7 +76,6 @@ type LeaseRequest struct {
 	// AcceptsReadIndex is true if the leader may respond with a raft read index, which covers only
 	// reads that have already started, instead of a lease. Only such a request carries the sender's
 	// latencies: its round trips to the leader and to the nearest quorum, and its disk flush time.
-	// It requires version 9 of the cluster protocol.
 	AcceptsReadIndex                        bool
 	LeaderRoundTrip, QuorumRoundTrip, Flush time.Duration
 }

@@ -162,16 +162,16 @@ func (cmd PutToken) apply(a *applier) Result {
 		a.Insert(next.expiryKey(next.minute), []byte{presenceMarker})
 		a.Replace(key, old, next.encode())
 	}
-	if put.Kind == token.PendingLogout && put.Seq == 0 {
-		a.report(LogoutQueued{Token: next.Token})
+	if put.Kind.IsJob() {
+		a.report(JobStored{Token: next.Token})
 	}
 	return Result{Token: &next.Token, Swapped: true}
 }
 
-// LogoutQueued is the effect of creating a token of kind token.PendingLogout.
-type LogoutQueued struct{ Token token.Token }
+// JobStored is the effect of creating or replacing the token of a job.
+type JobStored struct{ Token token.Token }
 
-func (LogoutQueued) effect() {}
+func (JobStored) effect() {}
 
 // expireToken deletes the token of an expiry index entry if it has expired. If the token has been
 // extended, it moves the entry to a later minute.

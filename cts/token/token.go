@@ -40,6 +40,13 @@ const (
 	FailedLogout    Kind = 23 // a logout notification that was abandoned
 )
 
+// Job is the kind of the tokens that hold the jobs of the replicated queue.
+const Job Kind = 24
+
+// IsJob reports whether tokens of the kind k hold jobs. The store reports each write of such a token,
+// and accepts it on a nearly full disk.
+func (k Kind) IsJob() bool { return k == Job || k == PendingLogout || k == FailedLogout }
+
 // Kinds of generic tokens for the OAuth device flow. Every member has applied a write of these kinds
 // when it returns, so that polls and mistyped user codes need only a local read.
 const (

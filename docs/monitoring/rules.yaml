@@ -96,7 +96,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The clock of {{ $labels.instance }} differs from the other members' clocks by {{ $value | humanizeDuration }}"}
 
-      # Above 1, more token checks read the disk. While a member runs 0.3.0, logouts fail at 1.
+      # Above 1, more token checks read the disk.
       - alert: SojournRevocationsHigh
         expr: max by (job, instance) (sojourn_store_revocations_fill_ratio) > 0.8
         for: 10m

@@ -20,9 +20,7 @@ type Rule struct {
 	Settings *realm.Settings
 	// SessionJourneys names the journeys with which the author of the change has signed in to the realm.
 	SessionJourneys []string
-	// MixedCluster is true while the engine cannot ask for a second factor that a journey omits.
-	MixedCluster bool
-	Types        *node.Registry
+	Types           *node.Registry
 }
 
 // SignInJourneys returns the sorted names of the journeys with which administrators sign in.
@@ -92,10 +90,8 @@ func (r Rule) findProblems(set *tree.Set, name string) (problems []problem) {
 	}
 	required := r.Settings.Administrators.Level
 	switch level, succeeds := plan.MaxLevel(r.Settings.DefaultAuthLevel); {
-	case !analysis.CanSignIn(set, name, 0, r.Types):
+	case !analysis.CanSignIn(set, name, r.Types):
 		add(true, "would have no path on which a user reaches Success")
-	case r.MixedCluster && r.Settings.MFA.IsRequired(realm.Administrator, nil) && !analysis.CanSignIn(set, name, 2, r.Types):
-		add(true, "would verify no second factor, which administrators need")
 	case succeeds && level < required:
 		add(true, fmt.Sprintf("would not reach authentication level %d, which administrators need", required))
 		problems[len(problems)-1].scriptMayAvoid = slices.ContainsFunc(dependencies.Nodes, func(id tree.NodeID) bool { return maySetLevel(set.Nodes[id]) })

@@ -76,7 +76,6 @@ func TestCheck(t *testing.T) {
 			s.Nodes[id] = tree.Config{ID: id, Type: "SetStateNode"}
 		}, "level 10", false},
 		"MFA by step-up":      {requireMFA, skipFactor, "", false},
-		"MFA without step-up": {func(r *adminlockout.Rule) { requireMFA(r); r.MixedCluster = true }, skipFactor, "second factor", true},
 		"level never reached": {func(r *adminlockout.Rule) { r.Settings.Administrators.Level = 99 }, skipFactor, "", false},
 
 		"administrators' journey": {func(r *adminlockout.Rule) { r.Settings.Administrators.Journey = "Other" }, disable("Other"), "disabled", true},

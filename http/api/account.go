@@ -19,14 +19,9 @@ func (r *Request) KeepsSessions() bool {
 }
 
 // ChangeRequirement returns how recent and how strong a login must be for callers to change their
-// own account's security settings. While the cluster has members of release 0.3.0, whose logins
-// record no authentication methods, any recent login is enough.
+// own account's security settings.
 func (r *Request) ChangeRequirement() account.Requirement {
-	required := account.ChangeRequirement(r.Settings, r.Now)
-	if mixed := r.handler.cfg.MixedCluster; mixed != nil && mixed() {
-		required.Strongest = false
-	}
-	return required
+	return account.ChangeRequirement(r.Settings, r.Now)
 }
 
 // Actor returns the caller's identity and authorization check, which account.Editor needs in order

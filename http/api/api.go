@@ -57,10 +57,6 @@ type Config struct {
 	Role func(ctx context.Context, user session.Principal) (realm.Role, error)
 	// User looks up an account, or returns identity.ErrNotFound. If User is nil, no accounts exist.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// MixedCluster reports whether some members still run release 0.3.0, as during a rolling
-	// upgrade. That release does not record authentication methods in sessions, so account changes
-	// then accept any recent login. If MixedCluster is nil, no such members exist.
-	MixedCluster func() bool
 	// OperatorToken authorizes every operation when it is presented as a bearer token. If it is
 	// empty, no bearer token is accepted.
 	OperatorToken OperatorToken

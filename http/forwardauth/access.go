@@ -31,9 +31,6 @@ func (g *Guard) isInAllowedGroup(r *api.Request, orig originalRequest, sess sess
 	if len(orig.groups) == 0 {
 		return true, nil
 	}
-	if g.Mixed() {
-		r.WarnOnce("forward auth groups in a mixed cluster", "members of release 0.3.0 ignore the forward auth parameter group and allow every user: upgrade them, or remove them from the proxy's configuration")
-	}
 	user, err := g.User(r.Context(), sess.Principal.Realm, sess.Principal.Username)
 	if err != nil && !errors.Is(err, identity.ErrNotFound) {
 		return false, err

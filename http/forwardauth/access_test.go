@@ -11,7 +11,7 @@ import (
 
 func TestGroupRule(t *testing.T) {
 	s := newFixture(t)
-	guard, denials := s.guard(false), 0
+	guard, denials := s.guard(), 0
 	guard.OnAccessDenied = func(*api.Request, string, string, realm.AllowedGroups) { denials++ }
 	guard.ShowAccessDenied = func(r *api.Request, _, _, _ string) { r.Writer.WriteHeader(http.StatusForbidden) }
 	s.http = s.MountPage(api.AllRealms, guard.Serve)

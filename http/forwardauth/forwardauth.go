@@ -32,10 +32,6 @@ var (
 type Guard struct {
 	// User finds a user by name, and returns identity.ErrNotFound if there is none.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// Mixed reports whether any cluster member still runs release 0.3.0, as during a rolling
-	// upgrade. That release does not record how a user authenticated, which affects the check for a
-	// second factor.
-	Mixed func() bool
 	// OnAccessDenied is called for each request whose user is in none of the allowed groups.
 	OnAccessDenied func(r *api.Request, host, username string, allowed realm.AllowedGroups)
 	// ShowAccessDenied renders the 403 page for such a user, with a link to logoutURL.

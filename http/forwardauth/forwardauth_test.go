@@ -27,7 +27,7 @@ type fixture struct {
 func newFixture(t *testing.T) fixture {
 	t.Helper()
 	s := fixture{Fixture: apitest.New(t)}
-	s.http = s.MountPage(api.AllRealms, s.guard(false).Serve)
+	s.http = s.MountPage(api.AllRealms, s.guard().Serve)
 	root := s.Realms["/"]
 	root.Deployment.Cookies.Domains, root.Deployment.PublicOrigin = []string{"example.test"}, "http://login.example.test"
 	root.GotoPatterns = []string{"http://app.example.test:*/*?*"}
@@ -35,8 +35,8 @@ func newFixture(t *testing.T) fixture {
 	return s
 }
 
-func (f fixture) guard(mixed bool) *forwardauth.Guard {
-	return &forwardauth.Guard{User: f.Users.Lookup, Mixed: func() bool { return mixed }}
+func (f fixture) guard() *forwardauth.Guard {
+	return &forwardauth.Guard{User: f.Users.Lookup}
 }
 
 func (f fixture) request(path string, headers ...string) *httptest.ResponseRecorder {
@@ -127,7 +127,7 @@ func TestForwardAuthResponses(t *testing.T) {
 func TestConfigProblemsAreLoggedOnce(t *testing.T) {
 	var log bytes.Buffer
 	s := fixture{Fixture: apitest.New(t, func(c *apitest.Config) { c.API.Log = slog.New(slog.NewTextHandler(&log, nil)) })}
-	s.http = s.MountPage(api.AllRealms, s.guard(false).Serve)
+	s.http = s.MountPage(api.AllRealms, s.guard().Serve)
 	said := func(want string) {
 		t.Helper()
 		if got := log.String(); (want == "") != (got == "") || !strings.Contains(got, want) || strings.Count(got, "\n") > 1 {

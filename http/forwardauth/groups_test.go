@@ -11,7 +11,7 @@ import (
 
 func TestGroupsHeaderIsCurrent(t *testing.T) {
 	s := newFixture(t)
-	s.http = s.MountPage(api.AllRealms, s.guard(false).Serve)
+	s.http = s.MountPage(api.AllRealms, s.guard().Serve)
 	s.Realms["/alpha"].ForwardHeaders = []realm.AttributeMapping{{Attribute: "groups", Property: "Remote-Groups"}}
 	token, _ := s.Login("/alpha", "ann", func(*session.Session) {})
 	headers := append(forwardedHeaders("GET", acceptHTML), "Cookie", "iPlanetDirectoryPro="+string(token))

@@ -28,8 +28,7 @@ func (g *Guard) stepUpParameters(r *api.Request, sess session.Session, settings 
 	if err != nil && !errors.Is(err, identity.ErrNotFound) {
 		return nil, err
 	}
-	mixed := g.Mixed()
-	need := account.SessionRequirement(settings, user, mixed)
+	need := account.SessionRequirement(settings, user)
 	if account.Check(user, proof, need) == account.Satisfied {
 		return nil, nil
 	}
@@ -39,9 +38,9 @@ func (g *Guard) stepUpParameters(r *api.Request, sess session.Session, settings 
 	}
 	parameters := url.Values{"realm": {string(sess.Principal.Realm)}, journey.ParameterRequireMFA: {journey.RequireMFAValue(need)}}
 	// The session lacks a required second factor, and the requireMfa parameter tells the login page
-	// to ask for it. A custom login page or a member on release 0.3.0 may ignore that parameter and
-	// send the user straight back, so force a full login in those cases.
-	if mixed || root.LoginPage != "" || settings.LoginPage != "" {
+	// to ask for it. A custom login page may ignore that parameter and send the user straight back,
+	// so force a full login in that case.
+	if root.LoginPage != "" || settings.LoginPage != "" {
 		parameters.Set("ForceAuth", "true")
 	}
 	return parameters, nil

@@ -17,25 +17,23 @@ func TestMFAPolicy(t *testing.T) {
 	for name, tt := range map[string]struct {
 		policy             realm.MFA
 		methods, loginPage string
-		outage, mixed      bool
+		outage             bool
 		status             int
 		parameters         string
 	}{
-		"no policy reads no user":     {methods: password, outage: true, status: 200},
-		"two factors read no user":    {policy: always, methods: both, outage: true, status: 200},
-		"the user cannot be read":     {policy: staff, methods: password, outage: true, status: 503},
-		"the realm":                   {policy: always, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
-		"a session of 0.3.0":          {policy: always, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
-		"the user's group":            {policy: staff, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
-		"another group":               {policy: realm.MFA{Groups: []string{"admins"}}, methods: password, status: 200},
-		"enrolled":                    {policy: realm.MFA{Mode: realm.MFAEnrolled}, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=enrolled"},
-		"enrolled in a mixed cluster": {policy: realm.MFA{Mode: realm.MFAEnrolled}, methods: password, mixed: true, status: 200},
-		"a mixed cluster":             {policy: always, methods: password, mixed: true, status: 302, parameters: "ForceAuth=true&realm=%2Falpha&requireMfa=true"},
-		"a custom login page":         {policy: always, methods: password, loginPage: "http://own.example.test/", status: 302, parameters: "ForceAuth=true&realm=%2Falpha&requireMfa=true"},
+		"no policy reads no user":  {methods: password, outage: true, status: 200},
+		"two factors read no user": {policy: always, methods: both, outage: true, status: 200},
+		"the user cannot be read":  {policy: staff, methods: password, outage: true, status: 503},
+		"the realm":                {policy: always, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
+		"a session of 0.3.0":       {policy: always, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
+		"the user's group":         {policy: staff, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
+		"another group":            {policy: realm.MFA{Groups: []string{"admins"}}, methods: password, status: 200},
+		"enrolled":                 {policy: realm.MFA{Mode: realm.MFAEnrolled}, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=enrolled"},
+		"a custom login page":      {policy: always, methods: password, loginPage: "http://own.example.test/", status: 302, parameters: "ForceAuth=true&realm=%2Falpha&requireMfa=true"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newFixture(t)
-			s.http = s.MountPage(api.AllRealms, s.guard(tt.mixed).Serve)
+			s.http = s.MountPage(api.AllRealms, s.guard().Serve)
 			s.Realms["/alpha"].MFA, s.Realms["/alpha"].LoginPage = tt.policy, tt.loginPage
 			s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann", Attributes: map[string][]string{"isMemberOf": {"staff"}, string(factor.OATH): {"{}"}}}}
 			token, _ := s.Login("/alpha", "ann", func(x *session.Session) {

@@ -21,10 +21,9 @@ func (f *authorizeFlow) alwaysAsksConsent() bool {
 }
 
 // rememberConsent stores the user's consent to the requested scopes, unless it is already stored or
-// would never be used. It stores nothing while the cluster has members of release 0.3.0, whose
-// account page cannot withdraw a stored consent.
+// would never be used.
 func (f *authorizeFlow) rememberConsent(sess session.Session, u user) error {
-	if f.skipsConsent() || f.forDevice || f.alwaysAsksConsent() || f.config.Mixed() {
+	if f.skipsConsent() || f.forDevice || f.alwaysAsksConsent() {
 		return nil
 	}
 	consents, err := f.config.Grants.ListConsents(f.r.Context(), f.r.Realm, sess.Principal.Username)

@@ -92,9 +92,7 @@ func buildMetadata(issuer string, provider *realm.Provider) providerMetadata {
 
 func (s *Server) discovery(r *api.Request) error {
 	metadata := buildMetadata(s.issuer(r), r.Settings.Provider)
-	if !s.config.Mixed() {
-		metadata.addDynamicClients(r.Settings.Provider)
-	}
+	metadata.addDynamicClients(r.Settings.Provider)
 	return writeJSON(r, metadata)
 }
 

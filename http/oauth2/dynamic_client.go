@@ -17,9 +17,6 @@ func (f *authorizeFlow) describeClient() error {
 	if !f.client.Dynamic {
 		return nil
 	}
-	if err := f.checkDynamicClientsSupported(); err != nil {
-		return err
-	}
 	c, err := f.config.Dynamic.Describe(f.r.Context(), f.r.Settings.Provider, f.client, identity.RateLimitKey(f.r.ClientIP()))
 	if invalid, ok := errors.AsType[*dynamic.MetadataError](err); ok {
 		return newOAuthError(errInvalidClient.code, "The client's metadata document is not valid. "+invalid.Description)

@@ -193,9 +193,7 @@ func TestRegistrationRefusals(t *testing.T) {
 	}
 	valid := metadataFor(appRedirectURI, "none")
 	expect(metadataFor("http://app.example.com/", "none"), 400, "invalid_redirect_uri")
-	s.mixed = true
-	expect(valid, 503, "temporarily_unavailable")
-	s.mixed, policy.RequireSoftwareStatement = false, true
+	policy.RequireSoftwareStatement = true
 	expect(valid, 400, "unapproved_software_statement")
 	policy.RequireSoftwareStatement, policy.MaxClients = false, 3
 	for range 30 {

@@ -50,7 +50,6 @@ type fixture struct {
 	staleKeysErr error        // returned by the check for newer keys
 	sessionErr   error        // if set, every session lookup fails with it
 	log          bytes.Buffer // the log of the endpoints
-	mixed        bool         // the cluster has members of release 0.3.0
 
 	tokenWrites atomic.Int64
 
@@ -135,7 +134,7 @@ func newFixture(t testing.TB) *fixture {
 	served, err := oauth2.New(oauth2.Config{
 		Dynamic: registry, OnRegistered: func(*api.Request, dynamic.Metadata) {},
 		Site: serverOrigin, Clients: withDynamic{s.clients, registry}, Grants: s.grants, Logouts: s.logouts, Signer: signer{}, Sessions: s.sessions, Pages: fakePages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
-		Revocation: s.revocation, Mixed: func() bool { return s.mixed },
+		Revocation: s.revocation,
 	})
 	if err != nil {
 		t.Fatal(err)

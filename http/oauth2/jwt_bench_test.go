@@ -48,9 +48,9 @@ func BenchmarkJWTAccessToken(b *testing.B) {
 		}
 	}
 	jwt, _ := s.exchange("grant_type", "client_credentials")
-	s.mixed = true
+	s.Realms["/alpha"].Provider.AccessTokens.JWT = false
 	opaque, _ := s.exchange("grant_type", "client_credentials")
-	s.mixed = false
+	s.Realms["/alpha"].Provider.AccessTokens.JWT = true
 	client := "client_id=app&client_secret=" + url.QueryEscape(secret)
 	operations := []func(){
 		post("/echo", `{"Token":"`+opaque.Access+`"}`),

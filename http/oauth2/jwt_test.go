@@ -71,10 +71,6 @@ func TestJWTAccessTokenClaims(t *testing.T) {
 	if _, info := s.postAs("app", "/alpha/introspect", url.Values{"token": {got.Access}}); info["aud"] != ordersAPI || fmt.Sprint(info["groups"]) != "[staff]" || info["exp"] != claims["exp"] {
 		t.Errorf("introspection returns %v", info)
 	}
-	s.mixed = true
-	if renewed, _ := s.refresh(got.Refresh); strings.Contains(renewed.Access, ".") || !s.introspect(renewed.Access) {
-		t.Errorf("a mixed cluster issues %q", renewed.Access)
-	}
 }
 
 func TestJWTAccessTokenBecomesInvalid(t *testing.T) {
@@ -245,9 +241,9 @@ func TestRevocationIgnoresOtherKindsAndRealms(t *testing.T) {
 // issueEachKind returns a new token of each kind, and forgeries that are made of them.
 func (f *fixture) issueEachKind(t *testing.T) map[string]string {
 	cookie, _ := f.login("ann")
-	f.mixed = true
+	f.Realms["/alpha"].Provider.AccessTokens.JWT = false
 	opaque, _ := f.redeem(f.code(cookie))
-	f.mixed = false
+	f.Realms["/alpha"].Provider.AccessTokens.JWT = true
 	other, otherSession := f.login("ann") // a logout with the ID token must not revoke the other tokens
 	forID, _ := f.redeem(f.code(other))
 	got, _ := f.redeem(f.code(cookie))

@@ -56,7 +56,7 @@ type loginRedirect struct {
 // authorization request or the MFA policy. It returns nil if sess is sufficient.
 func (f *authorizeFlow) missingLogin(sess session.Session, u user) (*loginRedirect, error) {
 	next := &loginRedirect{previousSession: sess.ID}
-	need := account.SessionRequirement(f.r.Settings, u.Identity, f.config.Mixed())
+	need := account.SessionRequirement(f.r.Settings, u.Identity)
 	need.MFA = need.MFA || f.client.RequireMFA
 	needsMFA := account.Check(u.Identity, account.SessionProof(sess), need) != account.Satisfied
 	if needsMFA {

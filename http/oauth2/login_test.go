@@ -159,6 +159,4 @@ func TestEnrolledMode(t *testing.T) {
 	if _, reply := b.authorize(b.cookie); reply.Get("requireMfa") != "enrolled" {
 		t.Errorf("a user with an authenticator app gets %v", reply)
 	}
-	b.mixed = true // a login cannot add the factor then
-	b.code(b.cookie)
 }

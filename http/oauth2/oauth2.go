@@ -155,10 +155,6 @@ type Config struct {
 	// and tokens were last revoked, so that older tokens can be rejected. It sends no request to an
 	// LDAP directory.
 	Revocation func(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error)
-	// Mixed reports whether any cluster member still runs release 0.3.0, as during a rolling
-	// upgrade. That release does not record how a user authenticated, which affects the check for a
-	// second factor.
-	Mixed func() bool
 	// OnAccessDenied, if not nil, is called for each user who is in none of a client's allowed groups.
 	OnAccessDenied func(r *api.Request, clientID, username string, allowed realm.AllowedGroups)
 	// Claims runs the realm's script with the given ID to compute a user's OpenID Connect claims.
@@ -186,8 +182,8 @@ type Server struct {
 
 // New returns a Server, or an error if c lacks a required dependency.
 func New(c Config) (*Server, error) {
-	if c.Clients == nil || c.Grants == nil || c.Logouts == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Mixed == nil || c.Sessions == nil || c.Pages == nil || c.Activity == nil {
-		return nil, errors.New("oauth2: Clients, Grants, Logouts, Signer, Sessions, Pages, Activity, User, Revocation and Mixed are required")
+	if c.Clients == nil || c.Grants == nil || c.Logouts == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Sessions == nil || c.Pages == nil || c.Activity == nil {
+		return nil, errors.New("oauth2: Clients, Grants, Logouts, Signer, Sessions, Pages, Activity, User and Revocation are required")
 	}
 	if c.Dynamic == nil || c.OnRegistered == nil {
 		return nil, errors.New("oauth2: Dynamic and OnRegistered are required")

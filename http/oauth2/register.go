@@ -6,12 +6,10 @@ import (
 	"math"
 	"net/http"
 	"strconv"
-	"time"
 
 	"sojourn/http/api"
 	"sojourn/http/oauth2/dynamic"
 	"sojourn/internal/amjson"
-	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 )
 
@@ -49,9 +47,6 @@ func (s *Server) registerClient(r *api.Request) (dynamic.Response, error) {
 			return dynamic.Response{}, err
 		}
 	}
-	if err := s.checkDynamicClientsSupported(); err != nil {
-		return dynamic.Response{}, err
-	}
 	body, err := r.Body()
 	if err != nil {
 		return dynamic.Response{}, err
@@ -74,13 +69,4 @@ func (s *Server) authorizeRegistration(r *api.Request, scope string) error {
 			"Open client registration is turned off: send an access token with the scope %s, or run sojourn clients registration enable", scope)}
 	}
 	return err
-}
-
-// checkDynamicClientsSupported returns an error while the cluster has members of release 0.3.0, for
-// which a dynamic client would not exist.
-func (s *Server) checkDynamicClientsSupported() error {
-	if s.config.Mixed() {
-		return &unavailable.Error{Reason: "dynamic clients require release 0.4.0 on all members: finish the upgrade", RetryAfter: time.Minute}
-	}
-	return nil
 }

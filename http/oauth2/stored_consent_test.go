@@ -65,11 +65,3 @@ func TestConsentOutlivesLogout(t *testing.T) {
 		})
 	}
 }
-
-func TestConsentIsNotStoredInMixedCluster(t *testing.T) {
-	s := newFixture(t)
-	s.clients["app"].ImpliedConsent, s.mixed = false, true
-	if s.consentAndLogOut("openid"); len(s.annsConsents()) > 0 {
-		t.Error("a consent is stored that a member of release 0.3.0 cannot withdraw")
-	}
-}

@@ -50,7 +50,7 @@ func (s *Server) token(r *api.Request) error {
 	}
 	grantType := params.get("grant_type", maxParamBytes)
 	tr := tokenRequest{Server: s, r: r, client: c, provider: r.Settings.Provider.ForClient(c), grantType: grantType}
-	tr.useJWT = tr.provider.AccessTokens.JWT && !s.config.Mixed() // members of release 0.3.0 would reject a JWT
+	tr.useJWT = tr.provider.AccessTokens.JWT
 	resp, err := tr.serveGrant(grantType, params)
 	if err != nil {
 		tr.logRefusedGrant(grantType, err)

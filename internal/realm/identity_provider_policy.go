@@ -38,12 +38,6 @@ type ProviderSync struct {
 // DefaultGroupsClaim is the claim that lists a user's groups, unless the operator names another.
 const DefaultGroupsClaim = "groups"
 
-// HasPolicy reports whether the identity provider restricts users or synchronizes accounts. Members
-// of release 0.3.0 ignore both.
-func (p *IdentityProvider) HasPolicy() bool {
-	return !p.Allowed.IsZero() || p.Sync.Groups || p.Sync.Profile
-}
-
 // IsGitHub reports whether the identity provider has GitHub's API.
 func (p *IdentityProvider) IsGitHub() bool {
 	return p.Type == TypeGitHub || strings.HasPrefix(p.UserInfoURL, "https://api.github.com/")

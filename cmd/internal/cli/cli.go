@@ -63,7 +63,7 @@ Administrative commands connect to a running server. On the server's machine, pa
 configuration file with --config. Elsewhere, run "sojourn login --server URL" first.`,
 	},
 		newInitCommand(env), newServeCommand(env), newDoctorCommand(env), newLDAPCommand(env), newLoginCommand(env), newLogoutCommand(env), newUsersCommand(env), newGroupsCommand(env), newClientsCommand(env), newMFACommand(env), newProvidersCommand(env), newEmailsCommand(env), newJourneysCommand(env), newScriptsCommand(env), newSessionsCommand(env), newRealmsCommand(env), newMembersCommand(env), newStandbyCommand(env), newLoginsCommand(env), newChangesCommand(env),
-		newBackupCommand(env), newRestoreCommand(env), newKeysCommand(env), newConfigCommand(env, newReferenceCommand(env, newRootCommand)), bench.Command(env), chaos.Command(env), newCompletionCommand(env), newVersionCommand(env),
+		newBackupCommand(env), newRestoreCommand(env), newNewClusterCommand(env), newKeysCommand(env), newConfigCommand(env, newReferenceCommand(env, newRootCommand)), bench.Command(env), chaos.Command(env), newCompletionCommand(env), newVersionCommand(env),
 	)
 	root.SetIn(env.Stdin)
 	root.SetOut(env.Stdout)

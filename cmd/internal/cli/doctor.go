@@ -291,7 +291,7 @@ func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding 
 		}
 		healthURLs[m.Name] = other.URL() + "/json/health/live"
 	}
-	return append(findings, doctor.CheckClockSkew(ctx, time.Now, transport.RoundTrip, healthURLs), doctor.CheckVersions(members), doctor.CheckAccountSecurity(members))
+	return append(findings, doctor.CheckClockSkew(ctx, time.Now, transport.RoundTrip, healthURLs), doctor.CheckVersions(members))
 }
 
 // checkSubjects warns about each realm whose OpenID provider uses usernames as the "sub" claim,

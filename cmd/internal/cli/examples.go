@@ -18,6 +18,8 @@ sojourn login --server https://login.example.com/am`,
 		"backup": `sojourn backup sojourn.backup
 sojourn backup backups --keep 14
 sojourn backup rescue.backup --data data --secret secret`,
+		"new-cluster": `sojourn new-cluster copied-data staging-data --secret secret --new-secret staging-secret
+sojourn new-cluster data new-data --secret secret --survivor`,
 		"backup check": `sojourn backup check sojourn.backup
 sojourn backup check sojourn.backup --max-age 26h --json`,
 		"restore": `sojourn restore sojourn.backup --yes

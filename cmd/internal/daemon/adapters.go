@@ -109,9 +109,6 @@ func (s apiStore) prepareImportedHash(ctx context.Context, hash identity.Hash) (
 		return hash, fingerprint, nil
 	}
 	wrapped, err := s.hashing.Wrap(ctx, hash)
-	if err == nil && s.CheckHashSupported(wrapped) != nil { // store the original hash; the store checks whether that one is verifiable
-		return hash, fingerprint, nil
-	}
 	return wrapped, fingerprint, err
 }
 

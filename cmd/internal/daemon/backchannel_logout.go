@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"net/url"
 
@@ -16,15 +15,6 @@ import (
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
-
-// openBackchannelLogout creates the service that queues logout notifications, and the dispatcher that
-// delivers them.
-func (d *Daemon) openBackchannelLogout(catalog *catalog.Catalog) {
-	d.logouts = logout.New(logout.Config{Store: d.store, Clients: catalog.LogoutClients, Now: d.clock.Now, Rand: rand.Reader})
-	d.logoutDispatcher = d.logouts.NewDispatcher(logout.DispatcherConfig{
-		IsLeader: func() bool { return d.store.Metrics().Leader }, Send: d.sendLogoutToken, OnAttempt: d.reportLogoutAttempt,
-	})
-}
 
 // sendLogoutToken posts a new logout token to a client, and returns the HTTP status.
 func (d *Daemon) sendLogoutToken(ctx context.Context, c *realm.Client, n logout.Notification) (int, error) {

@@ -9,7 +9,7 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/cluster/placement"
-	"sojourn/cts/logout"
+	"sojourn/cts/job"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/cts/token"
@@ -37,7 +37,7 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	wg.Go(func() { d.auditSessionEvents(ctx, listener) })
 	endedSessions := d.sessionFeed.Listen()
 	wg.Go(func() { d.followEndedSessions(ctx, endedSessions) })
-	wg.Go(func() { d.logoutDispatcher.Run(ctx) })
+	wg.Go(func() { d.jobs.Run(ctx) })
 	wg.Go(func() { catalog.RunVersionGC(ctx) })
 	wg.Go(func() { d.registry.Run(ctx) })
 	wg.Go(func() { d.recordStandbys(ctx, isLeader) })
@@ -109,7 +109,7 @@ type storeSubscribers struct {
 	keys     *keyManager
 	sessions *sessions.Service
 	webhooks *outbound.Webhooks
-	logouts  *logout.Dispatcher
+	jobs     *job.Queue
 }
 
 // onSessionEvent publishes a session event from the store to the feed of session changes. On the
@@ -127,17 +127,17 @@ func (d *storeEventDispatcher) onSessionEvent(e session.Event) {
 	}
 }
 
-// onLogoutQueued passes a new back-channel logout notification to its dispatcher.
-func (d *storeEventDispatcher) onLogoutQueued(t token.Token) {
+// onJobStored passes a new or changed job to the queue.
+func (d *storeEventDispatcher) onJobStored(t token.Token) {
 	if subs := d.subscribers.Load(); subs != nil {
-		subs.logouts.Add(t)
+		subs.jobs.Observe(t)
 	}
 }
 
-// onLeadershipChange starts or stops the delivery of back-channel logout notifications.
+// onLeadershipChange starts or stops the jobs that the leader runs.
 func (d *storeEventDispatcher) onLeadershipChange() {
 	if subs := d.subscribers.Load(); subs != nil {
-		subs.logouts.Restart()
+		subs.jobs.Reassign()
 	}
 }
 
@@ -172,6 +172,6 @@ func (d *storeEventDispatcher) onDocumentChange(kind realm.DocumentKind, realmNa
 	}
 	if kind == "" {
 		subs.sessions.HandleRestore()
-		subs.logouts.Restart()
+		subs.jobs.Reload()
 	}
 }

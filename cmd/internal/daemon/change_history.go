@@ -30,7 +30,7 @@ type changeHistory struct {
 }
 
 func (d *Daemon) newChangeHistory(catalog *catalog.Catalog) changeHistory {
-	history := changes.NewHistory(d.store.Configuration, d.clock.Now, d.isMixedCluster, d.config.componentLog("changes"))
+	history := changes.NewHistory(d.store.Configuration, d.clock.Now, d.config.componentLog("changes"))
 	return changeHistory{history, realmsWithFallback{catalog}, d.audit}
 }
 

@@ -65,7 +65,7 @@ func (d *Daemon) storeConfig(storeKey []byte, events *storeEventDispatcher) cts.
 		OnDocument:      events.onDocumentChange,
 		UniqueEmail:     events.requiresUniqueEmail,
 		OnSession:       events.onSessionEvent,
-		OnLogoutQueued:  events.onLogoutQueued,
+		OnJob:           events.onJobStored,
 		OnLeadership:    events.onLeadershipChange,
 	}
 }
@@ -113,7 +113,6 @@ func (d *Daemon) journeysConfig(
 		CheckQuorum:     d.store.AwaitReadLease,
 		CheckClock:      d.clock.Err,
 		InMinority:      d.isPartitioned,
-		IsMixedCluster:  d.isMixedCluster,
 		CanServeReads:   d.store.CanServeReads,
 		IsLeaseOverdue:  d.store.IsLeaseOverdue,
 		DefaultReplicas: c.Journeys.Replicas,

@@ -33,6 +33,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
 	"sojourn/cts/grant"
+	"sojourn/cts/job"
 	"sojourn/cts/logout"
 	"sojourn/cts/sessions"
 	"sojourn/http/api/admin"
@@ -109,8 +110,8 @@ type Daemon struct {
 	journeys    *actors.Journeys
 	server      *server.Server // nil after Run has stopped the HTTP server
 
-	logouts          *logout.Service // back-channel logout
-	logoutDispatcher *logout.Dispatcher
+	logouts *logout.Service // back-channel logout
+	jobs    *job.Queue
 
 	groups          *groups.Service
 	changes         changeHistory
@@ -191,6 +192,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, fmt.Errorf("open the token store: %w", err)
 	}
 	d.addCleanup(d.closeStore)
+	d.links.ClaimDirectory(d.store.ID(), d.store.LockID())
 	if err := recordSecretID(c); err != nil {
 		return nil, err
 	}
@@ -225,7 +227,10 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, fmt.Errorf("start webhooks: %w", err)
 	}
 	d.addCleanup(withNilError(d.webhooks.Close))
-	d.openBackchannelLogout(catalog)
+	d.logouts = logout.New(logout.Config{Store: d.store, Clients: catalog.LogoutClients, Now: d.clock.Now, Rand: rand.Reader})
+	if err := d.openJobs(); err != nil {
+		return nil, err
+	}
 	amTokens, err := newAMTokenReader(c.Migration, c.UserSuffix)
 	if err != nil {
 		return nil, err
@@ -233,7 +238,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if d.sessions, err = sessions.New(d.sessionsConfig(catalog, amTokens, sessionLog)); err != nil {
 		return nil, fmt.Errorf("start session service: %w", err)
 	}
-	events.subscribers.Store(&storeSubscribers{d.changes, catalog, d.registry, d.keys, d.sessions, d.webhooks, d.logoutDispatcher})
+	events.subscribers.Store(&storeSubscribers{d.changes, catalog, d.registry, d.keys, d.sessions, d.webhooks, d.jobs})
 
 	// Build the components that logins need: password hashing, users, email, scripts and the
 	// journey engine.

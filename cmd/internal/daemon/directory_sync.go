@@ -58,7 +58,6 @@ func (s directorySync) run(ctx context.Context, isLeader func() bool) {
 		if checked = 0; !isLeader() {
 			continue
 		}
-		s.warnOfOldMembers(ctx)
 		var err error
 		if checked, err = s.endRevokedSessions(ctx); err == nil && time.Since(pruned) > pruneInterval {
 			pruned, err = time.Now(), s.pruneRecords(ctx)
@@ -106,15 +105,4 @@ func (s directorySync) pruneRecords(ctx context.Context) error {
 		s.log.Info("deleted the second factors and links of a deleted LDAP entry", "realm", s.realm, "user", name)
 	}
 	return err
-}
-
-// warnOfOldMembers logs an error if a cluster member was rolled back to an earlier release after second
-// factors of LDAP users were stored.
-func (s directorySync) warnOfOldMembers(ctx context.Context) {
-	if !s.users.IsMixedCluster() {
-		return
-	}
-	if stored, err := userstore.StoresSecondFactors(ctx, s.records, s.realm); err == nil && stored {
-		s.log.Error("a member of release 0.3.0 cannot see the second factors of LDAP users, and accepts their password alone: upgrade the member, or send it no requests", "realm", s.realm)
-	}
 }

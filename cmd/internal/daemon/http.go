@@ -66,7 +66,7 @@ func (d *Daemon) serverConfig(
 		return server.Config{}, err
 	}
 	guard := &forwardauth.Guard{
-		User: userStore.Lookup, Mixed: d.isMixedCluster, OnAccessDenied: d.recordAccessDenied("ForwardAuth"), ShowAccessDenied: pages.ShowProxyAccessDenied,
+		User: userStore.Lookup, OnAccessDenied: d.recordAccessDenied("ForwardAuth"), ShowAccessDenied: pages.ShowProxyAccessDenied,
 	}
 	forward := handler.MountPage(api.AllRealms, guard.Serve)
 	var hsts time.Duration
@@ -197,7 +197,6 @@ func (d *Daemon) newAPIHandler(
 			Alias:              catalog.ResolveAlias,
 			Role:               newRoleLookup(userStore, catalog),
 			User:               userStore.Lookup,
-			MixedCluster:       d.isMixedCluster,
 			OperatorToken:      operatorTokens[0],
 			OtherOperatorToken: operatorTokens[1],
 			OpenToken:          d.keys.Codec().Open,
@@ -263,7 +262,6 @@ func (d *Daemon) newAPIHandler(
 			CheckWebhook:       d.webhooks.CheckURL,
 			CheckScript:        scriptcheck.Checker{Engine: d.scripts}.Check,
 			CheckDraft:         scriptcheck.Checker{Engine: d.scripts}.CheckDraft,
-			MixedCluster:       d.isMixedCluster,
 		},
 		admin.Cluster{
 			Health:  d.newHealthChecker(),

@@ -61,9 +61,7 @@ func measureCounting(b *testing.B, gotoURL string) {
 	failed.Visits = []journey.Visit{{Tree: "Login", Node: usernameNodeID, Name: "Sign in", Outcome: "outcome"}, {Tree: "Login", Node: extraNodeID, Name: "Check", Outcome: "false"}}
 	before = usedCPU(b)
 	for range repetitions {
-		if !m.isMixedCluster() {
-			started.Attribution = catalog.AttributeLogin(b.Context(), plan, settings, gotoURL)
-		}
+		started.Attribution = catalog.AttributeLogin(b.Context(), plan, settings, gotoURL)
 		failed.Attribution = started.Attribution
 		m.logins.History.Traffic.Count(started)
 		m.logins.History.Traffic.Count(failed)

@@ -77,7 +77,7 @@ func awaitVersion(t *testing.T, sites []*testServer, journey string, version int
 			catalog := s.changes.realms.Catalog
 			plan, err := catalog.CurrentPlan(t.Context(), alphaRealm, journey)
 			settings, settingsErr := catalog.Settings(t.Context(), alphaRealm)
-			if err != nil || settingsErr != nil || s.isMixedCluster() {
+			if err != nil || settingsErr != nil {
 				return false
 			}
 			attribution := catalog.AttributeLogin(t.Context(), plan, settings, "")

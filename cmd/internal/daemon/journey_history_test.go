@@ -97,51 +97,46 @@ func TestJourneyIfMatchIsAtomic(t *testing.T) {
 
 func TestJourneyVersionsOfEveryPath(t *testing.T) {
 	t.Parallel()
-	for name, mixed := range map[string]bool{"uniform cluster": false, "mixed cluster": true} {
-		t.Run(name, func(t *testing.T) {
-			s := newTestServer(t)
-			s.changes.MixedCluster = func() bool { return mixed }
-			putIfMatch := func(revision string, want int) apiResponse {
-				t.Helper()
-				a := s.do(http.MethodPut, journeysPath+"Verdict", verdictJourney("Verdict", 1, "true"), append(s.operatorHeader(), "If-Match", revision)...)
-				if a.status != want {
-					t.Fatalf("If-Match %s: %d %s, want %d", revision, a.status, a.text, want)
-				}
-				return a
-			}
-			putIfMatch("*", http.StatusPreconditionFailed)
-			s.changeAs(http.MethodPut, journeysPath+"Verdict", verdictJourney("Verdict", 1, "true"))
-			revision := s.journeyRevision("Verdict")
-			s.changeAs(http.MethodPut, alphaPath+"/scripts/"+verdictScript, `{"name":"Verdict","script":["outcome = 'false'"]}`)
-			putIfMatch(revision, http.StatusPreconditionFailed)
-			if a := putIfMatch(s.journeyRevision("Verdict"), http.StatusOK); a.header.Get("Etag") != s.journeyRevision("Verdict") {
-				t.Errorf("the write returned the revision %s", a.header.Get("Etag"))
-			}
+	s := newTestServer(t)
+	putIfMatch := func(revision string, want int) apiResponse {
+		t.Helper()
+		a := s.do(http.MethodPut, journeysPath+"Verdict", verdictJourney("Verdict", 1, "true"), append(s.operatorHeader(), "If-Match", revision)...)
+		if a.status != want {
+			t.Fatalf("If-Match %s: %d %s, want %d", revision, a.status, a.text, want)
+		}
+		return a
+	}
+	putIfMatch("*", http.StatusPreconditionFailed)
+	s.changeAs(http.MethodPut, journeysPath+"Verdict", verdictJourney("Verdict", 1, "true"))
+	revision := s.journeyRevision("Verdict")
+	s.changeAs(http.MethodPut, alphaPath+"/scripts/"+verdictScript, `{"name":"Verdict","script":["outcome = 'false'"]}`)
+	putIfMatch(revision, http.StatusPreconditionFailed)
+	if a := putIfMatch(s.journeyRevision("Verdict"), http.StatusOK); a.header.Get("Etag") != s.journeyRevision("Verdict") {
+		t.Errorf("the write returned the revision %s", a.header.Get("Etag"))
+	}
 
-			backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operatorHeader()...).text
-			s.changeAs(http.MethodDelete, alphaPath+"/realm-config/authentication/authenticationtrees/trees/Verdict", "")
-			s.changeAs(http.MethodPost, journeysPath+"Verdict?_action=rollback", `{"version":2}`)
-			s.wantJourneyVersions("Verdict", "4 operator rest", "3 operator rest", "2 operator rest", "1 operator rest")
-			s.changeAs(http.MethodPost, "/global-config/sojourn/backup", backup, "Content-Type", "application/octet-stream")
+	backup := s.do(http.MethodGet, "/global-config/sojourn/backup", "", s.operatorHeader()...).text
+	s.changeAs(http.MethodDelete, alphaPath+"/realm-config/authentication/authenticationtrees/trees/Verdict", "")
+	s.changeAs(http.MethodPost, journeysPath+"Verdict?_action=rollback", `{"version":2}`)
+	s.wantJourneyVersions("Verdict", "4 operator rest", "3 operator rest", "2 operator rest", "1 operator rest")
+	s.changeAs(http.MethodPost, "/global-config/sojourn/backup", backup, "Content-Type", "application/octet-stream")
 
-			dir := t.TempDir()
-			if err := os.Mkdir(filepath.Join(dir, "alpha"), 0o700); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(filepath.Join(dir, "alpha", "Verdict.json"), []byte(verdictJourney("Verdict", 1, "false")), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			syncer, err := realmdir.Open(dir, s.changes.recorder(filesOrigin), realm.DefaultDeployment(), s.changes.Log)
-			if err != nil {
-				t.Fatal(err)
-			}
-			syncer.InitialSync(t.Context())
-			s.wantJourneyVersions("Verdict", "4 files", "3 operator rest", "2 operator rest", "1 operator rest")
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "alpha"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "alpha", "Verdict.json"), []byte(verdictJourney("Verdict", 1, "false")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	syncer, err := realmdir.Open(dir, s.changes.recorder(filesOrigin), realm.DefaultDeployment(), s.changes.Log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	syncer.InitialSync(t.Context())
+	s.wantJourneyVersions("Verdict", "4 files", "3 operator rest", "2 operator rest", "1 operator rest")
 
-			s.changeAs(http.MethodDelete, "/global-config/realms/L2FscGhh", "")
-			if left, err := s.store.Documents(t.Context(), journeyhistory.Kind, alphaRealm); err != nil || len(left) > 0 {
-				t.Errorf("%d versions outlive their realm: %v", len(left), err)
-			}
-		})
+	s.changeAs(http.MethodDelete, "/global-config/realms/L2FscGhh", "")
+	if left, err := s.store.Documents(t.Context(), journeyhistory.Kind, alphaRealm); err != nil || len(left) > 0 {
+		t.Errorf("%d versions outlive their realm: %v", len(left), err)
 	}
 }

@@ -89,6 +89,8 @@ type memberLinks struct {
 	localView  atomic.Pointer[placement.View]
 	membership atomic.Pointer[cluster.Membership]
 
+	refused chan error // see Refused
+
 	names memberNames // maps member IDs to names for log lines
 
 	// watcher lets shutdown wait for the goroutine that follows changes to the member list. That
@@ -113,7 +115,7 @@ var errStandalone = &link.DownError{Err: errors.New("this member has no cluster 
 // openLinks creates a random ID for this process and binds the cluster port, if one is configured.
 // The member stays unknown to the cluster until Join is called.
 func openLinks(c linksConfig) (_ *memberLinks, err error) {
-	l := &memberLinks{config: c}
+	l := &memberLinks{config: c, refused: make(chan error, 1)}
 	l.config.Log = slog.New(memberLogHandler{c.Log.Handler(), l.findMemberName})
 	id := make([]byte, 16)
 	_, _ = rand.Read(id) // crypto/rand.Read never fails

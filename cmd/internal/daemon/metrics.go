@@ -48,7 +48,7 @@ func (d *Daemon) sampleMetrics() metrics.Sample {
 		Server: d.monitoring.server.Metrics(), Requests: d.monitoring.server.RouteStats(), Webhooks: d.webhooks.Metrics(), Mail: d.monitoring.countEmails(),
 		Directories: map[string]ldap.Metrics{}, CertificateExpiry: certificateExpiries(d.config.Config),
 	}
-	s.Logouts = d.logoutDispatcher.Metrics()
+	s.Jobs = d.jobs.Metrics()
 	s.Standby = d.sampleStandby()
 	s.LoginMedian, _ = d.monitoring.latency.Medians()
 	s.Meters, s.MetersDropped = d.monitoring.meters.Metrics()

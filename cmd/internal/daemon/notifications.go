@@ -46,7 +46,7 @@ func (d *Daemon) openNotifier(catalog *catalog.Catalog, listenAddr net.Addr) err
 
 // invitationsConfig returns what the REST API needs to invite users. Call it after openNotifier.
 func (d *Daemon) invitationsConfig(listenAddr net.Addr) users.Invitations {
-	c := users.Invitations{LoginPage: loginPageURL(d.config.HTTP, listenAddr), MixedCluster: d.isMixedCluster}
+	c := users.Invitations{LoginPage: loginPageURL(d.config.HTTP, listenAddr)}
 	if d.notifier != nil {
 		c.Send = d.notifier.SendInvitation
 	}

@@ -82,9 +82,9 @@ type recordedBackups struct {
 const recordBackupTimeout = 2 * time.Second
 
 // Backup implements admin.Backups. A backup is valid even if its time cannot be stored, for example
-// because the disks are full.
+// because the disks are full or this is a standby member, which cannot write.
 func (b recordedBackups) Backup(ctx context.Context, w io.Writer) error {
-	if err := b.Backups.Backup(ctx, w); err != nil {
+	if err := b.Backups.Backup(ctx, w); err != nil || b.daemon.IsStandby() {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordBackupTimeout)

@@ -23,8 +23,9 @@ const deregisterTimeout = 2 * time.Second
 // shutdown, hands over leadership and logins, drains HTTP requests, and closes the journey engine,
 // the stores and gossip.
 //
-// Run shuts down in the same way, and returns the cause, if the store fails or an operator removes
-// the member. A failed store requires a restart. Run must be called at most once.
+// Run shuts down in the same way, and returns the cause, if the store fails, an operator removes
+// the member, or its data directory turns out to be a copy. A failed store requires a restart. Run
+// must be called at most once.
 func (d *Daemon) Run(ctx context.Context) error { return d.run(ctx, d.store) }
 
 // run serves requests until ctx is canceled, the store fails or an operator removes this member,
@@ -45,10 +46,13 @@ func (d *Daemon) run(ctx context.Context, store storeHealth) error {
 		case <-d.removed:
 			removedErr = errRemoved
 			d.config.Log.Error("shutting down this member", "err", removedErr)
+		case removedErr = <-d.links.Refused():
+			d.config.Log.Error("shutting down this member", "err", removedErr)
 		case <-ctx.Done():
 		}
 		stop()
-		if !errors.Is(store.Failure(), cts.ErrFenced) { // a fenced member must hand nothing to the promoted site
+		// A fenced member must hand nothing to the promoted site, nor a copy to the original's cluster.
+		if !errors.Is(store.Failure(), cts.ErrFenced) && !errors.Is(removedErr, errCopy) {
 			d.drain(listenCtx)
 		}
 		stopServing()
@@ -112,6 +116,7 @@ func (d *Daemon) closeStore() error {
 	var wg sync.WaitGroup
 	wg.Go(d.links.Leave)
 	defer wg.Wait()
+	d.links.ReleaseDirectory()
 	return d.store.Close()
 }
 

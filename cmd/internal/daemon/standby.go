@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"sojourn/cluster/incarnation"
-	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/daemon/metrics"
 	"sojourn/http/wire"
 )
@@ -47,7 +46,7 @@ const recordStandbysInterval = time.Second
 func (d *Daemon) recordStandbys(ctx context.Context, isLeader func() bool) {
 	for d.ClusterAddr() != "" && sleepContext(ctx, recordStandbysInterval) {
 		for _, m := range d.links.View().Members() {
-			if !m.Standby || m.ID == d.links.ID() || !isLeader() || !d.store.AllSupportProtocol(placement.ProtocolStandby) {
+			if !m.Standby || m.ID == d.links.ID() || !isLeader() {
 				continue
 			}
 			if err := d.registry.updateEntry(ctx, m.Store, func(entry incarnation.Entry) (incarnation.Entry, bool) {

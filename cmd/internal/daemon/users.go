@@ -6,10 +6,8 @@ import (
 	"crypto/tls"
 	"fmt"
 	"log/slog"
-	"slices"
 
 	"sojourn/actors/account"
-	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
 	"sojourn/internal/realm"
@@ -41,31 +39,16 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 			return userstore.ByRealm{}, fmt.Errorf("ldap for realm %s: %w", name, err)
 		}
 		d.addCleanup(withNilError(opened.Close))
-		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, IsMixedCluster: d.isMixedCluster, Log: d.config.Log}
+		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, Log: d.config.Log}
 		d.directories[name.Key()] = realmDirectory{opened, name, c.Servers, users.Realms[name.Key()]}
 	}
 	return users, nil
-}
-
-// isMixedCluster reports whether any member, running or not, is of release 0.3.0 or earlier.
-func (d *Daemon) isMixedCluster() bool {
-	if !d.store.AllSupportProtocol(placement.ProtocolAccountSecurity) {
-		return true
-	}
-	// The store knows of no member that runs an older release, but it notices such a member only
-	// after a delay, so also check gossip's list of live members. Skip processes that are known to
-	// have ended, which gossip still lists for a few seconds.
-	view := d.links.View()
-	return !view.AllSupport(placement.ProtocolAccountSecurity) && slices.ContainsFunc(view.Members(), func(m placement.Member) bool {
-		return m.Protocol < placement.ProtocolAccountSecurity && !d.registry.IsRetired(m.ID)
-	})
 }
 
 // newEditor returns the editor through which journeys and the REST API change accounts.
 func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 	return &account.Editor{
 		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Sessions: d.sessions, Now: d.clock.Now,
-		CanRename: func() bool { return !d.isMixedCluster() },
 		OnChange: func(ctx context.Context, e account.Event) {
 			d.changes.recordAccount(ctx, e)
 			auditAccountChange(d.audit, d.config.UserSuffix, e)

@@ -4,27 +4,7 @@ import (
 	"encoding/json"
 	"strconv"
 	"strings"
-
-	"sojourn/cluster/placement"
-	"sojourn/http/wire"
 )
-
-// CheckAccountSecurity warns if any member, running or not, has release 0.3.0 or earlier, which
-// ignores account security rules such as MFA policies.
-func CheckAccountSecurity(members []wire.ClusterMember) Finding {
-	const check = "account security"
-	var older []string
-	for _, m := range members {
-		if m.Protocol != 0 && m.Protocol < placement.ProtocolAccountSecurity { // the protocol version is zero if the member was never seen
-			older = append(older, m.Name)
-		}
-	}
-	if len(older) == 0 {
-		return newFinding(check, "all members enforce the account security rules")
-	}
-	return newFinding(check, "the account security rules are not enforced yet: release 0.3.0 or earlier, which ignores MFA policies and applications' access rules, runs on %s", strings.Join(older, ", ")).
-		withRemedy(Warning, "finish the rolling upgrade")
-}
 
 // CheckSubjectClaim warns if a realm's OpenID provider uses user names instead of user IDs as the
 // "sub" claim, because a name can be reused.

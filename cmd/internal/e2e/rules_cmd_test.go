@@ -25,7 +25,7 @@ func cmdRules() importRules {
 			"cmd/internal/daemon/metrics": {
 				"cluster/clock",
 				"actors", "actors/effect", "actors/journey", "actors/node", "internal/users/ldap", "internal/realm", "internal/mail/smtp", "internal/users/userstore",
-				"cts", "cts/grant", "cts/logout", "cts/session", "cts/sessions", "http/logbook", "http/server", "http/outbound", "internal/telemetry",
+				"cts", "cts/grant", "cts/job", "cts/logout", "cts/session", "cts/sessions", "http/logbook", "http/server", "http/outbound", "internal/telemetry",
 			},
 			"cmd/internal/cli": {
 				"actors/analysis", "actors/diagram", "actors/draft", "http/journeyhistory", "internal/shellword", "actors/script/workers", "http/manage/*", "http/clientstatus",

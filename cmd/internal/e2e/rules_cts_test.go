@@ -3,16 +3,18 @@ package e2e
 func ctsRules() importRules {
 	return importRules{
 		imports: map[string][]string{
-			"cts/session":    {"internal/hmacpool", "internal/users/identity", "internal/realm"},
-			"cts/token":      {},
-			"cts/clientside": {"cts/session", "internal/hmacpool", "internal/realm"},
-			"cts/sessions":   {"cts/session", "cts/token", "cts/clientside", "internal/realm"},
-			"cts/grant":      {"cts/session", "cts/token", "cts/clientside", "internal/codec", "internal/users/identity", "internal/realm"},
-			"cts/logout":     {"cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},
-			"cts/record":     {"cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},
-			"cts":            {"cluster/placement", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/users/password", "internal/realm", "internal/actorsystem", "internal/telemetry"},
-			"cts/internal/*": {"cluster/placement", "cluster/quorum", "cluster/clock", "cluster/incarnation", "internal/codec", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/realm"},
-			"cts/ctstest":    {"cts", "cts/session", "cts/record", "cts/internal/state"},
+			"cts/session":     {"internal/hmacpool", "internal/users/identity", "internal/realm"},
+			"cts/token":       {},
+			"cts/clientside":  {"cts/session", "internal/hmacpool", "internal/realm"},
+			"cts/sessions":    {"cts/session", "cts/token", "cts/clientside", "internal/realm"},
+			"cts/grant":       {"cts/session", "cts/token", "cts/clientside", "internal/codec", "internal/users/identity", "internal/realm"},
+			"cts/job":         {"cts/token", "internal/codec", "internal/realm", "internal/telemetry"},
+			"cts/job/jobtest": {"cts/job", "cts/token"},
+			"cts/logout":      {"cts/job", "cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},
+			"cts/record":      {"cts/session", "cts/token", "internal/codec", "internal/users/identity", "internal/realm"},
+			"cts":             {"cluster/placement", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/users/password", "internal/realm", "internal/actorsystem", "internal/telemetry"},
+			"cts/internal/*":  {"cluster/placement", "cluster/quorum", "cluster/clock", "cluster/incarnation", "internal/codec", "internal/actorsystem", "internal/telemetry", "cts/session", "cts/token", "cts/record", "cts/internal/*", "internal/users/identity", "internal/realm"},
+			"cts/ctstest":     {"cts", "cts/session", "cts/record", "cts/internal/state"},
 		},
 		pure: []string{
 			"cts/internal/lease",

@@ -11,6 +11,7 @@ func fixedKeys() map[Purpose]string {
 		Handle:       "4dcc36852c63690f405eae2f47f4db8942065221baf7c760c739b38fb2f9e4d2",
 		AnswerDigest: "fdfccc9e37ccee5c5c2707546a3b462f3ad8a4fe39cff4ad9c240fa3d3e75976",
 		Operator:     "035a667a0d66e25ce740f0f7df72ab1f5f11517d6ff13910354935512ba4cd11",
+		Jobs:         "375291c575ba18ef69e3f1f8c42405e2cf6b1d2426df87c4dabbb1cbd2b92062",
 		UserMark:     "3803103d1ad56decd61b4c30f9c5cd7715ab8e793807c2aa634739b635417b8a",
 		AtRest:       "aee79f98209a8e78f752cc5b88cc75c1566cde4cb04305db0acaf6d1f36aace5",
 		Backup:       "f34a63e786b63bbc5904c3519a4aba67d80c83f57d3c4b74b4520acc7854aa8c",

@@ -178,6 +178,7 @@ const (
 	Gossip       Purpose = "sojourn/1/gossip"
 	MemberCA     Purpose = "sojourn/1/member-ca"
 	UserMark     Purpose = "sojourn/1/user-mark"
+	Jobs         Purpose = "sojourn/1/job-payload"
 )
 
 // Derive returns the key for a purpose. The key has Size bytes and is always the same for the same

@@ -19,6 +19,7 @@ type Reason int
 const (
 	failed     Reason = iota // a raft log entry could not be applied
 	Closing                  // the store is shutting down
+	Disputed                 // the leader has tried to replace a log entry that this member has applied
 	Standby                  // this member belongs to a standby site
 	Returning                // this member has restarted, and does not know yet whether the standby site was promoted
 	Restoring                // a restore from backup is incomplete

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/internal/latency"
 	"sojourn/cts/internal/lease"
 	"sojourn/cts/internal/replication"
@@ -84,7 +83,7 @@ func (l *Leases) isDistant() bool { return l.timing.NeedsExtension(l.o.RPC.Quoru
 // empty. Remote queries run in goroutines that wg tracks.
 func (l *Leases) queryTerms(wg *sync.WaitGroup, voter string) {
 	self := l.o.RPC.Self
-	extend := l.isDistant() && l.o.RPC.AllSupport(placement.ProtocolReadIndex)
+	extend := l.isDistant()
 	applied, _ := l.o.Raft.AppliedConfiguration()
 	for _, id := range replication.Voters(applied) {
 		if voter != "" && id != voter && id != self {

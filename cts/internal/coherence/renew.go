@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/cluster/placement"
 	"sojourn/cts/internal/lease"
 	"sojourn/cts/internal/replication"
 	"sojourn/cts/record"
@@ -173,10 +172,15 @@ func (l *Leases) requestGrant() (record.LeaseResponse, error) {
 }
 
 func (l *Leases) requestGrantFrom(ctx context.Context, leader string) (record.LeaseResponse, error) {
-	req := record.LeaseRequest{From: l.o.RPC.Self, Applied: l.o.State.Applied(), LeaseDuration: l.timing.Lease}
-	if l.o.RPC.Supports(leader, placement.ProtocolReadIndex) {
-		delays := l.o.Raft.Delays()
-		req.AcceptsReadIndex, req.LeaderRoundTrip, req.QuorumRoundTrip, req.Flush = true, l.o.RPC.MinRoundTrip(leader), delays.Quorum, delays.Flush
+	delays := l.o.Raft.Delays()
+	req := record.LeaseRequest{
+		From:             l.o.RPC.Self,
+		Applied:          l.o.State.Applied(),
+		LeaseDuration:    l.timing.Lease,
+		AcceptsReadIndex: true,
+		LeaderRoundTrip:  l.o.RPC.MinRoundTrip(leader),
+		QuorumRoundTrip:  delays.Quorum,
+		Flush:            delays.Flush,
 	}
 	resp, err := l.o.RPC.Request(ctx, leader, req, l.timing.Lease)
 	if err != nil {

@@ -22,10 +22,7 @@ const (
 	departureLeaderTimeout = 2 * time.Second
 )
 
-var (
-	errHandoverPending = errors.New("the leader is still moving votes")
-	errLeaderTooOld    = errors.New("the leader runs a release that does not move votes")
-)
+var errHandoverPending = errors.New("the leader is still moving votes")
 
 // HandOverVote notifies the leader that this member is shutting down, so that the leader can make
 // another member a raft voter in its place. It waits until the leader has done so or has decided
@@ -43,13 +40,13 @@ func (c *Cluster) HandOverVote(ctx context.Context) {
 }
 
 // awaitDeparture asks the leader repeatedly whether this member, which is shutting down, may exit.
-// It returns nil once the leader agrees. It returns an error if the leader refuses or runs too old
-// a release, if no leader responds in time, or if ctx is done.
+// It returns nil once the leader agrees. It returns an error if the leader refuses, if no leader
+// responds in time, or if ctx is done.
 func (c *Cluster) awaitDeparture(ctx context.Context) error {
 	for respondedAt := time.Now(); ; {
 		err := c.requestDeparture(ctx)
 		switch {
-		case err == nil, errors.Is(err, record.ErrRefused), errors.Is(err, errLeaderTooOld):
+		case err == nil, errors.Is(err, record.ErrRefused):
 			return err
 		case errors.Is(err, errHandoverPending):
 			respondedAt = time.Now()
@@ -69,13 +66,10 @@ func (c *Cluster) requestDeparture(ctx context.Context) error {
 	self, leader := c.opts.RPC.Self, c.opts.Raft.RemoteLeader()
 	var resp record.Message
 	var err error
-	switch peer, known := c.findPeer(leader); {
-	case leader == "":
+	if leader == "" {
 		own, _ := c.findPeer(self)
 		resp, err = c.HandleDeparture(string(own.ID), record.DepartureRequest{From: self})
-	case known && peer.Protocol < placement.ProtocolAccountSecurity:
-		return errLeaderTooOld
-	default:
+	} else {
 		resp, err = c.opts.RPC.Request(ctx, leader, record.DepartureRequest{From: self}, c.opts.RPC.Scale(departureRequestTimeout))
 	}
 	if r, ok := resp.(record.DepartureResponse); ok && r.Pending {

@@ -95,7 +95,7 @@ func (r registry) find(store string) (incarnation.Entry, bool) {
 // The process registry has the protocol version of a store that this process has never seen, and shows which of the
 // processes that gossip lists are dead.
 func TestAllSupportUsesRegistry(t *testing.T) {
-	oldProcess := placement.Member{ID: "old", Store: "B", Protocol: placement.ProtocolOAuthGrants}
+	oldProcess := placement.Member{ID: "old", Store: "B", Protocol: placement.OldestProtocol}
 	newProcess := placement.Member{ID: "new", Store: "B", Protocol: placement.Protocol}
 	notUpgraded := incarnation.Entry{Current: "old"}
 	upgraded := incarnation.Entry{Current: "new", Protocol: placement.Protocol, Retired: []incarnation.Retired{{ID: "old"}}}
@@ -109,7 +109,7 @@ func TestAllSupportUsesRegistry(t *testing.T) {
 		{name: "never seen, upgraded", entry: upgraded, want: true},
 		{name: "upgraded, and only its killed process is listed", alive: []placement.Member{oldProcess}, entry: upgraded, want: true},
 		{name: "upgraded, and both processes are listed", alive: []placement.Member{newProcess, oldProcess}, entry: upgraded, want: true},
-		{name: "rolled back, not yet registered", alive: []placement.Member{{ID: "older", Store: "B", Protocol: placement.ProtocolOAuthGrants}}, entry: upgraded},
+		{name: "rolled back, not yet registered", alive: []placement.Member{{ID: "older", Store: "B", Protocol: placement.OldestProtocol}}, entry: upgraded},
 		{name: "upgraded and down, after the restore of an old backup", earlier: []placement.Member{newProcess}, entry: notUpgraded, want: true},
 	} {
 		n, entries := &network{peers: c.earlier}, registry{"B": c.entry}
@@ -117,7 +117,7 @@ func TestAllSupportUsesRegistry(t *testing.T) {
 		e.RefreshPeers(members("A", "B"), entries.find)
 		n.peers = c.alive
 		e.RefreshPeers(members("A", "B"), entries.find)
-		if got := e.AllSupport(placement.Protocol); got != c.want || !e.AllSupport(placement.ProtocolOAuthGrants) {
+		if got := e.AllSupport(placement.Protocol); got != c.want {
 			t.Errorf("%s: all members speak the current protocol: %t, want %t", c.name, got, c.want)
 		}
 	}

@@ -100,6 +100,10 @@ func (t *transport) admit(rpc raft.RPC) bool {
 		rpc.Respond(nil, errOtherEpoch)
 		return false
 	}
+	if err := t.checkRequest(r, rpc.Command); err != nil {
+		rpc.Respond(nil, err)
+		return false
+	}
 	return true
 }
 

@@ -16,6 +16,7 @@ import (
 	"sojourn/cts/internal/disk"
 	"sojourn/cts/internal/roster"
 	"sojourn/cts/internal/state"
+	"sojourn/internal/telemetry"
 )
 
 const (
@@ -50,6 +51,9 @@ type Options struct {
 	// BeforeLogWrite, if not nil, is called before entries are written to the raft log. Tests use
 	// it to simulate a slow or stalled disk.
 	BeforeLogWrite func()
+	// OnConflict is called with the index of an applied log entry that a leader has tried to replace.
+	// The leader's request is rejected. It must not block.
+	OnConflict func(index uint64)
 }
 
 // Node is this member's raft node.
@@ -67,6 +71,9 @@ type Node struct {
 	transport  *transport
 	savedEpoch uint64
 	decoded    atomic.Pointer[decodedConfiguration]
+
+	refusedSnapshot atomic.Pointer[refusedSnapshot]
+	throttle        telemetry.LogMinutely
 }
 
 // New returns a Node. Call Start to start raft.

@@ -10,7 +10,6 @@ import (
 
 	"sojourn/cluster/incarnation"
 	"sojourn/cluster/placement"
-	"sojourn/cts/record"
 )
 
 // peerTracker records the protocol version of each store and when it was last alive.
@@ -86,7 +85,7 @@ func (t *peerTracker) findProtocol(store string, peers []placement.Member, looku
 	case wasSeen:
 		return lastSeen
 	case hasEntry:
-		return placement.ProtocolOAuthGrants // the last protocol version whose members did not record it in the registry
+		return placement.OldestProtocol - 1 // releases before 0.4.0 did not record their protocol version
 	}
 	return placement.Protocol
 }
@@ -105,13 +104,5 @@ func (e *Endpoint) AllSupport(protocol int) bool {
 	return e.peerInfo.minProtocol.Load() >= int64(protocol)
 }
 
-// Supports reports whether the live process of a store supports the given protocol version.
-func (e *Endpoint) Supports(store string, protocol int) bool {
-	return slices.ContainsFunc(e.Peers(), func(p placement.Member) bool { return p.Store == store && p.Protocol >= protocol })
-}
-
-// ErrUpgradeIncomplete returns the error for an operation that is unavailable because a member
-// still runs an older release.
-func ErrUpgradeIncomplete() error {
-	return record.Unavailable("a member of the cluster runs an older release: finish the rolling upgrade first")
-}
+// Supports reports whether the cluster has enabled a feature. It does not block.
+func (e *Endpoint) Supports(f placement.Feature) bool { return e.AllSupport(int(f)) }

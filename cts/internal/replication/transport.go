@@ -36,6 +36,8 @@ type transport struct {
 	handlingHeartbeat sync.RWMutex
 	// onHeartbeat is called before each raft heartbeat and must not block.
 	onHeartbeat func(store string)
+	// checkRequest returns an error if raft must not handle an incoming request.
+	checkRequest func(r *raft.Raft, request any) error
 	// eager is true while the leader sends replication requests at once even if they have nothing
 	// new for the follower. Normally it holds such requests back, but raft waits for one during a
 	// leadership transfer.
@@ -73,6 +75,9 @@ func (n *Node) newTransport(log *observedLog, onHeartbeat func(store string)) *t
 		Stream:                streams,
 		MaxPool:               transportPoolSize, MaxRPCsInFlight: 2, Timeout: n.opts.RPC.Scale(transportTimeout),
 	})}
+	t.checkRequest = func(r *raft.Raft, request any) error {
+		return errors.Join(n.checkConflict(r, request), n.checkSnapshotSpace(request))
+	}
 	t.filter.admitted, t.filter.local = make(chan raft.RPC), make(chan raft.RPC)
 	if n.savedEpoch != 0 {
 		t.filter.epoch.Store(&n.savedEpoch)

@@ -39,6 +39,7 @@
 //     A member without a zone is not limited, and does not count towards the three zones.
 //   - The leader and the current voters are preferred, so that few votes move.
 //   - Voters that are down or leaving stay in the set if it would otherwise have fewer than three.
+//     The exception is one of two voters that is shutting down, because the other could not go on.
 //
 // A vote moves by a promotion followed by a demotion. It moves at once if its voter is shutting
 // down, and after Policy.MoveVoteAfter if its voter is down. A vote without a successor is given up

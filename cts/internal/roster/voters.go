@@ -9,8 +9,8 @@ import (
 
 const (
 	// minVoters is the number of raft voters below which the leader does not shrink the set of
-	// voters. With one voter, an acknowledged write would be on a single disk. With two, the
-	// failure of either would stop all writes.
+	// voters, unless one of two voters shuts down. With one voter, an acknowledged write would be on a single
+	// disk. With two, the failure of either would stop all writes.
 	minVoters = 3
 	// minZones is the smallest number of availability zones for which a quorum of voters can
 	// survive the loss of any one zone.
@@ -128,6 +128,9 @@ func (v indexedState) targetVoters(candidates []placement.Member) []string {
 		target = append(target, m.Store)
 	}
 	others := slices.DeleteFunc(v.voters(), v.isStaying)
+	if len(target) == 1 && len(v.voters()) == 2 && len(others) == 1 && v.live[others[0]].Draining {
+		return target // of two voters, the one that stays would be no quorum
+	}
 	slices.SortStableFunc(others, func(a, b string) int {
 		return cmp.Or(trueFirst(v.isAlive(a), v.isAlive(b)), trueFirst(a == v.Self, b == v.Self), cmp.Compare(v.downtime(a), v.downtime(b)))
 	})

@@ -1,6 +1,7 @@
 package standby
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -82,13 +83,21 @@ func (s *Site) Lag() Lag {
 func (s *Site) measureLagLoop() {
 	for s.IsStandby() && s.sleep(s.opts.RPC.Ctx, lagInterval) {
 		s.lag.at(s.opts.Raft.LastIndex()) // discards the samples that the log has reached
-		leader, askedAt := s.opts.Raft.RemoteLeader(), time.Now()
-		if leader == "" {
-			continue
-		}
-		resp, _ := s.opts.RPC.Request(s.opts.RPC.Ctx, leader, record.StatusRequest{}, s.opts.RPC.Scale(requestTimeout))
-		if status, ok := resp.(record.StatusResponse); ok && status.Leader == leader {
-			s.lag.add(lagSample{at: askedAt, index: status.Applied})
+		askedAt := time.Now()
+		if index, ok := s.askLeaderIndex(s.opts.RPC.Ctx); ok {
+			s.lag.add(lagSample{at: askedAt, index: index})
 		}
 	}
+}
+
+// askLeaderIndex returns the leader's applied log index, or false if no other member responds as the
+// leader.
+func (s *Site) askLeaderIndex(ctx context.Context) (uint64, bool) {
+	leader := s.opts.Raft.RemoteLeader()
+	if leader == "" {
+		return 0, false
+	}
+	resp, _ := s.opts.RPC.Request(ctx, leader, record.StatusRequest{}, s.opts.RPC.Scale(requestTimeout))
+	status, ok := resp.(record.StatusResponse)
+	return status.Applied, ok && status.Leader == leader
 }

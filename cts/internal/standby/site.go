@@ -172,19 +172,15 @@ func (s *Site) awaitStandbys() {
 }
 
 // check looks among the live members for a promotion of the standby site that this member has
-// missed. If there is one, this member joins the promoted site or stops permanently. A standby
-// member also stops if another member's release has no standby support. check returns false if the
-// store has failed.
+// missed. If there is one, this member joins the promoted site or stops permanently. check returns
+// false if the store has failed.
 func (s *Site) check(peers []placement.Member) bool {
 	inCluster := s.opts.Raft.InCluster() // read first, because a new member gets its epoch when it joins
 	epoch := s.Epoch()
 	later := slices.DeleteFunc(slices.Clone(peers), func(p placement.Member) bool { return p.Epoch <= epoch })
-	outdated := slices.IndexFunc(peers, func(p placement.Member) bool { return p.Protocol < placement.ProtocolStandby })
 	switch {
 	case len(later) > 0 && inCluster:
 		s.followOrFence(later)
-	case outdated >= 0 && s.IsStandby():
-		s.opts.Gate.Fail(fmt.Errorf("cannot run as a standby member: member %s runs a release before 0.4.0. Upgrade all members, and then start this member again", peers[outdated].Name))
 	case s.IsStandby():
 		s.updateGate()
 	}

@@ -57,6 +57,7 @@ func (f *Machine) ApplyBatch(logs []*raft.Log) []any {
 			err = fmt.Errorf("entry %d: %w", l.Index, err)
 			break
 		}
+		f.recent.add(Summary{Applied: l.Index, Totals: b.nextMeta.Totals})
 		if needsOwnTx {
 			if err = b.commit(); err == nil {
 				done = i + 1

@@ -64,8 +64,8 @@ var _ raft.SnapshotStore = (*Checkpoints)(nil)
 
 // OpenCheckpoints opens raft's snapshot store in dir and loads the latest checkpoint, which records
 // the log index up to which the database is safely on disk. spoolKey (32 bytes) encrypts the
-// temporary files of snapshots that are sent to or received from other members. If it is nil, those
-// files are not encrypted.
+// temporary files of snapshots that are received from other members. If it is nil, those files
+// are not encrypted.
 func OpenCheckpoints(dir string, spoolKey []byte) (*Checkpoints, error) {
 	c := &Checkpoints{dir: dir, spoolKey: spoolKey}
 	path := filepath.Join(dir, checkpointFile)
@@ -161,10 +161,15 @@ func WriteFileAtomic(path string, data []byte) error {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
-	if err := os.Rename(tempPath, path); err != nil {
+	return RenameDurably(tempPath, path)
+}
+
+// RenameDurably renames a file or directory, and flushes the new name to disk.
+func RenameDurably(from, to string) error {
+	if err := os.Rename(from, to); err != nil {
 		return err
 	}
-	return syncPath(filepath.Dir(path))
+	return syncPath(filepath.Dir(to))
 }
 
 // Sync flushes all of Badger's writes to disk. It fsyncs the files directly, because Badger's own

@@ -21,13 +21,15 @@ import (
 
 // Names in the data directory that other packages use. PromiseFile holds this member's vote while a
 // cluster is being bootstrapped. RestoreFile holds a backup while it is being restored. SiteFile
-// records that this member was promoted from standby, or is fenced.
+// records that this member was promoted from standby, or is fenced. DivergedFile records that its
+// data differs from that of its cluster.
 const (
-	PromiseFile = "PROMISE"
-	RestoreFile = "restore.tmp"
-	SiteFile    = "SITE"
-	LogDir      = "log"
-	StateDir    = "state"
+	PromiseFile  = "PROMISE"
+	RestoreFile  = "restore.tmp"
+	SiteFile     = "SITE"
+	DivergedFile = "DIVERGED"
+	LogDir       = "log"
+	StateDir     = "state"
 )
 
 const (
@@ -41,7 +43,7 @@ const (
 // isKnownFile reports whether a file with this name belongs in a data directory.
 func isKnownFile(name string) bool {
 	switch name {
-	case lockFile, formatFile, runFile, PromiseFile, SiteFile, LogDir, StateDir, RestoreFile, "CHECKPOINT", "INSTALLING", disk.BallastFile:
+	case lockFile, formatFile, runFile, PromiseFile, SiteFile, DivergedFile, LogDir, StateDir, RestoreFile, "CHECKPOINT", "INSTALLING", disk.BallastFile:
 		return true
 	default:
 		return strings.HasSuffix(name, ".tmp") || strings.HasPrefix(name, "snapshot-")

@@ -20,7 +20,12 @@ const pageBytes = 1 << 20
 // Backup writes a point-in-time backup of all data to dst, encrypted with cipher unless that is
 // nil. note is an encoded record.BackupInfo, which is stored in the backup's header.
 func (f *Machine) Backup(dst io.Writer, note []byte, cipher *disk.Cipher) error {
-	_, err := f.writeStream(dst, func(Meta) StreamHeader { return StreamHeader{Config: note} }, false, cipher)
+	r, err := f.openExport()
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	_, err = r.writeStream(dst, func(Meta) StreamHeader { return StreamHeader{Config: note} }, false, cipher)
 	return err
 }
 
@@ -29,21 +34,33 @@ func (f *Machine) Backup(dst io.Writer, note []byte, cipher *disk.Cipher) error 
 // record.MetaKey. A slow dst blocks no other operation, and only makes Badger retain the exported
 // key versions. WriteSnapshot first waits for the startup integrity check.
 func (f *Machine) WriteSnapshot(dst io.Writer) (Meta, error) {
-	return f.writeStream(dst, func(m Meta) StreamHeader { return StreamHeader{ConfigIndex: m.ConfigIndex, Config: m.Config} }, true, nil)
-}
-
-// writeStream writes the current state to dst in the format of backups and snapshots, and returns
-// its metadata. It reads one page at a time and holds no lock while it writes to dst.
-// includeMetadata selects whether the store's metadata keys are included.
-func (f *Machine) writeStream(dst io.Writer, makeHeader func(Meta) StreamHeader, includeMetadata bool, cipher *disk.Cipher) (meta Meta, err error) {
-	if err := f.awaitIntegrityCheck(); err != nil {
-		return Meta{}, err
-	}
-	r := pinnedReader{fsm: f}
-	if err := r.open(); err != nil {
+	r, err := f.openExport()
+	if err != nil {
 		return Meta{}, err
 	}
 	defer r.close()
+	return r.writeSnapshot(dst)
+}
+
+// openExport waits for the startup integrity check, and returns a reader of the current state, which
+// the caller must close.
+func (f *Machine) openExport() (*pinnedReader, error) {
+	if err := f.awaitIntegrityCheck(); err != nil {
+		return nil, err
+	}
+	r := &pinnedReader{fsm: f}
+	return r, r.open()
+}
+
+// writeSnapshot writes the pinned state to dst as a snapshot. Every call writes the same bytes.
+func (r *pinnedReader) writeSnapshot(dst io.Writer) (Meta, error) {
+	return r.writeStream(dst, func(m Meta) StreamHeader { return StreamHeader{ConfigIndex: m.ConfigIndex, Config: m.Config} }, true, nil)
+}
+
+// writeStream writes the pinned state to dst in the format of backups and snapshots, and returns
+// its metadata. It reads one page at a time and holds no lock while it writes to dst.
+// includeMetadata selects whether the store's metadata keys are included.
+func (r *pinnedReader) writeStream(dst io.Writer, makeHeader func(Meta) StreamHeader, includeMetadata bool, cipher *disk.Cipher) (meta Meta, err error) {
 	if err := r.view(func(v View) error {
 		meta, err = v.Meta()
 		return err

@@ -53,6 +53,8 @@ type Files struct {
 	// These flags describe how the previous process ended: whether it was installing a snapshot,
 	// whether all of its writes survived, and whether its background integrity check had failed.
 	installInterrupted, writesIntact, integrityFailed bool
+	// appliedBeforeStart is the index of the newest log entry that an earlier process applied.
+	appliedBeforeStart uint64
 }
 
 // Open creates or locks the data directory and opens the state machine. Call Recover before reading
@@ -119,6 +121,7 @@ func (f *Files) openState() (err error) {
 	}
 	state.Dir, state.Log, state.Checkpoints = f.Path(StateDir), log, f.Checkpoints
 	state.WaitForSpace = func() bool { return f.SpaceMonitor.WaitForSpace(f.stopWaiting) }
+	state.CheckInstallSpace = func() error { return f.requireSpace(MinFreeToOpen / 2) }
 	state.OnFailure = func(err error) { f.opts.State.OnFailure(f.handleFailure(err)) }
 	f.State, err = OpenMachine(state)
 	return err
@@ -145,6 +148,7 @@ func (f *Files) Recover() error {
 	if err != nil {
 		return err
 	}
+	f.appliedBeforeStart = newestIndex
 	if !hadLog && newestIndex > 0 {
 		return &disk.DamagedError{Path: path, Err: errors.New("is empty, but the store has data")}
 	}

@@ -57,6 +57,9 @@ type MachineOptions struct {
 	// WaitForSpace is called before each Badger write transaction. It blocks while the disk is
 	// full, and returns false if the store is closing.
 	WaitForSpace func() bool
+	// CheckInstallSpace, if set, is called while a snapshot is installed, and returns an error if the
+	// disk is about to fill up. The installation then fails, and the next start repeats it.
+	CheckInstallSpace func() error
 	// Observe receives the changes that each transaction made, such as stored or ended sessions. It
 	// is called after the commit and before the applied index advances, and must not block.
 	Observe func([]record.Effect)
@@ -82,6 +85,7 @@ type Machine struct {
 	changesBuf    []change // buffer reused between transactions; used only by raft's goroutine
 	committed     atomic.Uint64
 	applied       appliedIndex
+	recent        recentTotals
 	err           atomic.Pointer[error]
 
 	entries, commands, bytes atomic.Uint64 // totals applied since the state machine was opened

@@ -70,6 +70,7 @@ func (f *Machine) setRecoveredMeta(m Meta) {
 	f.metaMu.Lock()
 	f.meta = m
 	f.metaMu.Unlock()
+	f.recent.restart(Summary{Applied: m.Applied, Totals: m.Totals})
 	f.committed.Store(m.Applied)
 	f.applied.publish(m.Applied)
 }

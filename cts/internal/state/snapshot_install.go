@@ -68,7 +68,7 @@ func (f *Machine) ResumeInstall() error {
 	if err != nil {
 		return fmt.Errorf("resume snapshot installation: %w", err)
 	}
-	src, _, err := newSpoolReader(file, c.spoolKey)
+	src, err := newSpoolReader(file, c.spoolKey)
 	if err == nil {
 		err = f.install(src)
 	}
@@ -89,7 +89,7 @@ func (c *Checkpoints) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error)
 		if snapshotID(c.received) != id {
 			return nil, nil, errors.Join(fmt.Errorf("snapshot %s is not the one that was received", id), file.Close())
 		}
-		received, _, err := newSpoolReader(file, c.spoolKey)
+		received, err := newSpoolReader(file, c.spoolKey)
 		if err != nil {
 			return nil, nil, errors.Join(err, file.Close())
 		}
@@ -98,35 +98,7 @@ func (c *Checkpoints) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error)
 	if !errors.Is(err, os.ErrNotExist) {
 		return nil, nil, fmt.Errorf("open snapshot: %w", err)
 	}
-	file, err = os.CreateTemp(c.dir, spoolPrefix)
-	if err != nil {
-		return nil, nil, fmt.Errorf("write snapshot file: %w", err)
-	}
-	snapMeta, src, err := c.spoolCurrentState(file)
-	if err != nil {
-		return nil, nil, errors.Join(err, (&spool{file: file}).Close())
-	}
-	return snapMeta, src, nil
-}
-
-// spoolCurrentState writes a snapshot of the store's current state to the temporary file that it is
-// given, and returns the snapshot's metadata and a reader for it.
-func (c *Checkpoints) spoolCurrentState(file *os.File) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	dst, err := newSpoolWriter(file, c.spoolKey)
-	if err != nil {
-		return nil, nil, err
-	}
-	meta, err := c.fsm.WriteSnapshot(dst)
-	if err != nil {
-		return nil, nil, err
-	}
-	src, size, err := newSpoolReader(file, c.spoolKey)
-	if err != nil {
-		return nil, nil, err
-	}
-	snapMeta := Checkpoint{Index: meta.Applied, Term: meta.Term, Config: meta.Config, ConfigIndex: meta.ConfigIndex}.snapshotMeta()
-	snapMeta.Size = size
-	return snapMeta, src, nil
+	return c.fsm.openSnapshot()
 }
 
 // Restore implements raft.FSM by replacing all data with the snapshot in src. It waits for running
@@ -167,7 +139,14 @@ func (f *Machine) restore(src io.Reader) error {
 // the latest checkpoint.
 func (f *Machine) install(src io.Reader) error {
 	l := snapshotLoader{batchWriter: batchWriter{db: f.db, waitForSpace: func() bool { return true }}} // never pause for disk space, because raft is waiting for the installation
-	header, want, err := ReadStream(src, nil, l.load)
+	header, want, err := ReadStream(src, nil, func(h StreamHeader, pairs []record.KeyValue) error {
+		if f.opts.CheckInstallSpace != nil {
+			if err := f.opts.CheckInstallSpace(); err != nil {
+				return err
+			}
+		}
+		return l.load(h, pairs)
+	})
 	if err != nil {
 		return err
 	}
@@ -198,6 +177,7 @@ func (f *Machine) install(src io.Reader) error {
 	f.metaMu.Lock()
 	f.meta = next
 	f.metaMu.Unlock()
+	f.recent.restart(Summary{Applied: next.Applied, Totals: next.Totals})
 	f.committed.Store(next.Applied)
 	f.opts.Observe([]record.Effect{l.effect()})
 	f.applied.publish(next.Applied)

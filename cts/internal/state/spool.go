@@ -10,7 +10,7 @@ import (
 	"os"
 )
 
-// spool is a temporary file that holds a snapshot being sent to or received from another member. In
+// spool is a temporary file that holds a snapshot that was received from another member. In
 // an encrypted data directory, the file is a random 16-byte IV followed by the snapshot encrypted
 // with AES-CTR. The snapshot format has its own checksum.
 type spool struct {
@@ -57,30 +57,23 @@ func (s *spool) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// newSpoolReader prepares to read the snapshot in file from the start, decrypting it unless key is
-// nil. It also returns the snapshot's size in bytes.
-func newSpoolReader(file *os.File, key []byte) (*spool, int64, error) {
+// newSpoolReader prepares to read the snapshot in a newly opened file, decrypting it unless key is
+// nil.
+func newSpoolReader(file *os.File, key []byte) (*spool, error) {
 	s := &spool{file: file, key: key, reader: file}
-	size, err := file.Seek(0, io.SeekEnd)
-	if err == nil {
-		_, err = file.Seek(0, io.SeekStart)
-	}
-	if err != nil {
-		return nil, 0, fmt.Errorf("read snapshot: %w", err)
-	}
 	if key == nil {
-		return s, size, nil
+		return s, nil
 	}
 	iv := make([]byte, aes.BlockSize)
 	if _, err := io.ReadFull(file, iv); err != nil {
-		return nil, 0, fmt.Errorf("read snapshot: %w", err)
+		return nil, fmt.Errorf("read snapshot: %w", err)
 	}
 	stream, err := s.newKeyStream(iv)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	s.reader = cipher.StreamReader{S: stream, R: file}
-	return s, size - aes.BlockSize, nil
+	return s, nil
 }
 
 // Read implements io.Reader.

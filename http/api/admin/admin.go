@@ -56,8 +56,7 @@ type Sessions interface {
 	EndAllForUser(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error
 }
 
-// Config holds the dependencies of the configuration endpoints. All fields except MixedCluster are
-// required.
+// Config holds the dependencies of the configuration endpoints. All fields are required.
 type Config struct {
 	Documents Documents
 	Users     Users
@@ -89,10 +88,6 @@ type Config struct {
 	// a client submits without storing it. Such a draft may omit evaluatorVersion, the field that
 	// selects the version of the script engine.
 	CheckScript, CheckDraft ScriptValidator
-	// MixedCluster reports whether some members still run release 0.3.0, as during a rolling
-	// upgrade. Features that such members would ignore cannot be enabled until they are upgraded.
-	// If MixedCluster is nil, no such members exist.
-	MixedCluster func() bool
 }
 
 // ScriptValidator returns the errors that would prevent a script from running. The script may load

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -53,7 +52,7 @@ func (h documentHandler) putClient(r *api.Request) error {
 	}
 	d := newClientDocument(r, api.ResourceName(r))
 	d, created, err := h.updateDocument(r, d, func(current json.RawMessage) (json.RawMessage, error) {
-		return h.buildClientBody(r, d.ID, body, settings.ClientWrite{Previous: current})
+		return buildClientBody(r, d.ID, body, settings.ClientWrite{Previous: current})
 	})
 	if err != nil {
 		return err
@@ -82,7 +81,7 @@ func (h documentHandler) patchClient(r *api.Request) error {
 			return nil, realm.ErrNoDocument
 		}
 		w.Previous = current
-		return h.buildClientBody(r, d.ID, applyMergePatch(current, patch), w)
+		return buildClientBody(r, d.ID, applyMergePatch(current, patch), w)
 	})
 	return h.writeDocument(r, d, err)
 }
@@ -99,7 +98,7 @@ func (h documentHandler) createClient(r *api.Request) error {
 		return err
 	}
 	d := newClientDocument(r, id)
-	if d.Body, err = h.buildClientBody(r, id, body, settings.ClientWrite{}); err != nil {
+	if d.Body, err = buildClientBody(r, id, body, settings.ClientWrite{}); err != nil {
 		return err
 	}
 	if d, err = h.createDocument(r, d); err != nil {
@@ -112,54 +111,13 @@ func newClientDocument(r *api.Request, id string) realm.Document {
 	return realm.Document{Kind: realm.KindClient, Realm: r.Realm, ID: id}
 }
 
-// buildClientBody validates the OAuth client in a request body and returns the JSON to store. It
-// refuses to enable MFA or a group rule for the client while the cluster has members of release
-// 0.3.0, which would ignore those settings.
-func (c Config) buildClientBody(r *api.Request, id string, body json.RawMessage, w settings.ClientWrite) (json.RawMessage, error) {
+// buildClientBody validates the OAuth client in a request body and returns the JSON to store.
+func buildClientBody(r *api.Request, id string, body json.RawMessage, w settings.ClientWrite) (json.RawMessage, error) {
 	_, _ = rand.Read(w.Salt[:]) // crypto/rand.Read never fails
 	w.NewID, w.Now = uuid.New(), r.Now
 	stored, err := settings.PrepareClientForStorage(id, body, w)
-	if err == nil && requestsJWTs(stored) && !requestsJWTs(w.Previous) {
-		err = c.requireUpgrade(featureJWTAccessTokens)
-	}
-	if err == nil && requiresMFA(stored) && !requiresMFA(w.Previous) {
-		err = c.requireUpgrade("MFA for a client")
-	}
-	if err == nil && restrictsUsers(w.Previous, stored) {
-		err = c.requireUpgrade("A group rule for a client")
-	}
-	if err == nil && restrictsTokens(w.Previous, stored) {
-		err = c.requireUpgrade("An audience or a list of claim groups for a client")
-	}
 	if found := settings.IneffectiveInClient(stored); err == nil && len(found) > 0 {
 		r.Logger().Warn("an OAuth client is saved with settings that have no effect", "application", id, "settings", fmt.Sprint(found))
 	}
 	return stored, err
-}
-
-// restrictsUsers reports whether the stored client after refuses users whom the stored client before
-// allows.
-func restrictsUsers(before, after json.RawMessage) bool {
-	old, _ := settings.DecodeStoredClient("", before) // ignore the error: invalid attributes are treated as absent
-	c, _ := settings.DecodeStoredClient("", after)
-	return len(c.AllowedGroups) > 0 && len(old.AllowedGroups) == 0 ||
-		slices.ContainsFunc(old.AllowedGroups, func(group string) bool { return !c.AllowedGroups.Allows([]string{group}) })
-}
-
-// restrictsTokens reports whether the stored client after is the first to have audiences or claim
-// groups.
-func restrictsTokens(before, after json.RawMessage) bool {
-	old, _ := settings.DecodeStoredClient("", before) // ignore the error: invalid attributes are treated as absent
-	c, _ := settings.DecodeStoredClient("", after)
-	return hasAudience(c) && !hasAudience(old) || len(c.ClaimGroups) > 0 && len(old.ClaimGroups) == 0
-}
-
-// hasAudience ignores empty entries, which lists exported from PingAM contain.
-func hasAudience(c *realm.Client) bool {
-	return slices.ContainsFunc(c.Audiences, func(audience string) bool { return audience != "" })
-}
-
-func requiresMFA(stored json.RawMessage) bool {
-	c, _ := settings.DecodeStoredClient("", stored) // ignore the error: invalid attributes are treated as absent
-	return c.RequireMFA
 }

@@ -25,7 +25,7 @@ func (c Config) previewJourneyDeletion(r *api.Request, h *journeyhistory.History
 
 // checkJourneyLockout returns how writes, which change the named journey, would affect administrators.
 func (c Config) checkJourneyLockout(r *api.Request, h *journeyhistory.History, name string, writes []realm.DocumentWrite) (lockout changelog.Lockout, err error) {
-	rule := adminlockout.Rule{Settings: r.Settings, MixedCluster: c.MixedCluster != nil && c.MixedCluster(), Types: c.NodeTypes}
+	rule := adminlockout.Rule{Settings: r.Settings, Types: c.NodeTypes}
 	isOwnRealm := callerBelongsTo(r, r.Realm)
 	if isOwnRealm {
 		caller, err := r.CallerSession()

@@ -103,20 +103,6 @@ func (c Config) checkProvider(r *api.Request) error {
 	return r.WriteOK(body)
 }
 
-// checkProviderFeatures rejects an identity provider's first restriction or synchronization while
-// the cluster has members of release 0.3.0, which would ignore both. previous is the stored
-// document, or nil.
-func (c Config) checkProviderFeatures(name string, body, previous json.RawMessage) error {
-	hasPolicy := func(document json.RawMessage) bool {
-		p, err := realm.DecodeIdentityProvider(name, document)
-		return err == nil && p.HasPolicy()
-	}
-	if hasPolicy(body) && !hasPolicy(previous) {
-		return c.requireUpgrade("The restriction or synchronization of an identity provider")
-	}
-	return nil
-}
-
 // putProvider creates or replaces the external identity provider that the URL names. The provider's
 // type is taken from the URL.
 func (h documentHandler) putProvider(r *api.Request) error {
@@ -126,9 +112,6 @@ func (h documentHandler) putProvider(r *api.Request) error {
 	}
 	d := realm.Document{Kind: h.kind, Realm: r.Realm, ID: api.ResourceName(r)}
 	d, created, err := h.updateDocument(r, d, func(current json.RawMessage) (json.RawMessage, error) {
-		if err := h.checkProviderFeatures(d.ID, body, current); err != nil {
-			return nil, err
-		}
 		return realm.PrepareProviderForStorage(d.ID, body, current)
 	})
 	if err != nil {
@@ -148,8 +131,5 @@ func (c Config) missingProviders(r *api.Request, j tree.Journey) ([]realm.Docume
 	missing := slices.DeleteFunc(j.ProviderDocuments(r.Realm), func(d realm.Document) bool {
 		return slices.ContainsFunc(existing, func(other realm.Document) bool { return other.ID == d.ID })
 	})
-	for i := 0; err == nil && i < len(missing); i++ {
-		err = c.checkProviderFeatures(missing[i].ID, missing[i].Body, nil)
-	}
 	return missing, err
 }

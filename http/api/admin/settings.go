@@ -364,9 +364,6 @@ func (h settingsHandler) validateChange(r *api.Request, body json.RawMessage) er
 			}
 			return settingErr
 		}
-		if err := h.checkNewFeatures(&oldSettings, &newSettings); err != nil {
-			return err
-		}
 		if err := h.checkLockout(r, name, &oldSettings, &newSettings); err != nil {
 			return err
 		}

@@ -265,21 +265,3 @@ func TestTOTPSecretIsHiddenAndPreserved(t *testing.T) {
 		}
 	}
 }
-
-// Members of release 0.3.0 record no methods, so no session could prove a second factor. The rules of
-// that release apply until the last member is upgraded.
-func TestDeviceChangesInMixedVersionCluster(t *testing.T) {
-	mixed := true
-	r := newDevicesFixture(t, func(c *apitest.Config) { c.API.MixedCluster = func() bool { return mixed } })
-	token, own := r.Login("/alpha", "bjensen")
-	remove := func(id string) apitest.Request {
-		return apitest.Request{Method: "DELETE", Path: devicesPath + "2fa/webauthn/" + id, Cookie: token}
-	}
-	if w := r.Do(remove("w2")); w.Code != http.StatusOK {
-		t.Errorf("during the upgrade: %d %s", w.Code, w.Body)
-	}
-	mixed = false
-	r.Expect("after the upgrade", remove("w1"), http.StatusForbidden, weakLogin)
-	mixed, r.Now = true, own.Created.Add(15*time.Minute)
-	r.Expect("with an old login", remove("w1"), http.StatusForbidden, staleLogin)
-}

@@ -24,8 +24,6 @@ type Invitations struct {
 	LoginPage string
 	// Send queues the email with an invitation's link. It is nil if the server cannot send email.
 	Send func(ctx context.Context, user identity.Identity, link mail.Secret, lifetime time.Duration, locale string) error
-	// MixedCluster reports whether some members run release 0.3.0, which has no invitations. It may be nil.
-	MixedCluster func() bool
 }
 
 // maxLocaleBytes limits the language tag of an invitation.
@@ -42,9 +40,6 @@ func (c Config) invite(r *api.Request) error {
 	request, lifetime, err := readInvitationRequest(r)
 	if err != nil {
 		return err
-	}
-	if mixed := c.Invitations.MixedCluster; mixed != nil && mixed() {
-		return api.Error{Status: http.StatusConflict, Message: "Invitations require release 0.4.0 on all members: finish the upgrade first"}
 	}
 	token, secret, err := account.NewInvitationToken(c.Rand, user.Name)
 	if err != nil {

@@ -45,7 +45,7 @@ const defaultRefreshMaxSeconds = 30 * 24 * 60 * 60
 
 // createOpenIDProvider enables OpenID Connect for a realm by creating its OpenID provider settings.
 // It returns an error with status 409 if the settings already exist. The settings make the "sub"
-// claim the user ID, or the username if a member still runs release 0.3.0, which supports only
+// claim the user ID, or the username if the server runs release 0.3.0, which supports only
 // usernames. That release also lacks offline access and the absolute refresh token lifetime.
 func createOpenIDProvider(ctx context.Context, c *client.Client, realmPath string) ([]Note, error) {
 	create := func(extensions map[string]any) error {
@@ -63,11 +63,11 @@ func createOpenIDProvider(ctx context.Context, c *client.Client, realmPath strin
 		return c.CreateSettings(ctx, realmPath, realm.DocumentProvider, body)
 	}
 	old, err := runsOldRelease(ctx, c, realmPath)
-	if err == nil && !old {
-		err = create(map[string]any{"subject": "id", "offlineAccess": true, "refreshTokenMaxLifetime": defaultRefreshMaxSeconds})
-	}
-	if !old && !client.IsStatus(err, http.StatusConflict) {
+	if err != nil {
 		return nil, err
+	}
+	if !old {
+		return nil, create(map[string]any{"subject": "id", "offlineAccess": true, "refreshTokenMaxLifetime": defaultRefreshMaxSeconds})
 	}
 	if err := create(map[string]any{"subject": "username"}); err != nil {
 		return nil, err

@@ -237,16 +237,13 @@ type CompareAndSet struct {
 	Imported    Digest              `json:",omitzero"` // replaces Identity.ImportedHash unless zero
 	Attributes  map[string][]string `json:",omitempty"`
 	Status      Status              `json:",omitempty"`
-	// Admin, if not nil, grants (true) or removes (false) the user's administrator rights. A raft
-	// leader that runs an older release ignores this field, so the caller must check that the
-	// stored user has changed.
+	// Admin, if not nil, grants (true) or removes (false) the user's administrator rights.
 	Admin *bool `json:",omitempty"`
 	// WasRealmAdmin, if not nil, is the value of Identity.RealmAdmin that the caller read. It is not
-	// part of the fingerprint, which all releases must compute alike. A raft leader that runs 0.3.0
-	// ignores this field.
+	// part of the fingerprint, which all releases must compute alike.
 	WasRealmAdmin *bool `json:",omitempty"`
 	// Name, if not empty, renames the user. The store returns ErrNameTaken if another account has the
-	// name. It requires protocol 9 on all members.
+	// name.
 	Name string `json:",omitempty"`
 }
 

@@ -28,10 +28,9 @@ func TestCodePolicy(t *testing.T) {
 }
 
 // settleWrong reports a wrong guess as this release does: the failure is counted immediately.
-func (a *loginAttempt) settleWrong(s *store, p realm.Lockout, run uint64) SettlePermit {
+func (a *loginAttempt) settleWrong(s *store, p realm.Lockout, run uint64) {
 	c := SettlePermit{Journey: a.journey, CheckID: run, Outcome: Wrong, Count: &CountFailure{At: noon(), Policy: p}}
 	s.update(Once{Key: a.key, Change: c})
-	return c
 }
 
 // A wrong guess turns its permit into a failure, once, so an abandoned login holds no permit.
@@ -39,7 +38,7 @@ func TestSettleCountsAWrongGuessOnce(t *testing.T) {
 	s, policy, g := newStore(), realm.Lockout{Enabled: true, Failures: 3}, loginAttempt{journey: Digest{1}, key: Digest{1}}
 	g.reserve(s, policy, 1, noon())
 	for range 2 {
-		if c := g.settleWrong(s, policy, 1); s.user.Failures.Count != 1 || s.user.Permits != nil || !c.WasCounted(s.user) {
+		if g.settleWrong(s, policy, 1); s.user.Failures.Count != 1 || s.user.Permits != nil {
 			t.Errorf("stored %+v, want one counted failure and no permits", s.user)
 		}
 	}
@@ -56,16 +55,6 @@ func TestSettleAfterThePermitExpired(t *testing.T) {
 	next.reserve(s, policy, 2, noon())
 	if slow.settleWrong(s, policy, 1); s.user.Failures.Count != 1 || len(s.user.Permits) != 1 || s.user.Permits[0].CheckID != 2 {
 		t.Errorf("stored %+v, want one failure and the later check's permit", s.user)
-	}
-}
-
-// A Raft leader of release 0.3.0 ignores Count. WasCounted must then return false, so that the caller counts the
-// guess another way.
-func TestSettleAtAnOlderLeader(t *testing.T) {
-	s, g := newStore(), loginAttempt{journey: Digest{1}, key: Digest{1}}
-	g.reserve(s, realm.Lockout{Enabled: true, Failures: 3}, 1, noon())
-	if g.settle(s, 1, Wrong); (SettlePermit{Journey: g.journey}).WasCounted(s.user) {
-		t.Errorf("WasCounted is true although no failure was counted: %+v", s.user)
 	}
 }
 

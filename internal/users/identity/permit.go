@@ -205,17 +205,8 @@ type SettlePermit struct {
 	// the password was correct, it is added to the addresses from which the user is known to log in
 	// (Identity.KnownAddresses).
 	ClientAddress string `json:"Place,omitempty"`
-	// Count, if set, adds a wrong password to the user's failure count as part of this change. A
-	// raft leader that runs release 0.3.0 ignores the field, and only marks the reserved attempt as
-	// failed.
+	// Count, if set, adds a wrong password to the user's failure count as part of this change.
 	Count *CountFailure `json:",omitempty"`
-}
-
-// WasCounted reports whether the store counted c's wrong guess as a failure, given the identity
-// after the change. A leader that runs release 0.3.0 only marks the permit as Failed.
-func (c SettlePermit) WasCounted(stored Identity) bool {
-	n := permitIndex(stored.Permits, c.Journey)
-	return n < 0 || !stored.Permits[n].Failed
 }
 
 // CheckResult is the outcome of a password check that held a permit.

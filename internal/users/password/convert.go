@@ -23,18 +23,6 @@ func Canonical(h identity.Hash) (identity.Hash, error) {
 	return identity.Hash(encoded), err
 }
 
-// NeedsWrapSupport reports whether older releases, which lack the function Wrap, are unable to
-// verify a hash. That applies to plain digests without a work factor, such as {SSHA}, and to weak
-// hashes that Wrap has hashed again with Argon2id.
-func NeedsWrapSupport(h identity.Hash) bool {
-	s, _, err := parse(h)
-	if err != nil {
-		return false
-	}
-	_, isWeak := s.(weakHash)
-	return isWeak || IsWrapped(h)
-}
-
 // parseAnyFormat parses a password hash, converting it first if it is in another system's format.
 // It also returns the hash in the format in which Sojourn stores it.
 func parseAnyFormat(encoded string) (scheme, string, error) {

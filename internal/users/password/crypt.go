@@ -151,18 +151,3 @@ func (h yescryptHash) verify(_ context.Context, _ Argon2, password identity.Secr
 	}
 	return subtle.ConstantTimeCompare(got, []byte(h.encoded)) == 1, nil
 }
-
-// NeedsCryptSupport reports whether a hash is MD5 crypt, SHA-crypt or yescrypt, wrapped or not.
-// Release 0.3.0 cannot verify these hashes.
-func NeedsCryptSupport(h identity.Hash) bool {
-	s, _, _ := parse(h) // an invalid hash has no scheme
-	switch s := s.(type) {
-	case yescryptHash:
-		return true
-	case weakHash:
-		return s.isCrypt()
-	case wrappedHash:
-		return s.inner.isCrypt()
-	}
-	return false
-}

@@ -24,18 +24,12 @@ func TestCryptHashes(t *testing.T) {
 			t.Fatalf("%.12s: weak %t, wrapped %t, %v", string(hash), IsWeak(hash), IsWrapped(wrapped), err)
 		}
 		for _, h := range []identity.Hash{hash, wrapped} {
-			if !NeedsCryptSupport(h) {
-				t.Errorf("NeedsCryptSupport(%.24s) is false, but release 0.3.0 cannot verify the hash", string(h))
-			}
 			for secret, want := range map[identity.Secret]bool{"correct horse": true, "wrong": false, "*": false, identity.Secret(strings.Repeat("x", 1000)): false} {
 				if ok, err := Verify(h, secret); err != nil || ok != want {
 					t.Errorf("%.24s: Verify = %t, %v; want %t", string(h), ok, err, want)
 				}
 			}
 		}
-	}
-	if NeedsCryptSupport("{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=") {
-		t.Error("NeedsCryptSupport is true for {SHA}")
 	}
 }
 

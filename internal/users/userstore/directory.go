@@ -17,17 +17,11 @@ import (
 type Directory struct {
 	LDAP  identity.DirectoryRepository
 	Local *Embedded
-	// IsMixedCluster reports whether the cluster has members of release 0.3.0. They do not read the
-	// stable IDs of LDAP users, and would reject a login, cookie or transaction that contains one. They
-	// do not read the local records of LDAP users (directory records) either. Nil means false.
-	IsMixedCluster func() bool
 	// Log receives the reason why a second factor or link was not stored. It may be nil.
 	Log *slog.Logger
 }
 
 var _ identity.Repository = Directory{}
-
-func (d Directory) isMixedCluster() bool { return d.IsMixedCluster != nil && d.IsMixedCluster() }
 
 // Lookup finds an LDAP user by name, and adds the state from the embedded store.
 func (d Directory) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {

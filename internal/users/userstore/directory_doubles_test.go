@@ -125,14 +125,13 @@ type directoryFixture struct {
 	ldap  *fakeLDAP
 	store *recordStore
 	now   time.Time
-	mixed bool
 }
 
 func newDirectoryFixture(t *testing.T, inEntry attributes) *directoryFixture {
 	f := &directoryFixture{t: t, store: &recordStore{Users: userstoretest.New()}, now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	now := func() time.Time { return f.now }
 	f.ldap = &fakeLDAP{now: now}
-	f.Directory = Directory{LDAP: f.ldap, Local: newEmbedded(t, EmbeddedConfig{Users: f.store, Now: now}), IsMixedCluster: func() bool { return f.mixed }}
+	f.Directory = Directory{LDAP: f.ldap, Local: newEmbedded(t, EmbeddedConfig{Users: f.store, Now: now})}
 	f.addEntry("ann", "id-1")
 	f.setInEntry(inEntry)
 	return f

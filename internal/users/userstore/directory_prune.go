@@ -72,19 +72,3 @@ func (d Directory) PruneRecords(ctx context.Context, store Records, r realm.Name
 	})
 	return deleted, err
 }
-
-// StoresSecondFactors reports whether the local record of any LDAP user of a realm holds a second
-// factor.
-func StoresSecondFactors(ctx context.Context, store Records, r realm.Name) (bool, error) {
-	errFound := errors.New("found a second factor")
-	err := eachRecord(ctx, store, r, func(record identity.Identity) error {
-		if holdsSecondFactor(record) {
-			return errFound
-		}
-		return nil
-	})
-	if errors.Is(err, errFound) {
-		return true, nil
-	}
-	return false, err
-}

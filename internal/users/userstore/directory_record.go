@@ -88,9 +88,6 @@ func (d Directory) combine(s directoryState) identity.Identity {
 	revocations := readRevocations(s.record).observe(s.entry.Directory)
 	user.Directory.SessionsRevoked = revocations.sessions
 	user.LoginCount, user.Retries = s.record.LoginCount, s.record.Retries
-	if d.isMixedCluster() {
-		user = user.WithoutID()
-	}
 	return withMarker(user, s.byName.Revocation().Merge(revocations.marker))
 }
 

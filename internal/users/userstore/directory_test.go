@@ -135,31 +135,6 @@ func TestEntryWithoutStableID(t *testing.T) {
 	}
 }
 
-func TestMixedClusterStoresNothingThatOldMembersMiss(t *testing.T) {
-	f := newDirectoryFixture(t, attributes{apps: {encodeDevice("a", 0)}})
-	f.set("ann", passkeys, encodeDevice("p", 0))
-	f.mixed = true
-	f.requireValues("ann", passkeys, encodeDevice("p", 0))
-	if stored, err := StoresSecondFactors(t.Context(), f.store, corp); !stored || err != nil {
-		t.Errorf("StoresSecondFactors: %t, %v", stored, err)
-	}
-	for _, c := range []struct {
-		what, attribute string
-		values          []string
-		want            error
-	}{
-		{"add a device", apps, []string{encodeDevice("a", 0), encodeDevice("b", 0)}, errMixedCluster},
-		{"add a link", identity.AttributeLinks, []string{"google-1"}, errMixedCluster},
-		{"remove the entry's device", apps, nil, errMixedCluster},
-		{"use the entry's device", apps, []string{encodeDevice("a", 1)}, nil},
-		{"remove the record's device", passkeys, nil, nil},
-	} {
-		if err := f.trySet("ann", c.attribute, c.values...); !errors.Is(err, c.want) {
-			t.Errorf("%s: got %v, want %v", c.what, err, c.want)
-		}
-	}
-}
-
 func TestSearchByLink(t *testing.T) {
 	const links = identity.AttributeLinks
 	f := newDirectoryFixture(t, attributes{links: {"google-1"}})

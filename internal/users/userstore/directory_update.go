@@ -84,9 +84,8 @@ func (d Directory) count(ctx context.Context, r realm.Name, name string, c ident
 
 // Reasons why a value cannot be stored in an LDAP user's local record.
 var (
-	errNoStableID   = fmt.Errorf("%w: the LDAP entry shows no stable ID: let bindDN read entryUUID or objectGUID", identity.ErrReadOnly)
-	errUnreadable   = fmt.Errorf("%w: the current values cannot be read: grant bindDN read access to the attribute", identity.ErrReadOnly)
-	errMixedCluster = fmt.Errorf("%w: members of release 0.3.0 would not see the change: upgrade all members", identity.ErrReadOnly)
+	errNoStableID = fmt.Errorf("%w: the LDAP entry shows no stable ID: let bindDN read entryUUID or objectGUID", identity.ErrReadOnly)
+	errUnreadable = fmt.Errorf("%w: the current values cannot be read: grant bindDN read access to the attribute", identity.ErrReadOnly)
 )
 
 // edit makes one attempt to store a change of an LDAP user's attributes. If conditional is true, it
@@ -166,7 +165,7 @@ func (d Directory) planOverlays(s directoryState, wanted map[string][]string) (m
 	attributes := map[string][]string{}
 	for name, values := range wanted {
 		current, inEntry := readOverlay(s.record, name), s.entry.Attributes[name]
-		if err := d.checkOverlay(s, name, values); err != nil {
+		if err := checkOverlay(s, name); err != nil {
 			if d.Log != nil {
 				d.Log.Warn("cannot store a second factor or link of an LDAP user", "realm", s.realm, "user", s.entry.Name, "attribute", name, "err", err)
 			}
@@ -178,24 +177,13 @@ func (d Directory) planOverlays(s directoryState, wanted map[string][]string) (m
 }
 
 // checkOverlay returns an error if an LDAP user's attribute, such as a list of MFA devices, must not be
-// overridden in the embedded store with the values in wanted. Cluster members of release 0.3.0 see only
-// the LDAP entry. While the cluster has such a member, checkOverlay therefore refuses to add a value or
-// to remove one of the LDAP entry's values. Recording the use of a device is still allowed.
-func (d Directory) checkOverlay(s directoryState, attribute string, wanted []string) error {
-	inEntry := s.entry.Attributes[attribute]
+// overridden in the embedded store.
+func checkOverlay(s directoryState, attribute string) error {
 	switch {
 	case !s.hasID():
 		return errNoStableID
-	case slices.Contains(inEntry, identity.UnreadableValue):
+	case slices.Contains(s.entry.Attributes[attribute], identity.UnreadableValue):
 		return errUnreadable
-	case !d.isMixedCluster():
-		return nil
-	}
-	currentKeys, wantedKeys, entryKeys := valueKeys(readOverlay(s.record, attribute).apply(inEntry)), valueKeys(wanted), valueKeys(inEntry)
-	adds := slices.ContainsFunc(wantedKeys, func(key string) bool { return !slices.Contains(currentKeys, key) })
-	hides := slices.ContainsFunc(currentKeys, func(key string) bool { return slices.Contains(entryKeys, key) && !slices.Contains(wantedKeys, key) })
-	if adds || hides {
-		return errMixedCluster
 	}
 	return nil
 }

@@ -22,8 +22,8 @@ const (
 	maxPermitWaiters = 1024
 	// idlePermitTimeout is how long a password check waits for one of the user's remaining attempts
 	// while the logins that have reserved them all are idle. It then fails with
-	// identity.ErrOverloaded. Idle reservations come from members of release 0.3.0, which keep an
-	// attempt reserved while the user retypes the password.
+	// identity.ErrOverloaded. Idle reservations remain from release 0.3.0, which kept an attempt
+	// reserved while the user retyped the password.
 	idlePermitTimeout = time.Second
 	// minRetryInterval and maxRetryInterval bound the exponential backoff of a password check that
 	// waits because other logins have reserved all the attempts that the user has left before
@@ -178,12 +178,6 @@ func (g *lockoutGate) settleAsync(ctx context.Context, pc permitCheck, result id
 		defer cancel()
 		settle := pc.settleChange(result, g.now())
 		current, err := g.users.UpdateIdentity(ctx, pc.realm, pc.user, identity.Once{Key: pc.guess.Key, Until: pc.guess.Until, Change: settle})
-		if err == nil && result == identity.Wrong && !settle.WasCounted(current) { // a leader of release 0.3.0 did not count the failure, so count it separately
-			key := pc.guess.Key
-			key[0]++ // derive a second idempotency key, because the first write used the guess's key
-			count := identity.CountFailure{At: settle.Count.At, Policy: pc.guess.Policy, Journey: pc.guess.Journey}
-			current, err = g.users.UpdateIdentity(ctx, pc.realm, pc.user, identity.Once{Key: key, Until: pc.guess.Until, Change: count})
-		}
 		g.notifyPermitFreed(pc.queueKey())
 		done <- settleResult{current, err}
 	})
@@ -253,7 +247,7 @@ func (g *lockoutGate) dequeue(key string, queue *waitQueue, turn chan struct{}) 
 // that the response takes the usual time.
 func (e *Embedded) checkWithPermit(ctx context.Context, r realm.Name, user identity.Identity, check identity.CheckFunc, guess identity.Guess) (identity.Verdict, identity.Identity, error) {
 	pc, reserved, current, err := e.lockout.acquirePermit(ctx, r, user, guess)
-	if errors.Is(err, identity.ErrNotFound) { // the user was just deleted, or the leader runs an older release
+	if errors.Is(err, identity.ErrNotFound) { // the user was just deleted
 		_, err := check(ctx, identity.Identity{})
 		return identity.Mismatch, user, err
 	}

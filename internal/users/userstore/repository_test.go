@@ -182,12 +182,10 @@ func TestEmbeddedRehash(t *testing.T) {
 // Rehashing a password that must be changed does not clear that requirement.
 func TestRehashKeepsMustChange(t *testing.T) {
 	marked := identity.Identity{Name: "demo", Hash: hashOf(t, testPassword), Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}}
-	for _, users := range []Users{userstoretest.New(marked), userstoretest.OldLeader{Users: userstoretest.New(marked)}} {
-		e := newEmbedded(t, EmbeddedConfig{Users: users})
-		e.upgradeHash(t.Context(), realm.Root, marked, testPassword)
-		if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{}); err != nil || verdict != identity.Expired {
-			t.Errorf("%T: verdict %d, %v", users, verdict, err)
-		}
+	e := newEmbedded(t, EmbeddedConfig{Users: userstoretest.New(marked)})
+	e.upgradeHash(t.Context(), realm.Root, marked, testPassword)
+	if verdict, _, err := e.Authenticate(t.Context(), realm.Root, "demo", testPassword, identity.Guess{}); err != nil || verdict != identity.Expired {
+		t.Errorf("verdict %d, %v", verdict, err)
 	}
 }
 

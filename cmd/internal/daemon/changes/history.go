@@ -33,8 +33,6 @@ type History struct {
 	Store Store
 	Now   func() time.Time
 	Log   *slog.Logger
-	// MixedCluster reports whether a member's release cannot commit attached writes atomically.
-	MixedCluster func() bool
 
 	lastMicros atomic.Int64 // the time of this member's latest entry
 	grown      atomic.Bool  // entries were written since the last check of the limits
@@ -44,8 +42,8 @@ type History struct {
 }
 
 // NewHistory returns the history in store.
-func NewHistory(store Store, now func() time.Time, mixedCluster func() bool, log *slog.Logger) *History {
-	return &History{Store: store, Now: now, Log: log, MixedCluster: mixedCluster, journeyTurn: make(chan struct{}, 1)}
+func NewHistory(store Store, now func() time.Time, log *slog.Logger) *History {
+	return &History{Store: store, Now: now, Log: log, journeyTurn: make(chan struct{}, 1)}
 }
 
 // startID is the ID of a document in each sub-realm that points to the history entry for the realm's

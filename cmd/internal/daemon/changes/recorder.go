@@ -98,8 +98,7 @@ func (r Recorder) WriteDocuments(ctx context.Context, batch []realm.DocumentWrit
 }
 
 // PublishJourney writes a whole journey, or returns realm.ErrConflict if the precondition does not
-// hold. The check is atomic with the write, unless the cluster has members of an earlier release or the
-// write exceeds one raft entry.
+// hold. The check is atomic with the write, unless the write exceeds one raft entry.
 func (r Recorder) PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error) {
 	t, err := r.applyBatch(ctx, p)
 	return t.result, err

@@ -144,7 +144,7 @@ const (
 
 // canGuard reports whether commitGuarded can commit t.
 func (h *History) canGuard(t transaction) bool {
-	if len(t.guards) != 1 || len(t.batch)+len(t.attached) > maxGuardedWrites || h.MixedCluster() {
+	if len(t.guards) != 1 || len(t.batch)+len(t.attached) > maxGuardedWrites {
 		return false
 	}
 	const overhead = 64 // of a write's encoding

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sojourn/cts"
+	"sojourn/cts/logout"
 	"sojourn/internal/telemetry"
 )
 
@@ -242,7 +243,7 @@ func storeFamilies() []family {
 		{"sojourn_store_misses_total", "Session cache misses: sessions that were read from disk.", counter, nil, singleValue(func(s *Sample) float64 { return float64(s.StoreWork.CacheMisses) })},
 		{"sojourn_store_denied_sessions", "Client-side sessions on the denylist, which were revoked before their expiry.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Store.Revocations.Sessions) })},
 		{"sojourn_store_revocations", "Stored revocations of client-side sessions, OAuth tokens and users. 0 while the member counts them after a start.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Store.Revocations.Sessions + s.Store.Revocations.Cutoffs) })},
-		{"sojourn_store_revocations_fill_ratio", "Stored revocations relative to the capacity of the in-memory filter. Above 1, more token checks read the disk. While a member runs 0.3.0, logouts can fail at 1.", gauge, nil, singleValue(func(s *Sample) float64 { return s.Store.Revocations.Fill })},
+		{"sojourn_store_revocations_fill_ratio", "Stored revocations relative to the capacity of the in-memory filter. Above 1, more token checks read the disk.", gauge, nil, singleValue(func(s *Sample) float64 { return s.Store.Revocations.Fill })},
 		{"sojourn_store_revocation_reads_total", "Revocation lookups that were read from disk, because the in-memory filter and cache could not answer them.", counter, nil, singleValue(func(s *Sample) float64 { return float64(s.Store.Revocations.DiskReads) })},
 		{
 			"sojourn_disk_flush_seconds", "Time to flush raft log entries to this member's disk. Every login waits for the leader's flush.",
@@ -274,11 +275,11 @@ func miscFamilies() []family {
 		}},
 		{"sojourn_webhook_waiting", "Logout webhook calls in the queue.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Webhooks.Waiting) })},
 		{"sojourn_backchannel_logouts_total", "Attempts to deliver back-channel logout tokens. delivered: accepted by the application. retrying: failed, and will be repeated. abandoned: failed for the last time, or the client's queue was full.", counter, []string{"outcome"}, func(r *rowSet, cur, _ *Sample) {
-			r.addCount(nonNegative(cur.Logouts.Delivered), "delivered")
-			r.addCount(nonNegative(cur.Logouts.Retried), "retrying")
-			r.addCount(nonNegative(cur.Logouts.Abandoned), "abandoned")
+			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Done), "delivered")
+			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Retried), "retrying")
+			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Failed), "abandoned")
 		}},
-		{"sojourn_backchannel_logouts_pending", "Back-channel logout tokens that wait for delivery. Only the leader reports more than 0.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Logouts.Pending) })},
+		{"sojourn_backchannel_logouts_pending", "Back-channel logout tokens that wait for delivery. Only the leader reports more than 0.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Jobs[logout.JobKind].Pending) })},
 		{"sojourn_mails_total", "Emails and SMS messages. sent: accepted by the server. failed: abandoned after errors.", counter, []string{"outcome"}, func(r *rowSet, cur, _ *Sample) {
 			r.addCount(nonNegative(cur.Mail.Sent), "sent")
 			r.addCount(nonNegative(cur.Mail.Failed), "failed")

@@ -9,7 +9,7 @@ import (
 	"sojourn/cluster/clock"
 	"sojourn/cts"
 	"sojourn/cts/grant"
-	"sojourn/cts/logout"
+	"sojourn/cts/job"
 	"sojourn/cts/sessions"
 	"sojourn/http/logbook"
 	"sojourn/http/outbound"
@@ -41,7 +41,7 @@ type Sample struct {
 	Server         server.Metrics
 	Requests       []server.RouteStats
 	Webhooks       outbound.WebhookMetrics
-	Logouts        logout.Metrics
+	Jobs           map[job.Kind]job.Metrics
 	Mail           smtp.Metrics
 	// AuditDropped counts audit events that could not be written. It is nil if the audit log is
 	// disabled.

@@ -76,7 +76,7 @@ var mutants = []mutant{
 		{enforceFile, "settings.MFA.Mode == realm.MFABuiltIn && e.plan.builtIn", "false"},
 	}},
 	{"journeys change an account with any login", strongestRule, "(changed|added|linked) .* with", []edit{
-		{enforceFile, "if env.MixedCluster || !env.Settings.Account.StrongestLogin {", "if true {"},
+		{enforceFile, "if !env.Settings.Account.StrongestLogin {", "if true {"},
 	}},
 	{"REST calls change an account with any recent login", strongestRule, "(changed|added|removed|replaced|linked) .* with", []edit{
 		{"http/api/account.go", "gap := account.Check(user, account.SessionProof(caller), required)", "gap := account.Check(user, account.SessionProof(caller), account.Requirement{Since: required.Since})"},
@@ -125,7 +125,6 @@ var mutants = []mutant{
 	}},
 	{"a wrong password counts only when its login ends", livenessRule, "could not complete", []edit{
 		{"internal/users/userstore/lockout.go", "if result == identity.Wrong {\n", "if result == identity.Wrong && pc.realm == identity.PseudoRealm {\n"},
-		{"internal/users/userstore/lockout.go", "if err == nil && result == identity.Wrong && !settle.WasCounted(current) {", "if false {"},
 	}},
 	{"a password reset leaves the lockout", livenessRule, "could not complete (ResetPassword|Login)", []edit{
 		{editorFile, "change.Status = identity.Active", "change.Status = \"\""},

@@ -157,22 +157,6 @@ func (u *Users) Hash(name string) identity.Hash {
 	return u.byKey[name].Hash
 }
 
-// OldLeader simulates a raft leader of an earlier release, which does not clear
-// identity.AttributeReset when a password changes.
-type OldLeader struct{ *Users }
-
-// UpdateIdentity applies a change like the leader of an earlier release, which keeps the flag that
-// forces a password change even when the password changes. Only identity.SetAttributes can clear
-// the flag.
-func (l OldLeader) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	before, _ := l.Identity(ctx, r, name)
-	updated, err := l.Users.UpdateIdentity(ctx, r, name, c)
-	if _, setsAttributes := c.(identity.SetAttributes); err != nil || setsAttributes || !before.MustChangePassword() {
-		return updated, err
-	}
-	return l.Users.UpdateIdentity(ctx, r, name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}})
-}
-
 // Directory simulates an LDAP directory: it rejects updates of counters and of the lockout state.
 type Directory struct {
 	identity.Repository

@@ -1,0 +1,14 @@
+package placement
+
+// Feature is a capability that the previous release lacks, so that no member may use it while one of
+// that release can still belong to the cluster. Its value is the feature level that enables it, which
+// is the protocol version of the release that added it.
+type Feature int
+
+// The features of release 0.5.0.
+const (
+	// FeatureTransactions commits a change, its revocations and its jobs in one raft entry.
+	FeatureTransactions Feature = 10
+	// FeatureJobs runs follow-up work from the replicated job queue.
+	FeatureJobs Feature = 10
+)

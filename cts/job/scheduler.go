@@ -1,0 +1,302 @@
+package job
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"sojourn/cts/token"
+)
+
+// overLimitWorkers is the number of a lane's excess jobs that are recorded as failed at once.
+const overLimitWorkers = 16
+
+type tokenKey struct {
+	kind token.Kind
+	id   token.ID
+}
+
+// laneKey identifies a lane. The jobs that exceed a lane's limit have a separate one, so that they do
+// not wait for a destination that hangs.
+type laneKey struct {
+	kind        Kind
+	destination string
+	overLimit   bool
+}
+
+// summary is the scheduler's view of a job's token. It omits the payload, which stays in the store.
+type summary struct {
+	key       tokenKey
+	seq       uint64
+	index     uint64 // raft index of the token's last write, which orders jobs that are due at the same time
+	isPending bool   // if false, the remaining fields are zero
+	lane      laneKey
+	origin    string
+	isNew     bool          // no attempt has failed
+	delay     time.Duration // until the next attempt is due
+}
+
+// entry is a pending job.
+type entry struct {
+	summary
+	due    time.Time
+	cancel context.CancelFunc // not nil during an attempt
+}
+
+func compareEntries(a, b *entry) int {
+	return cmp.Or(a.due.Compare(b.due), cmp.Compare(a.index, b.index), bytes.Compare(a.key.id[:], b.key.id[:]))
+}
+
+// lane holds the pending jobs of one kind and destination. Lanes share no workers, so a slow
+// destination delays no other.
+type lane struct {
+	key     laneKey
+	size    int      // all pending jobs, whichever member runs them
+	running int      // attempts in progress on this member
+	waiting []*entry // this member's other jobs, sorted by compareEntries
+	timer   *time.Timer
+}
+
+// destination is the pace that lanes share.
+type destination struct {
+	pace
+	lanes int
+}
+
+// result is the outcome of an attempt for the scheduler.
+type result struct {
+	stored    summary // the job's token afterward
+	succeeded bool
+	throttled bool
+}
+
+// scheduler tracks the cluster's pending jobs, and calls process for those that are assigned to this
+// member when they are due.
+type scheduler struct {
+	handlers map[Kind]Handler
+	process  func(context.Context, summary) result
+	workers  sync.WaitGroup
+
+	mu           sync.Mutex
+	assignment   *assignment       // nil before the first call of assign, and after close
+	observed     map[tokenKey]bool // the tokens written during the initial scan; nil afterward
+	entries      map[tokenKey]*entry
+	lanes        map[laneKey]*lane // has no empty lanes
+	destinations map[string]*destination
+}
+
+func newScheduler(handlers map[Kind]Handler, process func(context.Context, summary) result) *scheduler {
+	return &scheduler{
+		handlers:     handlers,
+		process:      process,
+		observed:     map[tokenKey]bool{},
+		entries:      map[tokenKey]*entry{},
+		lanes:        map[laneKey]*lane{},
+		destinations: map[string]*destination{},
+	}
+}
+
+// load adds a job from the initial scan, unless observe has seen a write of it, which may be newer.
+func (s *scheduler) load(latest summary) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.observed[latest.key] {
+		s.update(latest)
+	}
+}
+
+func (s *scheduler) finishLoading() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.observed = nil
+}
+
+// observe records a write of a job's token.
+func (s *scheduler) observe(latest summary) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.observed != nil {
+		s.observed[latest.key] = true
+	}
+	s.update(latest)
+}
+
+// update adds, reschedules or removes a job. The caller must hold s.mu, as for all methods below that
+// do not lock it.
+func (s *scheduler) update(latest summary) {
+	e := s.entries[latest.key]
+	switch {
+	case e == nil && latest.isPending:
+		s.add(latest)
+	case e == nil || latest.seq <= e.seq:
+	case e.cancel != nil: // finishAttempt continues from here
+		e.advance(latest)
+	default:
+		l := s.lanes[e.lane]
+		if i, found := slices.BinarySearchFunc(l.waiting, e, compareEntries); found {
+			l.waiting = slices.Delete(l.waiting, i, i+1)
+		}
+		e.advance(latest)
+		s.settle(e)
+	}
+}
+
+func (e *entry) advance(latest summary) {
+	e.seq = latest.seq
+	e.index = latest.index
+	e.isPending = latest.isPending
+	e.due = time.Now().Add(latest.delay)
+}
+
+func (s *scheduler) add(latest summary) {
+	e := &entry{summary: latest, due: time.Now().Add(latest.delay)}
+	e.lane.overLimit = e.isNew && s.isFull(e.lane)
+	if s.lanes[e.lane] == nil {
+		s.lanes[e.lane] = &lane{key: e.lane}
+		if s.destinations[e.lane.destination] == nil {
+			s.destinations[e.lane.destination] = &destination{}
+		}
+		s.destinations[e.lane.destination].lanes++
+	}
+	s.lanes[e.lane].size++
+	s.entries[e.key] = e
+	s.settle(e)
+}
+
+func (s *scheduler) isFull(key laneKey) bool {
+	limit := s.handlers[key.kind].Limit
+	return limit > 0 && s.lanes[key] != nil && s.lanes[key].size >= limit
+}
+
+func (s *scheduler) isAssigned(e *entry) bool {
+	return s.assignment != nil && s.assignment.includes(e.origin)
+}
+
+// settle removes a job that is neither waiting nor running, or makes it wait for its next attempt.
+func (s *scheduler) settle(e *entry) {
+	l := s.lanes[e.lane]
+	if !e.isPending {
+		delete(s.entries, e.key)
+		l.size--
+	} else if s.isAssigned(e) {
+		i, _ := slices.BinarySearchFunc(l.waiting, e, compareEntries)
+		l.waiting = slices.Insert(l.waiting, i, e)
+	}
+	s.dispatch(l)
+	if l.size > 0 {
+		return
+	}
+	delete(s.lanes, l.key)
+	d := s.destinations[l.key.destination]
+	if d.lanes--; d.lanes == 0 {
+		delete(s.destinations, l.key.destination)
+	}
+}
+
+// dispatch starts those jobs of a lane that may start now, and sets a timer for the next one.
+func (s *scheduler) dispatch(l *lane) {
+	if l.timer != nil {
+		l.timer.Stop()
+	}
+	h := s.handlers[l.key.kind]
+	workers := max(h.Workers, 1)
+	if l.key.overLimit {
+		workers = overLimitWorkers
+	}
+	for len(l.waiting) > 0 && l.running < workers {
+		e := l.waiting[0]
+		d := s.destinations[l.key.destination]
+		isPaced := !h.Urgent && !l.key.overLimit
+		start := e.due
+		if isPaced {
+			start = latest(start, d.next)
+		}
+		if wait := time.Until(start); wait > 0 {
+			l.timer = time.AfterFunc(wait, func() {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				s.dispatch(l)
+			})
+			return
+		}
+		if isPaced {
+			d.recordStart(time.Now(), h.Interval)
+		}
+		l.waiting[0] = nil
+		l.waiting = l.waiting[1:]
+		l.running++
+		s.startAttempt(e)
+	}
+}
+
+func (s *scheduler) startAttempt(e *entry) {
+	ctx, cancel := context.WithCancel(context.Background())
+	e.cancel = cancel
+	job := e.summary
+	s.workers.Go(func() {
+		defer cancel()
+		s.finishAttempt(e, job.seq, s.process(ctx, job))
+	})
+}
+
+// finishAttempt records the result of an attempt that started from the token's version startSeq.
+func (s *scheduler) finishAttempt(e *entry, startSeq uint64, r result) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch d := s.destinations[e.lane.destination]; {
+	case r.throttled:
+		d.recordRefusal(time.Now())
+	case r.succeeded:
+		d.recordSuccess()
+	}
+	if e.seq == startSeq || r.stored.seq > e.seq { // otherwise, observe has seen this write or a later one
+		e.advance(r.stored)
+	}
+	e.cancel = nil
+	s.lanes[e.lane].running--
+	s.settle(e)
+}
+
+// assign starts the jobs that a includes, and cancels the attempts at all others.
+func (s *scheduler) assign(a assignment) { s.setAssignment(&a) }
+
+// close cancels all attempts, and waits for them.
+func (s *scheduler) close() {
+	s.setAssignment(nil)
+	s.workers.Wait()
+}
+
+func (s *scheduler) setAssignment(a *assignment) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.assignment = a
+	for _, l := range s.lanes {
+		l.waiting = nil
+	}
+	for _, e := range s.entries {
+		switch isAssigned := s.isAssigned(e); {
+		case e.cancel != nil && !isAssigned:
+			e.cancel()
+		case e.cancel == nil && isAssigned:
+			s.lanes[e.lane].waiting = append(s.lanes[e.lane].waiting, e)
+		}
+	}
+	for _, l := range s.lanes {
+		slices.SortFunc(l.waiting, compareEntries)
+		s.dispatch(l)
+	}
+}
+
+// countAssigned returns the number of this member's jobs, by kind.
+func (s *scheduler) countAssigned() map[Kind]int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	counts := map[Kind]int{}
+	for key, l := range s.lanes {
+		counts[key.kind] += len(l.waiting) + l.running
+	}
+	return counts
+}
