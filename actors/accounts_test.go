@@ -153,13 +153,13 @@ func TestCredentialsAreBoundToTheOriginalAccount(t *testing.T) {
 	}
 }
 
-// departing calls depart after it creates a session, so that a test can change the account at that moment.
-type departing struct {
+// sessionHook calls depart after it creates a session, so that a test can change the account at that moment.
+type sessionHook struct {
 	*memorySessions
 	depart func()
 }
 
-func (d departing) Create(ctx context.Context, c session.CreateRequest) (session.CreateResult, error) {
+func (d sessionHook) Create(ctx context.Context, c session.CreateRequest) (session.CreateResult, error) {
 	made, err := d.memorySessions.Create(ctx, c)
 	d.depart()
 	return made, err
@@ -172,7 +172,7 @@ func TestLoginFailsIfAccountIsDeletedOrRevoked(t *testing.T) {
 	stay := func() {}
 	depart.Store(&stay)
 	c, users := accounting(t, func(own *Config) {
-		own.Sessions = departing{sessions, func() { (*depart.Load())() }}
+		own.Sessions = sessionHook{sessions, func() { (*depart.Load())() }}
 	})
 	for name, leave := range map[string]func(){
 		"deleted":        func() { users.now.Store(nil) },

@@ -205,6 +205,7 @@ func TestAllowlistedWaitsForTheStore(t *testing.T) {
 // TestChainsThroughLosses: with allowlisting, no step of a client-side login is lost or has two outcomes, even if
 // all members are repeatedly replaced at once.
 func TestChainsThroughLosses(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many logins or clusters")
 	seeds := uint64(40)
 	if !testenv.Long() {
 		seeds = 10

@@ -54,6 +54,7 @@ func testFaults(t *testing.T, in storeCase) {
 // TestComingAndLeaving: no login is lost or reported as gone while one member joins and another starts to drain,
 // even if each member learns of the changes at a different time.
 func TestComingAndLeaving(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many logins or clusters")
 	seeds := uint64(60)
 	if !testenv.Long() {
 		seeds = 20

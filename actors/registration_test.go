@@ -9,6 +9,7 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -45,6 +46,7 @@ func walked(t *testing.T, members []*testMember, reply journey.Reply, steps ...[
 
 // Of concurrent registrations of the same username on all members, exactly one succeeds.
 func TestConcurrentRegistrationsOfOneUsername(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many logins or clusters")
 	users, _ := newUserstore(t)
 	c := newClusterWith(t, 3, func(own *Config) { own.Effects.Users = users })
 	c.members[0].publishTree(registering())

@@ -13,6 +13,7 @@ import (
 	"sojourn/actors/internal/register"
 	"sojourn/actors/journey"
 	"sojourn/cluster/placement"
+	"sojourn/internal/testenv"
 )
 
 // fakeRegistry is a fake of the replicated store's process registry and of its reassigned replica sets.
@@ -180,6 +181,7 @@ func (c *testCluster) waitForRepairWithin(t *testing.T, limit time.Time, refs []
 // TestRepair: members crash one at a time, and repair restores the replicas of idle logins between crashes. No
 // login is lost when three of five members are known to have exited, or when two are only unreachable.
 func TestRepair(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many logins or clusters")
 	for name, known := range map[string]bool{"silently": false, "for certain": true} {
 		t.Run(name, func(t *testing.T) {
 			deaths := 2 + int(oneIf(known))
@@ -206,6 +208,7 @@ func TestRepair(t *testing.T) {
 
 // TestRepairUnderFaults: lost calls only delay repair.
 func TestRepairUnderFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many logins or clusters")
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 5)
 		defer c.close()
@@ -306,6 +309,7 @@ func TestDeposedLeaderDetectsTakeover(t *testing.T) {
 // TestRepairIsBounded: repair sends many records per message, which limits the number of calls when a crash
 // affects many logins.
 func TestRepairIsBounded(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many logins or clusters")
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 4)
 		defer c.close()
@@ -335,6 +339,7 @@ func TestRepairIsBounded(t *testing.T) {
 // TestRepairDropsStaleAndLostLogins: a repair does not stay pending for a stale copy of a login, or for a login whose
 // other replicas have all exited.
 func TestRepairDropsStaleAndLostLogins(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many logins or clusters")
 	synctest.Test(t, func(t *testing.T) {
 		runs := newFakeRegistry()
 		c := newClusterWith(t, 4, func(own *Config) { own.Registry = runs })

@@ -58,7 +58,7 @@ func (j *Journey) newEffectFunc(ctx context.Context) journey.EffectFunc {
 	once.Settings = j.settings
 	once.DeferRelease = func(r identity.Release) { j.pendingRelease = &r }
 	if j.callerSession != nil {
-		once.Session = j.callerSession.ID
+		once.Session = j.callerSession.IssueID()
 	}
 	return func(state *journey.State, effectReq any) (any, time.Time, error) {
 		if !j.mayApproveTransaction(state.Transaction, effectReq) {
@@ -71,6 +71,7 @@ func (j *Journey) newEffectFunc(ctx context.Context) journey.EffectFunc {
 			j.releasePermit(false)
 		}
 		once.Request, once.User, once.VerifiedEmail = j.env.Request, state.User(), state.Login.VerifiedEmail
+		once.Authenticated = state.IsAuthenticated(j.env)
 		once.Authorize = func(user identity.Identity, changes account.Changes) error {
 			return state.AuthorizeChange(j.plan.ForState(*state), j.env, user, changes)
 		}

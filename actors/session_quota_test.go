@@ -9,6 +9,7 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/unavailable"
 )
 
@@ -22,6 +23,7 @@ func (m *testMember) enableDenyQuota() {
 // TestSessionQuotaDenialHasOneOutcome: a session quota may reject one member's attempt and allow the next. The step must still have
 // only one outcome, and a denied login must leave no session.
 func TestSessionQuotaDenialHasOneOutcome(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many logins or clusters")
 	forEachStore(t, func(t *testing.T, in storeCase) {
 		both := map[bool]int{}
 		for seed := range uint64(60) {

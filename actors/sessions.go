@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"sojourn/actors/internal/record"
+	"sojourn/actors/journey"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -32,20 +33,41 @@ type SessionStore interface {
 const msgSessionTooLarge = "The session is too large."
 
 // isAccountRevoked reports whether the login's account was deleted, or had its access revoked,
-// while the session was being created. This closes a race: a deletion or revocation first changes
-// the account and then ends its sessions, so if it misses the new session, this check sees the
-// changed account. A deletion in an LDAP directory is not detected.
+// while the session was being created. This closes a race: a revocation covers the sessions that
+// exist when the account changes, so if it misses the new session, this check sees the changed
+// account. A deletion in an LDAP directory is not detected.
 func (j *Journey) isAccountRevoked(ctx context.Context) (bool, error) {
 	account := j.state.Account
 	users, ok := j.journeys.config.Effects.Users.(revocationReader)
 	if account == nil || !ok {
 		return false, nil
 	}
-	id, marker, err := users.Revocation(ctx, j.plan.Realm, account.Name)
+	id, marker, err := users.Revocation(ctx, j.plan.Realm, j.state.AccountName())
 	if errors.Is(err, identity.ErrNotFound) {
 		return true, nil
 	}
 	return err == nil && (id != "" && id != account.ID || j.state.IsRevokedBy(j.id, account.Name, marker)), err
+}
+
+// acceptCutOffSession makes req.CutOffSession the request's session if the latest revocation of its
+// account came from this login and this session. A password change keeps the server-side session that
+// makes it, but cannot keep a client-side one. Without it, the login could not repeat its step after a
+// member has failed, nor continue with another page.
+func (js *Journeys) acceptCutOffSession(ctx context.Context, req *journey.ResumeRequest) error {
+	sess := req.CutOffSession
+	users, ok := js.config.Effects.Users.(revocationReader)
+	if sess == nil || !ok {
+		return nil
+	}
+	_, marker, err := users.Revocation(ctx, sess.Principal.Realm, sess.Principal.Username)
+	if errors.Is(err, identity.ErrNotFound) {
+		return nil
+	}
+	if err == nil && marker.By == req.Ref.Journey.Mark() && marker.Session == identity.Digest(sess.IssueID()) {
+		req.Session = sess
+		req.Request.Session = sess.AllProperties()
+	}
+	return err
 }
 
 // revocationReader returns an account's ID and its revocation marker, which changes whenever the

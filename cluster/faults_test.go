@@ -10,6 +10,7 @@ import (
 
 	"sojourn/cluster"
 	"sojourn/cluster/placement"
+	"sojourn/internal/testenv"
 )
 
 // deaths is the number of crashes that are timed for each case.
@@ -18,6 +19,7 @@ const deaths = 6
 // TestCrashIsDetected checks that a crash is detected in bounded time, and is logged as a death.
 // docs/performance.md has the measured times.
 func TestCrashIsDetected(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates gossip for a long time")
 	for _, c := range []struct {
 		name    string
 		members int

@@ -99,15 +99,15 @@ func (t *memberTable) NotifyAlive(n *memberlist.Node) error {
 	if err == nil {
 		return nil
 	}
-	t.rejectPeer(n, r.member.Name, err)
+	t.rejectPeer(n.Name, n.Address(), r.member.Name, err)
 	return err
 }
 
 // rejectPeer logs why a member is rejected, at most once a minute, and removes the member from the
 // view if it was accepted earlier.
-func (t *memberTable) rejectPeer(n *memberlist.Node, name string, reason error) {
-	t.logs.addThrottled(slog.LevelWarn, "member refused", "refused "+n.Name, "member", n.Name, "address", n.Address(), "name", name, "err", reason)
-	if p := t.peers[n.Name]; p != nil && !p.refused {
+func (t *memberTable) rejectPeer(id, address, name string, reason error) {
+	t.logs.addThrottled(slog.LevelWarn, "member refused", "refused "+id, "member", id, "address", address, "name", name, "err", reason)
+	if p := t.peers[id]; p != nil && !p.refused {
 		p.refused = true
 		t.publish()
 	}
@@ -133,7 +133,7 @@ func (t *memberTable) NotifyPingComplete(n *memberlist.Node, _ time.Duration, pa
 	current := p.metadata
 	current.member.Cluster = [16]byte(payload)
 	if err := t.checkCompatible(current); err != nil {
-		t.rejectPeer(n, p.member.Name, err)
+		t.rejectPeer(n.Name, n.Address(), p.member.Name, err)
 	}
 	t.markHeard(p)
 }
@@ -159,7 +159,7 @@ func (t *memberTable) NotifyMerge(nodes []*memberlist.Node) error {
 			continue
 		}
 		refused = fmt.Errorf("member %s at %s: %w", n.Name, n.Address(), err)
-		t.rejectPeer(n, r.member.Name, err)
+		t.rejectPeer(n.Name, n.Address(), r.member.Name, err)
 		if errors.Is(err, errOtherCluster) {
 			return refused
 		}
@@ -173,9 +173,8 @@ func (t *memberTable) NotifyMerge(nodes []*memberlist.Node) error {
 // checkCompatible returns an error if a member has no protocol version in common with this one or
 // belongs to another cluster.
 func (t *memberTable) checkCompatible(md metadata) error {
-	self := t.self
-	if md.oldestProtocol > self.member.Protocol || md.member.Protocol < self.oldestProtocol {
-		return fmt.Errorf("supports protocol versions %d to %d, but this member supports %d to %d", md.oldestProtocol, md.member.Protocol, self.oldestProtocol, self.member.Protocol)
+	if err := checkProtocol(t.self, md); err != nil {
+		return err
 	}
 	if md.member.Cluster == ([16]byte{}) {
 		return nil
@@ -251,6 +250,7 @@ func (t *memberTable) storePeer(n *memberlist.Node) bool {
 	}
 	t.events++
 	p := &peer{metadata: r, address: n.Address(), firstSeen: t.events}
+	p.refused = checkProtocol(t.self, r) != nil // the feature level may have risen since NotifyAlive
 	if known := t.peers[n.Name]; known != nil {
 		p.firstSeen, p.lastHeard = known.firstSeen, known.lastHeard
 		p.duplicateOf = known.duplicateOf

@@ -237,7 +237,11 @@ func (m *Membership) Watch(ctx context.Context) iter.Seq[placement.View] {
 // Config.Slow). Changes to ID and Address are ignored. If a field exceeds its size limit, Announce
 // returns an error and changes nothing.
 func (m *Membership) Announce(change func(*placement.Member)) error {
-	if err := m.table.updateSelf(func(r *metadata) { change(&r.member) }); err != nil {
+	return m.announce(func(md *metadata) { change(&md.member) })
+}
+
+func (m *Membership) announce(change func(*metadata)) error {
+	if err := m.table.updateSelf(change); err != nil {
 		return fmt.Errorf("announce: %w", err)
 	}
 	if !m.beginCall() {

@@ -74,6 +74,14 @@ func TestSyncReachesEveryMember(t *testing.T) {
 	})
 }
 
+// Gossip alone would take an interval of 100 ms, and sometimes miss a member.
+func TestNewMemberIntroducesItself(t *testing.T) {
+	inBubble(t, func(w *testCluster) {
+		runs := append(w.startMembers(8), w.start(9))
+		w.waitFor(30*time.Millisecond, "all know the new member", viewsAgree(runs...))
+	})
+}
+
 // TestAnnounceDuringLeave checks that Announce and a concurrent Leave both succeed.
 func TestAnnounceDuringLeave(t *testing.T) {
 	inBubble(t, func(w *testCluster) {

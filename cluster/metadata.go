@@ -29,6 +29,7 @@ const (
 	metadataVersion   = 1
 	metadataFixedSize = 1 + 1 + 2 + 2 + 1 + 16 + 8
 	epochSize         = 8
+	heldLevelSize     = 2
 	maxMetadataSize   = memberlist.MetaMaxSize
 )
 
@@ -45,8 +46,6 @@ const (
 	flagClockSkewed = 1 << 6
 	// flagStarted means that the member has finished starting although flagStarting is set. A
 	// standby member, or one with a skewed clock, sets both flags because it must get no work.
-	// Members of release 0.3.0 do not know those two states, but they assign no work to a member
-	// that has flagStarting.
 	flagStarted = 1 << 7
 )
 
@@ -54,8 +53,8 @@ const (
 // package needs. The member ID is not encoded, because it is memberlist's node name.
 type metadata struct {
 	member placement.Member
-	// oldestProtocol is the oldest protocol version that the member supports. The newest is
-	// member.Protocol.
+	// oldestProtocol is the oldest protocol version that the member supports, which rises with the
+	// cluster's feature level. The newest is member.Protocol.
 	oldestProtocol int
 	// started is when the member's process joined gossip, by its own clock. If gossip reports two
 	// processes with the same address or data directory, the later start time identifies the
@@ -81,8 +80,9 @@ var errMetadata = errors.New("invalid member metadata")
 //   - the cluster ID (16 bytes)
 //   - the start time in microseconds since 1970 (8 bytes)
 //   - the store ID, name, address and HTTP address, each prefixed with a one-byte length
-//   - the zone with a one-byte length, only if the member has a zone or an epoch
-//   - the epoch (8 bytes), only if it is not 0
+//   - the zone with a one-byte length, only if it is not empty or another field follows
+//   - the epoch (8 bytes), only if it is not 0 or another field follows
+//   - the held feature level (2 bytes), only if it is not 0
 func (md metadata) encode() ([]byte, error) {
 	if err := md.validate(); err != nil {
 		return nil, err
@@ -118,17 +118,27 @@ func (md metadata) encode() ([]byte, error) {
 		b = append(b, byte(len(s))) //nolint:gosec // validate has checked the length
 		b = append(b, s...)
 	}
-	if m.Epoch != 0 {
+	return append(b, md.trailer()...), nil
+}
+
+// trailer returns the encoding of the optional fields that follow the zone.
+func (md metadata) trailer() []byte {
+	m := md.member
+	var b []byte
+	if m.Epoch != 0 || m.HeldLevel != 0 {
 		b = binary.BigEndian.AppendUint64(b, m.Epoch)
 	}
-	return b, nil
+	if m.HeldLevel != 0 {
+		b = binary.BigEndian.AppendUint16(b, uint16(m.HeldLevel)) //nolint:gosec // validate checks the range
+	}
+	return b
 }
 
 // stringFields returns the length-prefixed fields in the order of the wire format.
 func (md metadata) stringFields() []string {
 	m := md.member
 	fields := []string{m.Store, m.Name, m.Address, m.HTTP}
-	if m.Zone != "" || m.Epoch != 0 {
+	if m.Zone != "" || len(md.trailer()) > 0 {
 		fields = append(fields, m.Zone)
 	}
 	return fields
@@ -139,10 +149,7 @@ func (md metadata) encodedSize() int {
 	for _, s := range md.stringFields() {
 		size += 1 + len(s)
 	}
-	if md.member.Epoch != 0 {
-		size += epochSize
-	}
-	return size
+	return size + len(md.trailer())
 }
 
 // decodeMetadata parses and validates the gossip metadata of the member id. It ignores trailing
@@ -184,6 +191,9 @@ func decodeMetadata(id string, b []byte) (metadata, error) {
 	if len(b) >= epochSize {
 		md.member.Epoch = binary.BigEndian.Uint64(b)
 	}
+	if len(b) >= epochSize+heldLevelSize {
+		md.member.HeldLevel = int(binary.BigEndian.Uint16(b[epochSize:]))
+	}
 	return md, md.validate()
 }
 
@@ -221,6 +231,9 @@ func (md metadata) validate() error {
 	}
 	if md.oldestProtocol < 1 || md.oldestProtocol > m.Protocol || m.Protocol > 1<<16-1 {
 		return fmt.Errorf("%w: protocol %d to %d", errMetadata, md.oldestProtocol, m.Protocol)
+	}
+	if m.HeldLevel < 0 || m.HeldLevel > 1<<16-1 {
+		return fmt.Errorf("%w: held feature level %d", errMetadata, m.HeldLevel)
 	}
 	if md.started.UnixMicro() < 0 {
 		return fmt.Errorf("%w: started before 1970", errMetadata)

@@ -106,12 +106,14 @@ func (m *Membership) joinSeed(seed string) {
 }
 
 // joinAddress exchanges gossip state with the process at address in the background, unless a live
-// member already has that address.
+// member already has that address. A member that was alone then introduces itself to all others,
+// because one that gossip misses would not know it until a periodic exchange, many seconds later.
 func (m *Membership) joinAddress(address string) {
 	if m.table.hasLiveMember(address) {
 		return
 	}
 	m.startAttempt(address, func() {
+		wasAlone := m.View().Len() == 1
 		_, err := m.list.Join([]string{address})
 		if m.ctx.Err() != nil {
 			return
@@ -120,6 +122,9 @@ func (m *Membership) joinAddress(address string) {
 		failures := m.attempts.recordResult(address, err == nil, m.table.hasLiveMember(address), time.Now().Add(aliasRetryInterval*m.slow))
 		if failures >= warnAfterFailures {
 			m.logs.addThrottled(slog.LevelWarn, "cannot join member: check that it is running and that its cluster port is reachable", "join "+address, "address", address, "err", flattenErrors(err))
+		}
+		if err == nil && wasAlone {
+			m.Sync(m.ctx)
 		}
 	})
 }

@@ -112,11 +112,14 @@ type actorOptions struct {
 	Calls *replication.Endpoint
 	Gate  *coherence.Gate
 	Log   *slog.Logger
+	Now   func() time.Time
 	// CheckDiskSpace returns an error if there is too little disk space for a write. Writes that
 	// add data need more free space than other writes.
 	CheckDiskSpace func(addsData bool) error
 	// Execute runs a write operation. It is called only on the leader.
 	Execute func(context.Context, record.Operation) (record.OperationResult, error)
+	// BeforeWrite and AfterWrite are those of Config.
+	BeforeWrite, AfterWrite func(context.Context) error
 	// OnLeadership is called after each call of SetLeaderTerm.
 	OnLeadership func()
 }

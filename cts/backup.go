@@ -212,10 +212,23 @@ func (w spaceCheckingWriter) Write(p []byte) (int, error) {
 	return w.ctxWriter.Write(p)
 }
 
-// replicateBackup restores a verified backup on all members through the raft log. It wipes the
-// store, writes the data in chunks, and waits until every member has applied the final entry. read
-// passes the chunks to visit, and returns their totals.
-func (s *Store) replicateBackup(ctx context.Context, read func(visit func([]record.KeyValue) error) (record.Totals, error)) error {
+// chunkReader passes the chunks of a backup to visit, and returns their totals.
+type chunkReader func(visit func([]record.KeyValue) error) (record.Totals, error)
+
+// replicateBackup restores a verified backup on all members through the raft log. A write that was
+// under way can follow the wipe, so that the result differs from the backup. The store accepts no
+// more writes by then, so a second pass succeeds.
+func (s *Store) replicateBackup(ctx context.Context, read chunkReader) error {
+	err := s.replicateOnce(ctx, read)
+	if errors.Is(err, record.ErrRestoreIncomplete) {
+		err = s.replicateOnce(ctx, read)
+	}
+	return err
+}
+
+// replicateOnce wipes the store, writes the data in chunks, and waits until every member has applied
+// the final entry.
+func (s *Store) replicateOnce(ctx context.Context, read chunkReader) error {
 	var id [16]byte
 	_, _ = rand.Read(id[:]) // crypto/rand.Read never fails
 	term := s.actor.LeaderTerm()

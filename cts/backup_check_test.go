@@ -12,6 +12,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -74,6 +75,7 @@ func TestCheckBackupCounts(t *testing.T) {
 
 // CheckBackup and Restore reject an invalid backup with the same error message.
 func TestCheckBackupAndRestoreReportSameErrors(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	c := testConfig(t, t.TempDir())
 	c.BackupKey = bytes.Repeat([]byte{9}, 32)
 	var buffer bytes.Buffer

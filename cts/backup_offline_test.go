@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"sojourn/cts/session"
+	"sojourn/internal/testenv"
 )
 
 // When a cluster has permanently lost its quorum, a backup of the one remaining data directory contains every
 // acknowledged write. Taking the backup does not modify the directory.
 func TestOfflineBackupAfterQuorumLoss(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		key, backupKey := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
 		c.editConfig = func(config *Config) { config.Key, config.BackupKey = key, backupKey }

@@ -1,13 +1,18 @@
 package cts
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"sojourn/cts/record"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // stalled is a writer that blocks until it is released.
@@ -54,5 +59,30 @@ func TestStalledBackupDoesNotBlockClose(t *testing.T) {
 	close(to.released)
 	if err := <-taken; err == nil {
 		t.Error("an incomplete backup returned no error")
+	}
+}
+
+func TestRestoreDiscardsAWriteThatWasUnderWay(t *testing.T) {
+	s := openStore(t, testConfig(t, t.TempDir()))
+	var backup bytes.Buffer
+	if err := s.Backup(t.Context(), &backup); err != nil {
+		t.Fatal(err)
+	}
+	spool, err := s.spoolBackup(t.Context(), &backup)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer spool.remove()
+	lateWrite := sync.OnceFunc(func() {
+		if _, err := s.actor.ForceCommit(t.Context(), s.actor.LeaderTerm(), record.PutIdentity{Identity: userWith("ann", "sn", "A")}); err != nil {
+			t.Error(err)
+		}
+	})
+	err = s.replicateBackup(t.Context(), func(visit func([]record.KeyValue) error) (record.Totals, error) {
+		lateWrite()
+		return spool.read(visit)
+	})
+	if _, readErr := s.Identity(t.Context(), "/", "ann"); err != nil || !errors.Is(readErr, identity.ErrNotFound) {
+		t.Errorf("the restore returned %v, and reading the user %v", err, readErr)
 	}
 }

@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"sojourn/cts/session"
+	"sojourn/internal/testenv"
 )
 
 // A leader that is low on disk space transfers leadership to a member with free space, and does not lead while it
 // is low. No login fails meanwhile. If all reachable members are low, the error names the leader.
 func TestLeaderLowOnDisk(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		free := map[string]*atomic.Uint64{}
 		for _, name := range []string{"a", "b", "c"} {

@@ -15,6 +15,7 @@ import (
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // copyDisk copies the data directory of a stopped member, replacing the target.
@@ -71,6 +72,7 @@ func (c *cluster) wantOnlyDiverged(name string) {
 
 // Two of three disks are restored from snapshots and serve. The third member then has another history.
 func TestMemberStopsAfterOthersWereRestored(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	for name, tc := range map[string]struct {
 		lostElections, newElections int
 		lostLogins, newLogins       uint64

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"sojourn/cts/grant"
+	"sojourn/cts/record"
+	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 	"sojourn/internal/unavailable"
@@ -94,7 +96,11 @@ func (l *oauthLoad) signIn(m *member, r *mathrand.Rand) {
 	if m = l.member([]string{"a", "b", "c"}[r.IntN(3)]); m == nil {
 		return
 	}
-	if err := m.grants(l.keys).RevokeSession(ctx, g.Realm, g.Username, g.Session); err != nil {
+	revocations, err := m.grants(l.keys).PlanLogout(ctx, g.Realm, g.Username, g.Session)
+	if err == nil {
+		_, _, err = m.Logout(ctx, record.Logout{Reason: session.Logout, ServerSide: []session.ID{g.Session}, Grants: revocations})
+	}
+	if err != nil {
 		l.requireUnavailable(err)
 		return
 	}

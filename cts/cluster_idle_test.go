@@ -87,6 +87,7 @@ func TestAccessTimesSurviveGracefulRestart(t *testing.T) {
 // While a member that may know a later access time is unreachable, a lookup returns an unavailable error instead of
 // reporting the session as expired.
 func TestIdleCheckIsUnavailableIfMemberIsUnreachable(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.waitUntilFormed(3)
 		name, _ := c.leader()
@@ -110,6 +111,7 @@ func TestIdleCheckIsUnavailableIfMemberIsUnreachable(t *testing.T) {
 // The leader's sweep does not delete a session that is in use on a follower, even if the follower's access times
 // never reach the log.
 func TestSweepSparesSessionInUseOnFollower(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.waitUntilFormed(3)
 		name, _ := c.leader()

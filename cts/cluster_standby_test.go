@@ -14,6 +14,7 @@ import (
 	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 func TestStandbyMembersNeverBootstrap(t *testing.T) {
@@ -101,6 +102,7 @@ func TestRestartedMemberWaitsForStandbyMembers(t *testing.T) {
 
 // A standby member serves no sessions, so an idle timeout does not depend on its response.
 func TestIdleTimeoutIgnoresStandbyMembers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.waitUntilFormed(3)
 		c.addStandby("s")

@@ -275,6 +275,8 @@ type simNetwork struct {
 	standby  bool
 	// lose, if set, selects calls to drop. They never get a response.
 	lose func(to string, body []byte) bool
+
+	level, heldLevel int // as announced
 }
 
 func (n *simNetwork) Listen() net.Listener {
@@ -403,7 +405,7 @@ func (n *simNetwork) Peers() []placement.Member {
 		m.network.mu.Lock()
 		all = append(all, placement.Member{
 			Store: m.network.store, Address: m.host.Addr(raftPort), Name: name, Cluster: m.network.cluster, Expect: m.network.expect,
-			Protocol: placement.Protocol, Disk: m.network.disk,
+			Protocol: placement.Protocol, HeldLevel: m.network.heldLevel, Disk: m.network.disk,
 			ID: placement.MemberID(m.network.process), Zone: m.network.zone, Draining: m.network.draining, Standby: m.network.standby,
 		})
 		if protocol, old := n.of.oldProtocols[name]; old {
@@ -418,6 +420,13 @@ func (n *simNetwork) AnnounceDiskLevel(disk int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.disk = disk
+}
+
+func (n *simNetwork) AnnounceLevel(level, held int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.level = level
+	n.heldLevel = held
 }
 
 func (*simNetwork) AnnounceEpoch(uint64, bool) {}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"sojourn/cluster/incarnation"
-	"sojourn/cluster/placement"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // shutDown stops the named members gracefully and concurrently, in the daemon's steps. Gossip
@@ -99,6 +99,7 @@ func TestRestartMovesNoVote(t *testing.T) {
 
 // The members that stopped first have outdated raft configurations, and start first.
 func TestWholeClusterShutsDownAndReturns(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	for name, groups := range map[string][]string{"one by one": {"a", "b", "c", "d", "e", "f"}, "at once": {"abcdef"}} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 5, "abcdef", func(t *testing.T, c *cluster) {
@@ -167,13 +168,12 @@ func TestShutdownWarnsOfQuorumLoss(t *testing.T) {
 	})
 }
 
-// A member of an older release that has exited for good neither delays idle checks nor keeps new
-// features disabled.
+// A member that has exited for good does not delay idle checks.
 func TestExitedMemberBlocksNothing(t *testing.T) {
 	inCluster(t, 3, "abcd", func(t *testing.T, c *cluster) {
 		c.waitUntilFormed(3)
 		a, store := c.member("a"), c.member("d").ID()
-		entry, _ := incarnation.Entry{Protocol: placement.OldestProtocol}.Register("d", time.Now())
+		entry, _ := incarnation.Entry{}.Register("d", time.Now())
 		entry, _ = entry.Retire("d", time.Now())
 		if _, _, err := a.PutDocument(t.Context(), realm.Document{Kind: realm.KindIncarnation, Realm: realm.Root, ID: store, Body: entry.Encode()}, realm.Precondition{}); err != nil {
 			t.Fatal(err)
@@ -184,9 +184,5 @@ func TestExitedMemberBlocksNothing(t *testing.T) {
 		if a.queryPeerAccessTimes(t.Context(), x.ID).incomplete {
 			t.Error("an idle check waits for the member that has exited")
 		}
-		if a.Cluster.AllSupport(placement.Protocol) {
-			t.Error("new features are enabled while the older member may be restarting")
-		}
-		c.waitFor("removal", func() bool { return a.Cluster.AllSupport(placement.Protocol) })
 	})
 }

@@ -62,6 +62,9 @@ type Config struct {
 	// UniqueEmail, if set, reports whether a realm requires unique email addresses. The leader calls it
 	// during a write that gives a user a new address. It may read the store, but must not write.
 	UniqueEmail func(ctx context.Context, r realm.Name) (bool, error)
+	// RequireRealms makes the store refuse new users and documents in a realm that no document
+	// declares, or that is being deleted.
+	RequireRealms bool
 	// OnSession, if set, is called when a session has been created, has ended or has changed
 	// properties, once the change is readable on this member. Every member calls it from one
 	// goroutine, in raft log order. It must not block or call the store.
@@ -95,6 +98,9 @@ type Config struct {
 	// Until an operator promotes that site, the member receives the raft log, but serves no
 	// requests and never bootstraps a cluster.
 	Standby bool
+	// HeldLevel keeps the cluster's feature level from rising above it, so that members can be rolled
+	// back. 0 means no limit. It has no effect once the level is higher.
+	HeldLevel int
 	// Slow multiplies all timeouts between members, for slow or overloaded machines. It ranges from
 	// 1 to 10, and 0 means 1.
 	Slow int
@@ -104,6 +110,11 @@ type Config struct {
 	// BeforeLogFlush, if set, is called before entries are written to the raft log. Tests use it to
 	// simulate a slow or stalled disk.
 	BeforeLogFlush func()
+	// BeforeWrite, if set, is called with the context of each write that this member requests, and fails
+	// the write by returning an error. Tests use it to interrupt a change.
+	BeforeWrite func(context.Context) error
+	// AfterWrite is like BeforeWrite, but is called once the write has been committed.
+	AfterWrite func(context.Context) error
 
 	// bootID returns the kernel's boot ID. Tests override it to simulate a reboot.
 	bootID func() (string, error)
@@ -150,6 +161,12 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.OnJob == nil {
 		c.OnJob = func(token.Token) {}
+	}
+	if c.AfterWrite == nil {
+		c.AfterWrite = func(context.Context) error { return nil }
+	}
+	if c.BeforeWrite == nil {
+		c.BeforeWrite = func(context.Context) error { return nil }
 	}
 	if c.OnLeadership == nil {
 		c.OnLeadership = func() {}

@@ -5,6 +5,7 @@ import (
 
 	"sojourn/cts"
 	"sojourn/cts/ctstest"
+	"sojourn/internal/testenv"
 )
 
 func TestStoreConforms(t *testing.T) {
@@ -25,6 +26,7 @@ func TestStoreConforms(t *testing.T) {
 
 // A follower passes the same conformance tests as a single store.
 func TestFollowerConforms(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	conformance(t, func(t *testing.T, o options, test func(*testing.T, *cts.Store)) {
 		config := func(c *cts.Config) { c.Now = o.now }
 		cts.Follower(t, config, o.onDocument, test)

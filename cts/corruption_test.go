@@ -321,6 +321,7 @@ func TestConfigFaults(t *testing.T) {
 }
 
 func TestBackupAndRestore(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	for name, key := range map[string][]byte{"plain": nil, "encrypted": bytes.Repeat([]byte{9}, 32)} {
 		t.Run(name, func(t *testing.T) {
 			c := testConfig(t, t.TempDir())

@@ -9,11 +9,13 @@ import (
 
 	"sojourn/cts/internal/state"
 	"sojourn/cts/session"
+	"sojourn/internal/testenv"
 )
 
 // Stray files that operating systems create, such as .DS_Store, do not prevent startup, wherever they are in the
 // data directory.
 func TestStrayFiles(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	c := testConfig(t, t.TempDir())
 	x := sampleSession(1, time.Now())
 	s, err := Open(t.Context(), c)

@@ -133,6 +133,7 @@ func visitByEmail(v state.View, r realm.Name, address, afterKey string, visit fu
 	prefix := record.AttributePrefix(r, identity.AttributeEmail, address)
 	return v.Keys(prefix, []byte(afterKey+"\x00"), func(key []byte) (bool, error) {
 		user, err := readIdentity(v, append(record.IdentitiesPrefix(r), key[len(prefix):]...))
-		return err == nil && visit(user), err
+		has, _ := user.HasEmail(address) // the index does not distinguish all domains
+		return err == nil && (!has || visit(user)), err
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
@@ -70,6 +71,17 @@ func TestDiskLevels(t *testing.T) {
 	}
 	if found, _, err := s.Delete(t.Context(), session.Logout, a.ID); err != nil || !found[0] {
 		t.Errorf("logout on a nearly full disk = %v, %v; want success", found, err)
+	}
+	for _, kind := range []realm.DocumentKind{realm.KindKeys, realm.KindRealmKeys} {
+		if _, _, err := s.PutDocument(t.Context(), realm.Document{Kind: kind, Realm: realm.Root, ID: "x", Body: []byte("{}")}, realm.Precondition{}); err != nil {
+			t.Errorf("storing %s on a nearly full disk: %v", kind, err)
+		}
+	}
+	mark := record.StoreDocument{Document: realm.Document{Kind: realm.KindGroup, Realm: realm.Root, ID: "staff", Body: []byte("{}")}}.Transaction()
+	for _, mark.StartsDeletion = range []bool{false, true} {
+		if _, err := s.Commit(t.Context(), mark); (err == nil) != mark.StartsDeletion {
+			t.Errorf("a write on a nearly full disk with StartsDeletion=%t: %v", mark.StartsDeletion, err)
+		}
 	}
 	if _, err := s.UpdateIdentity(t.Context(), "/", "demo", identity.CountLogin{}); err != nil {
 		t.Errorf("counting a login on a nearly full disk: %v", err)

@@ -20,6 +20,8 @@ func (s *Store) execute(ctx context.Context, op record.Operation) (record.Operat
 		return s.executeCreate(ctx, op)
 	case record.DeleteSessions:
 		return s.executeDelete(ctx, op)
+	case record.Logout:
+		return s.executeLogout(ctx, op)
 	case record.ChangeProperties:
 		return s.executeSetProperties(ctx, op)
 	case record.Touch:
@@ -30,18 +32,13 @@ func (s *Store) execute(ctx context.Context, op record.Operation) (record.Operat
 		return record.OperationResult{}, s.executeRevoke(ctx, op)
 	case record.RevokeBefore:
 		return record.OperationResult{}, s.executeRevokeBefore(ctx, op)
-	case record.StoreIdentity:
-		return record.OperationResult{}, s.executePutIdentity(ctx, op)
-	case record.UpdateIdentity:
-		return s.executeUpdateIdentity(ctx, op)
-	case record.DeleteIdentity:
-		return record.OperationResult{}, s.executeDeleteIdentity(ctx, op)
-	case record.StoreDocument:
-		return s.executePutDocument(ctx, op)
-	case record.RemoveDocument:
-		return s.executeDeleteDocument(ctx, op)
-	case record.WriteDocuments:
-		return s.executeWriteDocuments(ctx, op)
+	case record.ShortenCutoff:
+		_, err := s.actor.Commit(ctx, writeOptions{term: s.actor.LeaderTerm()}, op)
+		return record.OperationResult{}, err
+	case record.StagedWrite:
+		return s.executeStaged(ctx, op)
+	case record.ShortForm:
+		return s.executeTransaction(ctx, op.Transaction())
 	case record.RemoveMember:
 		return record.OperationResult{}, s.Cluster.RemoveOnLeader(ctx, op)
 	case record.PromoteMember:

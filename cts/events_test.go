@@ -9,6 +9,7 @@ import (
 
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/testenv"
 )
 
 // eventRecorder records the events that Config.OnSession receives.
@@ -39,6 +40,7 @@ func (r *eventRecorder) texts() (texts []string) {
 
 // Every member receives all session events in the same order, and only the leader's events are marked as Local.
 func TestEvents(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	heard := map[string]*eventRecorder{}
 	inCluster(t, 3, "", func(t *testing.T, c *cluster) {
 		c.editConfig = func(config *Config) {

@@ -6,7 +6,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Follower runs a test on a follower in a cluster of three. Only that follower calls told when a document changes.
+// Follower runs a test on a follower in a cluster of three. Only that follower calls onDocument when a document changes.
 func Follower(t *testing.T, change func(*Config), onDocument func(realm.DocumentKind, realm.Name), test func(*testing.T, *Store)) {
 	t.Helper()
 	inCluster(t, 3, "", func(t *testing.T, all *cluster) {

@@ -31,6 +31,17 @@ func (a *Actor) SetLeaderTerm(term uint64) {
 // up to leaderWaitTimeout, it retries attempts that were certainly not applied, and attempts with
 // an unknown outcome if the operation is idempotent.
 func (a *Actor) Write(ctx context.Context, op record.Operation) (record.OperationResult, error) {
+	if err := a.opts.BeforeWrite(ctx); err != nil {
+		return record.OperationResult{}, err
+	}
+	result, err := a.writeWithRetries(ctx, op)
+	if err == nil {
+		err = a.opts.AfterWrite(ctx)
+	}
+	return result, err
+}
+
+func (a *Actor) writeWithRetries(ctx context.Context, op record.Operation) (record.OperationResult, error) {
 	result, err := a.tryWrite(ctx, op)
 	if !isRetryable(op, err) {
 		return result, err
@@ -93,7 +104,10 @@ func (a *Actor) tryWrite(ctx context.Context, op record.Operation) (record.Opera
 	if leader == "" {
 		return record.OperationResult{}, record.NotLeader("no leader")
 	}
-	body, err := record.AppendMessage(nil, record.WriteRequest{Operation: op})
+	if err := a.checkUnderstood(op, leader); err != nil {
+		return record.OperationResult{}, err
+	}
+	body, err := a.encodeWriteRequest(ctx, op)
 	if err != nil {
 		return record.OperationResult{}, err
 	}

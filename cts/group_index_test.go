@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -92,6 +93,7 @@ func TestGroupMembersSurviveRestartAndRestore(t *testing.T) {
 
 // The index must end up exact when users change while it is being built.
 func TestGroupIndexFollowsChangesDuringScan(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	s := openStore(t, testConfig(t, t.TempDir()))
 	random, groups := rand.New(rand.NewPCG(1, 2)), []string{"a", "b", "c"}
 	users := make([]identity.Identity, 3*userScanBatch)

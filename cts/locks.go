@@ -8,13 +8,21 @@ import (
 	"sojourn/cts/record"
 )
 
-// stripedLocks serializes read-modify-write operations on database keys, which are hashed onto 256
-// locks. To avoid deadlock, a write requests all of its keys in one call, which takes the locks in
-// sorted order.
+// stripedLocks serializes read-modify-write operations on database keys, which are hashed onto a
+// fixed number of locks. Documents have their own, so that a large batch of them delays no login. To
+// avoid deadlock, a write requests all of its keys in one call, which takes the locks in sorted
+// order.
 type stripedLocks struct {
 	seed    maphash.Seed
-	stripes [256]chan struct{}
+	stripes [documentStripes + otherStripes]chan struct{}
 }
+
+const (
+	documentStripes = 64
+	otherStripes    = 256
+	// allKeys, among several keys, stands for every key.
+	allKeys = ""
+)
 
 func newStripedLocks() *stripedLocks {
 	l := &stripedLocks{seed: maphash.MakeSeed()}
@@ -25,8 +33,12 @@ func newStripedLocks() *stripedLocks {
 }
 
 func (l *stripedLocks) stripeFor(key []byte) int {
-	return int(maphash.Bytes(l.seed, key) % uint64(len(l.stripes)))
-} //nolint:gosec // the result is below 256
+	hash := maphash.Bytes(l.seed, key)
+	if record.IsDocumentKey(key) {
+		return int(hash % documentStripes)
+	}
+	return documentStripes + int(hash%otherStripes)
+}
 
 // lock acquires the locks for all keys and returns a function that releases them. It fails if ctx
 // is done first.
@@ -34,9 +46,15 @@ func (l *stripedLocks) lock(ctx context.Context, keys ...[]byte) (unlock func(),
 	if len(keys) == 1 {
 		return l.lockStripe(ctx, l.stripeFor(keys[0]))
 	}
-	stripes := make([]int, len(keys))
-	for i, key := range keys {
-		stripes[i] = l.stripeFor(key)
+	stripes := make([]int, 0, len(keys))
+	for _, key := range keys {
+		if string(key) != allKeys {
+			stripes = append(stripes, l.stripeFor(key))
+			continue
+		}
+		for i := range l.stripes {
+			stripes = append(stripes, i)
+		}
 	}
 	slices.Sort(stripes)
 	var held []func()

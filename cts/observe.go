@@ -33,6 +33,8 @@ func (s *Store) observe(effects []record.Effect) {
 			s.config.OnJob(e.Token)
 		case record.ClusterIDSet:
 			s.Cluster.NotifyClusterID()
+		case record.LevelRaised:
+			s.Cluster.NotifyLevel(e.Level)
 		case record.RestoreStarted:
 			s.gate.Set(coherence.Restoring, membership.RestoreIncomplete)
 		case record.RestoreCompleted:

@@ -7,6 +7,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/cts/token"
+	"sojourn/internal/testenv"
 )
 
 // unavailableCount returns how many of the member's operations failed as unavailable.
@@ -73,6 +74,7 @@ func TestMetricsCountUnavailableOperations(t *testing.T) {
 
 // The leader counts the expired sessions that it sweeps, and measures how long writes are queued.
 func TestLeaderSweepAndQueueMetrics(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	inCluster(t, 3, "abc", func(t *testing.T, c *cluster) {
 		c.waitUntilFormed(3)
 		name, leader := c.leader()

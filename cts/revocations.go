@@ -50,22 +50,26 @@ var ErrNoExpiry = errors.New("a denylist entry must have an expiry time")
 // sessions.
 func (s *Revocations) Revoke(ctx context.Context, reason session.EndReason, revocations ...session.Revocation) (err error) {
 	defer s.opStats.Observe(ctx, kindRevocation, opCreate, time.Now(), &err)
-	now := s.config.Now()
-	var unexpired []session.Revocation
+	unexpired, err := padUnexpired(revocations, s.config.Now())
+	if err != nil || len(unexpired) == 0 {
+		return err
+	}
+	_, err = s.actor.Write(ctx, record.RevokeSessions{Reason: reason, Revocations: unexpired})
+	return err
+}
+
+// padUnexpired returns the revocations that some member still needs, with revocationPadding added.
+func padUnexpired(revocations []session.Revocation, now time.Time) (unexpired []session.Revocation, err error) {
 	for _, rev := range revocations {
 		if rev.Until.IsZero() {
-			return ErrNoExpiry
+			return nil, ErrNoExpiry
 		}
 		if now.Before(rev.Until.Add(session.MaxClockSkew)) {
 			rev.Until = rev.Until.Add(revocationPadding)
 			unexpired = append(unexpired, rev)
 		}
 	}
-	if len(unexpired) == 0 {
-		return nil
-	}
-	_, err = s.actor.Write(ctx, record.RevokeSessions{Reason: reason, Revocations: unexpired})
-	return err
+	return unexpired, nil
 }
 
 // RevokeBefore revokes the client-side sessions and OAuth tokens that were issued before cutoff and

@@ -20,7 +20,7 @@ func linkedUsers(tb testing.TB, n int) *Store {
 				who := identity.Identity{Realm: "/", Name: fmt.Sprint("user", i), Attributes: map[string][]string{
 					"aliasList": {fmt.Sprint("google-", i)}, "mail": {fmt.Sprint("user", i, "@example.com")}, "givenName": {"Anna"}, "sn": {"Lee"},
 				}}
-				if err := s.PutIdentity(tb.Context(), who, true); err != nil {
+				if err := putUser(tb.Context(), s, who, identity.UniqueLinks); err != nil { // a check of the link would build the index
 					tb.Error(err)
 					return
 				}
@@ -31,14 +31,14 @@ func linkedUsers(tb testing.TB, n int) *Store {
 	return s
 }
 
-// hurried is a context that expires after a given number of calls to Err.
-type hurried struct {
+// expiringContext is a context that expires after a given number of calls to Err.
+type expiringContext struct {
 	context.Context
 
 	left *int
 }
 
-func (h hurried) Err() error {
+func (h expiringContext) Err() error {
 	if *h.left--; *h.left < 0 {
 		return context.DeadlineExceeded
 	}
@@ -50,7 +50,7 @@ func (h hurried) Err() error {
 func TestSearchResumesIncompleteScan(t *testing.T) {
 	s := linkedUsers(t, 100)
 	for tries := 1; tries < 20; tries++ {
-		got, err := s.SearchIdentity(hurried{t.Context(), new(20)}, "/", "aliasList", "google-99")
+		got, err := s.SearchIdentity(expiringContext{t.Context(), new(20)}, "/", "aliasList", "google-99")
 		switch {
 		case errors.Is(err, identity.ErrUnavailable):
 		case err != nil || got.Name != "user99" || tries < 5:

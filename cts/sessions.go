@@ -19,7 +19,8 @@ import (
 // member knows only some of them.
 type Sessions struct {
 	storeDeps
-	cache *memory.SessionCache
+	cache       *memory.SessionCache
+	revocations *Revocations
 
 	touches        touchQueue
 	flushLock      chan struct{} // used as a mutex, because blocking on a sync.Mutex would stall the fake clock in tests
@@ -31,8 +32,8 @@ type Sessions struct {
 	swept                atomic.Uint64 // expired sessions deleted while this member was the leader
 }
 
-func newSessions(deps storeDeps) *Sessions {
-	s := &Sessions{storeDeps: deps, flushLock: make(chan struct{}, 1)}
+func newSessions(deps storeDeps, revocations *Revocations) *Sessions {
+	s := &Sessions{storeDeps: deps, revocations: revocations, flushLock: make(chan struct{}, 1)}
 	s.touches.pending, s.touches.inFlight = map[session.ID]time.Time{}, map[session.ID]time.Time{}
 	s.cache = memory.NewSessionCache(sessionCacheSize(deps.config.HotSessions, debug.SetMemoryLimit(-1)), s.touches.add)
 	return s
@@ -53,8 +54,8 @@ func (s *Sessions) Session(ctx context.Context, id session.ID, index uint64) (_ 
 	return s.validSession(ctx, id, index)
 }
 
-// validSession returns the session with this ID if it has not expired, without checking the read
-// lease. The caller must know that this member is up to date. index is the raft log index from the
+// validSession returns the session with this ID unless it is revoked or expired, without checking the
+// read lease. The caller must know that this member is up to date. index is the raft log index from the
 // session token, or 0.
 func (s *Sessions) validSession(ctx context.Context, id session.ID, index uint64) (session.Session, error) {
 	sess, ok := s.cache.Get(id)
@@ -63,6 +64,9 @@ func (s *Sessions) validSession(ctx context.Context, id session.ID, index uint64
 		if sess, err = s.loadAndCache(ctx, id, index); err != nil {
 			return session.Session{}, err
 		}
+	}
+	if err := s.checkNotCutOff(sess); err != nil {
+		return session.Session{}, err
 	}
 	if now := s.config.Now(); !sess.Valid(now) {
 		return s.confirmExpiry(ctx, sess, now)
@@ -200,9 +204,9 @@ func (s *Sessions) ListUserSessions(
 	})
 }
 
-// ListAllUserSessions is like ListUserSessions, but includes sessions that are being deleted or
-// look expired on this member. Use it to revoke a user's sessions, because another member may have
-// seen more recent use and still accept them.
+// ListAllUserSessions is like ListUserSessions, but includes sessions that are cut off, are being
+// deleted or look expired on this member. Use it to delete a user's sessions, because another member
+// may have seen more recent use and still accept them.
 func (s *Sessions) ListAllUserSessions(
 	ctx context.Context, r realm.Name, username string, after session.ID, limit int,
 ) ([]session.Session, error) {
@@ -241,21 +245,28 @@ func (s *Sessions) listUserSessions(
 func (s *Sessions) CatchUp(ctx context.Context) error { return s.leases.CatchUp(ctx) }
 
 // lookupSession returns a session from the cache or else from v, without checking its expiry. A
-// session whose deletion is committed but not yet applied counts as missing.
+// session that is cut off, or whose deletion is committed but not yet applied, counts as missing.
 func (s *Sessions) lookupSession(v state.View, id session.ID) (session.Session, bool, error) {
 	if s.leases.HasTombstone(id) {
 		return session.Session{}, false, nil
 	}
 	if cached, ok := s.cache.Get(id); ok {
-		return cached, true, nil
+		if survives, err := s.survivesCutoff(v, cached); survives || err != nil {
+			return cached, survives, err
+		}
 	}
-	return readSession(v, id)
+	return s.readSurvivor(v, id)
 }
 
 // ListRealmSessions returns one page of up to limit valid sessions of realm r, sorted by ID. Pass
 // the last session ID of the previous page as the parameter after, or the zero ID for the first
 // page. There is no index by realm, so it may scan the sessions of all realms.
-func (s *Sessions) ListRealmSessions(ctx context.Context, r realm.Name, after session.ID, limit int) (sessions []session.Session, err error) {
+func (s *Sessions) ListRealmSessions(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error) {
+	return s.ListSessions(ctx, func(name realm.Name) bool { return name == r }, after, limit)
+}
+
+// ListSessions is like ListRealmSessions for all realms that inScope selects, even deleted ones.
+func (s *Sessions) ListSessions(ctx context.Context, inScope func(realm.Name) bool, after session.ID, limit int) (sessions []session.Session, err error) {
 	defer s.opStats.Observe(ctx, kindSession, opQuery, time.Now(), &err)
 	now := s.config.Now()
 	err = s.leases.ConsistentView(ctx, func(v state.View) error {
@@ -271,7 +282,7 @@ func (s *Sessions) ListRealmSessions(ctx context.Context, r realm.Name, after se
 				return true, nil
 			}
 			sess, ok, err := s.lookupSession(v, id)
-			if ok && sess.Principal.Realm == r && sess.Valid(now) {
+			if ok && inScope(sess.Principal.Realm) && sess.Valid(now) {
 				sessions = append(sessions, sess)
 			}
 			return true, err

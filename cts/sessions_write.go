@@ -6,17 +6,45 @@ import (
 
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
-// executeCreate runs Create on the leader. If the new session replaces another, it waits until no
-// member accepts the old session.
+// executeCreate runs Create on the leader. Logins take no lock against the deletion of their account or
+// realm, so it looks for one after the session is stored. A later deletion finds the session by itself.
 func (s *Store) executeCreate(ctx context.Context, op record.Create) (record.OperationResult, error) {
+	term := s.actor.LeaderTerm()
+	result, err := s.storeSession(ctx, op)
+	if err != nil || result.Session == nil {
+		return result, err
+	}
+	if err := s.checkRealmOpen(op.Session.Principal.Realm); err != nil {
+		if errors.Is(err, realm.ErrGone) {
+			_, err = s.executeDelete(ctx, record.DeleteSessions{Reason: session.Destroyed, IDs: []session.ID{op.Session.ID}})
+		}
+		return record.OperationResult{Index: result.Index}, err
+	}
+	if cutoff, err := s.cutoffOf(op.Session); err != nil || cutoff.IsZero() {
+		return result, err
+	}
+	// The login reads its account again, on a member that must by then have the change behind the cutoff.
+	return result, s.leases.AwaitAppliedEverywhere(ctx, record.LogPosition{Term: term, Index: s.leases.Applied()})
+}
+
+// storeSession commits a new session. If it replaces another, storeSession waits until no member accepts
+// the old one.
+func (s *Store) storeSession(ctx context.Context, op record.Create) (record.OperationResult, error) {
 	err := errors.Join(
 		record.CheckNameLength("a user name", op.Session.Principal.Username),
 		record.CheckNameLength("a realm name", string(op.Session.Principal.Realm)))
 	if err != nil {
 		return record.OperationResult{}, err
+	}
+	switch cutoff, err := s.cutoffOf(op.Session); {
+	case err != nil:
+		return record.OperationResult{}, err
+	case !cutoff.IsZero():
+		op.Session = op.Session.ExemptFrom(cutoff)
 	}
 	if op.Quota.Limit > 0 {
 		return s.createWithQuota(ctx, op)

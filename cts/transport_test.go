@@ -16,6 +16,7 @@ import (
 // However long a member was partitioned, it catches up and serves again within a second of its return, even if it
 // needs a snapshot because the log was truncated.
 func TestPartitionedMemberCatchesUpWithinASecond(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	for name, written := range map[string]uint64{"entries": 10, "snapshot": 150} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, 3, "", func(t *testing.T, c *cluster) {

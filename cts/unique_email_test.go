@@ -60,7 +60,7 @@ func TestUniqueEmailOnEveryWrite(t *testing.T) {
 		{"another realm", s.PutIdentity(ctx, elsewhere, true), nil},
 		{"a verified address beats an unverified one", s.PutIdentity(ctx, userWith("cy", "mail", "cy@x"), true), nil},
 		{"verify a used address", update("eve", verify), identity.ErrEmailTaken},
-		{"restore a duplicate", s.PutRestoredIdentity(ctx, userWith("di", "mail", "bob@x")), nil},
+		{"restore a duplicate", putUser(ctx, s, userWith("di", "mail", "bob@x"), identity.UniqueEmail), nil},
 		{"change a user who has a duplicate", update("di", identity.CountLogin{}), nil},
 		{"free an address", update("bob@x", setEmail("rob@x")), nil},
 		{"use the free address", update("ann@x", setEmail("robert@x")), nil},

@@ -12,11 +12,13 @@ import (
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/testenv"
 )
 
 // A store that is verified in the background fails when it finds a missing key. The next process recovers all
 // acknowledged writes from the checkpoint and the log, or refuses to open if the checkpoint lacks the key too.
 func TestBackgroundVerificationFindsMissingKey(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts or fills several stores")
 	const sessions = 300
 	for name, whole := range map[string]bool{"behind the checkpoint": true, "before the checkpoint": false} {
 		t.Run(name, func(t *testing.T) {

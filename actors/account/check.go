@@ -10,22 +10,16 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Proof records how and when the user of a session, or of a login in progress, authenticated.
-type Proof struct {
-	Methods Methods
-	// At is when the user last authenticated. It also covers checks that are not listed among the
-	// authentication methods, such as one that a script performs.
-	At time.Time
-}
-
-// SessionProof returns how and when a session's user authenticated. Sessions of release 0.3.0
+// SessionMethods returns how and when a session's user authenticated. Sessions of release 0.3.0
 // recorded no methods.
-func SessionProof(sess session.Session) Proof {
-	return Proof{Methods: ParseMethods(sess.Properties[session.PropertyMethods]), At: sess.AuthTime()}
+func SessionMethods(sess session.Session) Methods {
+	return ParseMethods(sess.Properties[session.PropertyMethods])
 }
 
-// Requirement specifies how strong a Proof must be. The zero value accepts any proof.
+// Requirement specifies how strong a login must be. The zero value accepts any login.
 type Requirement struct {
+	// AnyMethod requires that the user has authenticated in some way. A journey can end without that.
+	AnyMethod bool
 	// Enrolled requires the login to use a second factor if the account has enrolled one.
 	Enrolled bool
 	// MFA requires two factors. An account without a second factor must enroll one.
@@ -49,15 +43,18 @@ const (
 )
 
 // Check returns the next authentication step that the user must complete to meet a requirement, or
-// Satisfied if proof is sufficient.
+// Satisfied if the used methods are sufficient.
 //
-// A second factor counts only while the account has an authenticator of that kind. An authenticator
+// A second factor counts only while the account has the authenticator that supplied it. One
 // that cannot be read still counts as enrolled, so the check fails closed.
-func Check(user identity.Identity, proof Proof, required Requirement) Gap {
-	used, secondFactors := proof.Methods, secondFactorMethods(user)
+func Check(user identity.Identity, used Methods, required Requirement) Gap {
+	used = used.WithoutRemoved(user, time.Time{})
+	secondFactors := secondFactorMethods(user)
 	if len(secondFactors) == 0 || !required.Enrolled && !required.MFA && !required.Strongest {
 		switch {
-		case required.MFA && !used.HasFirstFactor(), !required.Since.IsZero() && !proof.At.After(required.Since):
+		case required.AnyMethod && used.IsZero(),
+			required.MFA && !used.HasFirstFactor(),
+			!required.Since.IsZero() && !used.Latest().After(required.Since):
 			return NeedsPassword
 		case required.MFA:
 			return NeedsEnrollment
@@ -117,9 +114,10 @@ func PolicyRequiresMFA(settings *realm.Settings, user identity.Identity) bool {
 
 // ChangeRequirement returns how strong and how recent a login must be for users to change the
 // security settings of their account, such as the password or authenticators. The login's maximum
-// age is counted back from the time now.
-func ChangeRequirement(settings *realm.Settings, now time.Time) Requirement {
-	required := Requirement{Strongest: settings.Account.StrongestLogin}
+// age is counted back from the time now. A role needs the account's second factor, so its holder cannot
+// remove that factor without it, whatever the settings.
+func ChangeRequirement(settings *realm.Settings, user identity.Identity, now time.Time) Requirement {
+	required := Requirement{AnyMethod: true, Strongest: settings.Account.StrongestLogin || user.Role(settings.Roles) > realm.User}
 	if settings.Account.MaxAuthAge > 0 {
 		required.Since = now.Add(-settings.Account.MaxAuthAge)
 	}

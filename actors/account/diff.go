@@ -17,6 +17,8 @@ type Changes struct {
 	Email bool
 	// Phone is true if a phone number that can receive one-time codes was replaced or removed.
 	Phone bool
+	// FirstPhone is true if such a number was added to an attribute that had none.
+	FirstPhone bool
 	// Added and Removed list the kinds of authenticators that were added or removed. A replaced
 	// authenticator is in both.
 	Added, Removed []factor.Kind
@@ -28,9 +30,18 @@ type Changes struct {
 	SecurityQuestions bool
 	// OptOut is true if a user who has a second factor chose to skip it.
 	OptOut bool
+	// Promoted is true if the role that is assigned directly to the account has risen.
+	Promoted bool
+	// Joined lists the groups that newly count for the account's role.
+	Joined []string
 }
 
-// NeedStrongestLogin reports whether c contains any security-relevant change. Users may make such
+// GrantsRole reports whether c gives the account a role, directly or through one of the given groups.
+func (c Changes) GrantsRole(groups realm.RoleGroups) bool {
+	return c.Promoted || groups.HighestRole(c.Joined) > realm.User
+}
+
+// NeedStrongestLogin reports whether c changes a credential or a way to recover one. Users may make such
 // changes to their account only if their login meets ChangeRequirement.
 func (c Changes) NeedStrongestLogin() bool {
 	return c.Password || c.Email || c.Phone || len(c.Added) > 0 || len(c.Removed) > 0 ||
@@ -46,11 +57,14 @@ func Diff(before, after identity.Identity) Changes {
 		Email:             changed(identity.AttributeEmail),
 		Providers:         !slices.Equal(before.Links(), after.Links()),
 		SecurityQuestions: changed("kbaInfo"),
+		Promoted:          after.Role(realm.RoleGroups{}) > before.Role(realm.RoleGroups{}),
+		Joined:            after.GroupsGainedSince(before),
 	}
 	for name, numbers := range before.Attributes {
-		if realm.IsContactAttribute(name) && !strings.EqualFold(name, identity.AttributeEmail) && len(numbers) > 0 && changed(name) {
-			c.Phone = true
-		}
+		c.Phone = c.Phone || isPhoneAttribute(name) && len(numbers) > 0 && changed(name)
+	}
+	for name := range after.Attributes {
+		c.FirstPhone = c.FirstPhone || isPhoneAttribute(name) && len(before.Values(name)) == 0 && changed(name)
 	}
 	for _, kind := range [...]factor.Kind{factor.OATH, factor.WebAuthn, factor.Push, factor.Bound} {
 		if changed(string(kind)) {
@@ -61,6 +75,10 @@ func Diff(before, after identity.Identity) Changes {
 		}
 	}
 	return c
+}
+
+func isPhoneAttribute(name string) bool {
+	return realm.IsContactAttribute(name) && !strings.EqualFold(name, identity.AttributeEmail)
 }
 
 // compareDevices records in c whether authenticators of one kind were added or removed, or recovery

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"sojourn/actors/account"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
@@ -23,7 +24,7 @@ func TestDiff(t *testing.T) {
 		"a first address":            {user(), user("mail", "a@example.com"), account.Changes{Email: true}},
 		"the order of addresses":     {user("mail", "a", "mail", "b"), user("mail", "b", "mail", "a"), account.Changes{Email: true}},
 		"an address in another case": {user("mail", "a"), user("mail", "a", "MAIL", "b"), account.Changes{Email: true}},
-		"a first phone number":       {user(), user("mobile", "1"), account.Changes{}},
+		"a first phone number":       {user(), user("mobile", "1"), account.Changes{FirstPhone: true}},
 		"another phone number":       {user("telephoneNumber", "1"), user("telephoneNumber", "2"), account.Changes{Phone: true}},
 		"a removed phone number":     {user("mobile", "1"), user(), account.Changes{Phone: true}},
 		"a linked provider":          {user(), user(identity.AttributeLinks, "google-1"), account.Changes{Providers: true}},
@@ -49,8 +50,19 @@ func TestDiff(t *testing.T) {
 		"opting in with a second factor": {withApp, user(apps, app, factor.OATH.ChoiceAttribute(), factor.Chosen), account.Changes{}},
 	} {
 		got := account.Diff(tc.before, tc.after)
-		if !reflect.DeepEqual(got, tc.want) || got.NeedStrongestLogin() == reflect.DeepEqual(tc.want, account.Changes{}) {
+		if !reflect.DeepEqual(got, tc.want) || got.NeedStrongestLogin() == reflect.DeepEqual(tc.want, account.Changes{FirstPhone: tc.want.FirstPhone}) {
 			t.Errorf("%s: %+v (needs the strongest login: %t), want %+v", name, got, got.NeedStrongestLogin(), tc.want)
 		}
+	}
+}
+
+func TestDetachingAGroupFromItsProviderGrantsItsRole(t *testing.T) {
+	roles := realm.RoleGroups{Administrators: []string{"ops"}}
+	synced := identity.Identity{Attributes: identity.Identity{}.SyncProviderGroups("corp", []identity.GrantedGroup{{Name: "ops", Mapped: true}})}
+	if account.Diff(synced, synced).GrantsRole(roles) {
+		t.Error("an unchanged membership grants a role")
+	}
+	if !account.Diff(synced, identity.Identity{}.JoinGroup("ops")).GrantsRole(roles) {
+		t.Error("a membership that became permanent grants no role")
 	}
 }

@@ -21,24 +21,23 @@ func IsBlocked(user identity.Identity, now time.Time) bool {
 }
 
 // BindSession records, in the properties of a new session, what IsSessionRevoked needs to know
-// about an LDAP user. It does nothing for other users.
+// about its user.
 func BindSession(user identity.Identity, properties map[string]string) {
-	if !user.InDirectory {
-		return
-	}
 	if id := user.AccountID(); id != "" {
 		properties[session.PropertyAccount] = id
 	}
-	properties[session.PropertyPasswordChange] = strconv.FormatInt(max(user.Directory.SessionsRevoked.UnixMicro(), 0), 10)
+	if user.InDirectory {
+		properties[session.PropertyPasswordChange] = strconv.FormatInt(max(user.Directory.SessionsRevoked.UnixMicro(), 0), 10)
+	}
 }
 
-// IsSessionRevoked reports whether a change in the LDAP directory has invalidated the session with
-// the given properties: the entry was replaced, disabled or has expired, or its password was
-// changed. A lock does not invalidate sessions, because an attacker could otherwise log a user out
-// by guessing passwords.
+// IsSessionRevoked reports whether the session with the given properties belongs to an earlier account
+// of the same name, or whether a change in the LDAP directory has invalidated it: the entry was disabled
+// or has expired, or its password was changed. A lock does not invalidate sessions, because an attacker
+// could otherwise log a user out by guessing passwords.
 func IsSessionRevoked(user identity.Identity, properties map[string]string) bool {
 	if !user.InDirectory {
-		return false
+		return isReplaced(user, properties)
 	}
 	if isReplaced(user, properties) || user.Status == identity.Inactive || user.Directory.AwaitsNewPassword() {
 		return true
@@ -48,8 +47,8 @@ func IsSessionRevoked(user identity.Identity, properties map[string]string) bool
 }
 
 // ReplacedSince reports whether the session's account was deleted and another account was created
-// with the same name. This can happen only with LDAP, because deleting an LDAP entry does not
-// revoke sessions immediately.
+// with the same name. Deleting an LDAP entry does not revoke its sessions immediately. For other users,
+// this backs up the cutoff of their sessions.
 func ReplacedSince(user identity.Identity, sess session.Session) bool {
 	return isReplaced(user, sess.Properties)
 }

@@ -6,9 +6,9 @@
 //   - IsBlocked and IsSessionRevoked apply an LDAP directory's account state where no bind happens.
 //   - Diff lists the security-relevant changes between two states of an account.
 //   - Invitation lets a new user choose a first password or passkey.
-//   - Editor is the only way to change an existing account. It authorizes the change, writes the
-//     revocation marker with it, ends sessions, and reports the change for the audit log and for
-//     security notifications.
+//   - Editor is the only way to edit an account. It authorizes the change, and decides what it revokes.
+//   - Write is one change with everything that follows from it, which a Store commits in one
+//     transaction. Creation, Replacement and Deletion return those of whole accounts.
 //
 // The package has no clock, goroutine or I/O of its own. docs/concepts/account-security.md describes the rules
 // for operators.

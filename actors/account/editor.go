@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"sojourn/cts/session"
+	"sojourn/cts/token"
 	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 )
 
@@ -18,22 +20,6 @@ type Users interface {
 	Finder
 	Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error)
 	Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error)
-}
-
-// Sessions revokes a user's sessions, remember-me cookies and OAuth grants.
-type Sessions interface {
-	// EndServerSide revokes only the user's server-side sessions, apart from the session with the
-	// ID except.
-	EndServerSide(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error
-	// EndAllForUser revokes all of the user's sessions, remember-me cookies and grants, apart from
-	// the server-side session with the ID except. Later logins are not affected.
-	EndAllForUser(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error
-	// AllEndedSince reports whether all of the user's sessions were revoked at once, in an
-	// operation that completed after the given time.
-	AllEndedSince(ctx context.Context, r realm.Name, username string, since time.Time) (bool, error)
-	// EndForDisabledAccount revokes all sessions, remember-me cookies and grants of a user whose
-	// account was disabled.
-	EndForDisabledAccount(ctx context.Context, cause session.Cause, r realm.Name, username string) error
 }
 
 // Editor changes existing accounts. It is safe for concurrent use.
@@ -48,9 +34,9 @@ type Editor struct {
 	// SetDirectoryMarker stores the timestamp that revokes an LDAP user's earlier logins and
 	// tokens, without contacting the LDAP directory. It may be nil if there are no LDAP users.
 	SetDirectoryMarker func(ctx context.Context, r realm.Name, name string, to identity.Revocation) error
-	// Sessions revokes the sessions that an edit invalidates. It may be nil if there are no
-	// sessions.
-	Sessions Sessions
+	// Store commits each edit with its revocations. If it is nil, as in a sandbox, edits go to Users and
+	// nothing follows from them.
+	Store Store
 	// OnChange is called once for each edit that was stored. It may be nil, and must not block.
 	OnChange func(ctx context.Context, e Event)
 	Now      func() time.Time
@@ -79,6 +65,8 @@ type Edit struct {
 	// NameFollowsEmail renames an account whose username is its email address when that address is replaced by a
 	// verified one. See identity.NameAfterEmailChange.
 	NameFollowsEmail bool
+	// PrepareJob, if set, returns a job for the edited account, which is queued together with the edit.
+	PrepareJob func(identity.Identity) (token.Put, error)
 }
 
 // CurrentPassword is the password that a user enters in order to replace it.
@@ -107,8 +95,7 @@ type Actor struct {
 	Session session.ID
 	// KeepSessions makes a password change leave sessions, remember-me cookies and grants valid.
 	KeepSessions bool
-	// Bulk marks an edit by an import or restore. The caller then revokes sessions itself, and
-	// users get no notifications.
+	// Bulk marks an edit by an import or restore, of which users get no notifications.
 	Bulk bool
 	// SelfService is true if the user or a journey makes the edit. Email addresses that such an
 	// edit adds count as unverified, except for the address in the field VerifiedEmail.
@@ -156,7 +143,7 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	for range maxAttempts {
 		op.edit.Change.Attributes = withdrawUnlinkedGroups(before, actor.TrackUnverifiedEmail(before, edit.Change.Attributes))
 		after, err := op.tryApply(ctx, before)
-		if !errors.Is(err, realm.ErrConflict) || edit.Change.Fingerprint != (identity.Digest{}) {
+		if !errors.Is(err, realm.ErrConflict) || edit.Change.IsConditional() {
 			return after, err
 		}
 		if before, err = e.Users.Lookup(ctx, r, name); err != nil {
@@ -186,7 +173,7 @@ type editOperation struct {
 // account has changed concurrently.
 func (op *editOperation) tryApply(ctx context.Context, before identity.Identity) (identity.Identity, error) {
 	change := op.edit.Change
-	if change.Fingerprint != (identity.Digest{}) && !change.Matches(before) {
+	if !change.Matches(before) {
 		return identity.Identity{}, realm.ErrConflict
 	}
 	change, err := op.planRename(ctx, before, change)
@@ -211,12 +198,7 @@ func (op *editOperation) tryApply(ctx context.Context, before identity.Identity)
 	if before.InDirectory {
 		write = op.writeDirectory
 	}
-	revoked := op.revocationScopeFor(before, changes)
-	after, err := write(ctx, before, changes, revoked)
-	if err != nil {
-		return identity.Identity{}, err
-	}
-	return after, op.notifyAndRevokeSessions(ctx, before, after, changes, revoked)
+	return write(ctx, before, changes, op.revocationScopeFor(before, changes))
 }
 
 // completedEarlier reports whether an earlier attempt of the same login request has already stored
@@ -224,19 +206,58 @@ func (op *editOperation) tryApply(ctx context.Context, before identity.Identity)
 // session, which a retry must not revoke.
 func (op *editOperation) completedEarlier(ctx context.Context, user identity.Identity) (bool, error) {
 	marker := user.Revocation()
-	if op.Sessions == nil || op.actor.Step == (identity.Digest{}) || marker.Step != op.actor.Step {
+	if op.Store == nil || op.actor.Step == (identity.Digest{}) || marker.Step != op.actor.Step {
 		return false, nil
 	}
-	return op.Sessions.AllEndedSince(ctx, op.realm, user.Name, marker.Logins)
+	return op.Store.AllEndedSince(ctx, op.realm, user.Name, marker.Logins)
 }
 
-// notifyAndRevokeSessions reports a stored edit to OnChange, and revokes the sessions that the edit
-// invalidates.
-func (op *editOperation) notifyAndRevokeSessions(ctx context.Context, before, after identity.Identity, changes Changes, revoked revocationScope) error {
-	if op.OnChange != nil {
-		op.OnChange(ctx, Event{Before: before, After: after, Changes: changes, Actor: op.actor})
+// commit stores the edit of the account before with the revocation of its sessions, and returns the
+// stored account. user is nil if an LDAP directory has stored the edit.
+func (op *editOperation) commit(ctx context.Context, user *identity.Write, before, after identity.Identity, changes Changes, revoked revocationScope) (identity.Identity, error) {
+	w := Write{Event: Event{Before: before, After: after, Changes: changes, Actor: op.actor}, User: user}
+	if op.edit.PrepareJob != nil {
+		put, err := op.edit.PrepareJob(after)
+		if err != nil {
+			return identity.Identity{}, err
+		}
+		w.Jobs = append(w.Jobs, put)
 	}
-	return op.endSessions(ctx, before.Name, revoked)
+	cutoff := session.Cutoff{Realm: op.realm, Username: before.Name, Cause: op.actor.Cause}
+	switch revoked {
+	case revokeSessions:
+		cutoff.Keep = op.actor.Session
+		w.Cutoff = &cutoff
+	case revokeAccount:
+		cutoff.Account = session.AccountDisabled
+		w.Cutoff = &cutoff
+	case revokeNothing, revokeLogins, revokeTokens:
+	}
+	return op.Editor.commit(ctx, w)
+}
+
+// commit stores w, and reports it to OnChange.
+func (e *Editor) commit(ctx context.Context, w Write) (_ identity.Identity, err error) {
+	stored := w.After
+	switch {
+	case e.Store != nil:
+		stored, err = e.Store.Commit(ctx, w)
+	case w.User != nil:
+		stored, err = e.Users.Update(ctx, w.User.Realm, w.User.Name, w.User.Change)
+	}
+	if err == nil {
+		w.After = stored
+	}
+	if e.OnChange != nil && (err == nil || w.User == nil) {
+		e.OnChange(ctx, w.Event)
+	}
+	return stored, err
+}
+
+// Report records a change that was stored without the Editor, such as a new account or a lockout.
+func (e *Editor) Report(ctx context.Context, event Event) error {
+	_, err := e.commit(ctx, Write{Event: event})
+	return err
 }
 
 // revocationScope specifies what an edit revokes. Each value includes the ones before it.
@@ -273,29 +294,46 @@ func (op *editOperation) withNextMarker(attributes map[string][]string, user ide
 	if !user.InDirectory { // an LDAP user's marker is written separately, so it cannot prove that the edit was stored
 		next.Step = op.actor.Step
 	}
+	if revoked == revokeSessions && next.By != (identity.Digest{}) {
+		next.Session = identity.Digest(op.actor.Session)
+	}
 	merged := map[string][]string{}
 	maps.Copy(merged, attributes)
 	merged[identity.AttributeRevocation] = next.Values()
 	return merged
 }
 
-// writeEmbedded stores the edit of a user in the server's own user store, as opposed to LDAP. If
-// the edit revokes logins, the timestamp that invalidates them is written in the same
-// compare-and-set.
+// writeEmbedded stores the edit of a user in the server's own user store, as opposed to LDAP. An edit
+// of only the profile has no condition, so that concurrent ones do not conflict.
 func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Identity, changes Changes, revoked revocationScope) (identity.Identity, error) {
 	change := op.change
-	if revoked == revokeNothing && !changes.NeedStrongestLogin() && change.Fingerprint == (identity.Digest{}) && change.Admin == nil && op.edit.Invitation == nil {
-		return op.writeUnconditionally(ctx, before, change)
-	}
-	var err error
-	if change.Attributes, err = op.withInvitation(change.Attributes, before, changes); err != nil {
-		return identity.Identity{}, err
-	}
-	if op.edit.Password != "" {
-		if err := op.preparePassword(ctx, before); err != nil {
+	if revoked != revokeNothing || changes.NeedStrongestLogin() || change.IsConditional() || change.Admin != nil || op.edit.Invitation != nil {
+		var err error
+		if change, err = op.prepareConditional(ctx, before, changes, revoked); err != nil {
 			return identity.Identity{}, err
 		}
-		change.Hash, change.Imported = op.newHash.Hash, op.newHash.Imported
+	} else if len(change.Changes()) == 0 {
+		return op.commit(ctx, nil, before, before, changes, revoked)
+	}
+	user := &identity.Write{Realm: op.realm, Name: before.Name, Change: change}
+	return op.commit(ctx, user, before, identity.Apply(before, change), changes, revoked)
+}
+
+// prepareConditional returns the change that stores the edit if the account is still as before. It
+// includes the new password hash, and the timestamp that invalidates the logins that the edit revokes.
+func (op *editOperation) prepareConditional(ctx context.Context, before identity.Identity, changes Changes, revoked revocationScope) (_ identity.CompareAndSet, err error) {
+	change := op.change
+	if change.Attributes, err = op.withInvitation(change.Attributes, before, changes); err != nil {
+		return change, err
+	}
+	change.Attributes = op.withNoResetMark(change.Attributes, before, changes)
+	change.Attributes = withoutSupportMark(change.Attributes, before, changes)
+	if op.edit.Password != "" {
+		if err := op.preparePassword(ctx, before); err != nil {
+			return change, err
+		}
+		change.Hash = op.newHash.Hash
+		change.Imported = op.newHash.Imported
 	}
 	if change.Hash != "" && change.Status == "" && !op.actor.Bulk && !before.Disabled(op.actor.Lockout) {
 		change.Status = identity.Active // unlock the account, because the failed attempts concerned the old password
@@ -303,29 +341,7 @@ func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Iden
 	if revoked != revokeNothing {
 		change.Attributes = op.withNextMarker(change.Attributes, before, revoked)
 	}
-	// A password change revokes the user's sessions after the write, but revoke them beforehand
-	// too. Otherwise a crash right after the write would leave them valid, and the client could not
-	// retry, because its old password no longer works. Likewise, sessions under a former name must
-	// not survive, because another user may get that name.
-	if (changes.Password && revoked == revokeSessions || change.Name != "") && op.Sessions != nil && !op.actor.Bulk {
-		if err := op.Sessions.EndServerSide(ctx, op.actor.Cause, op.realm, before.Name, op.actor.Session); err != nil {
-			return identity.Identity{}, err
-		}
-	}
-	change = change.IfUnchanged(before, op.Now())
-	return op.Users.Update(ctx, op.realm, before.Name, change)
-}
-
-// writeUnconditionally stores each part of a change separately and without compare-and-set, so that
-// concurrent edits of a profile do not conflict.
-func (op *editOperation) writeUnconditionally(ctx context.Context, user identity.Identity, change identity.CompareAndSet) (identity.Identity, error) {
-	var err error
-	for _, part := range change.Changes() {
-		if user, err = op.Users.Update(ctx, op.realm, user.Name, part); err != nil {
-			return identity.Identity{}, err
-		}
-	}
-	return user, nil
+	return change.IfUnchanged(before, op.Now()), nil
 }
 
 // preparePassword verifies the current password and hashes the new one. Retries of the edit reuse
@@ -353,114 +369,22 @@ func (op *editOperation) preparePassword(ctx context.Context, user identity.Iden
 	return err
 }
 
-// writeDirectory stores the edit of an LDAP user. The timestamp that revokes the user's earlier
-// logins is in the server's own store, and cannot be written atomically with LDAP, so it is updated
-// twice. The update before the LDAP write makes a crash revoke too much instead of too little. The
-// update afterward revokes logins that used the old password in between. An edit with a current
-// password skips the first update, because a wrong guess must revoke nothing.
-func (op *editOperation) writeDirectory(ctx context.Context, before identity.Identity, _ Changes, revoked revocationScope) (identity.Identity, error) {
-	change, user := op.edit.Change, before
-	var err error
-	if revoked != revokeNothing && (op.edit.Password != "" || len(change.Changes()) > 0) && op.edit.Current == nil {
-		// Before writing to the LDAP directory, revoke only the user's logins in progress. The
-		// write may fail, so remember-me cookies and OAuth grants are revoked only after it has
-		// succeeded.
-		if user, err = op.advanceMarker(ctx, user, revokeLogins); err != nil {
-			return identity.Identity{}, err
-		}
-	}
-	if op.edit.Password != "" {
-		if err := op.markTemporaryPassword(ctx, user); err != nil {
-			return identity.Identity{}, err
-		}
-		if user, err = op.writeDirectoryPassword(ctx, user); err != nil {
-			return identity.Identity{}, err
-		}
-		change.Fingerprint = identity.Digest{} // drop the precondition, because a password change also modifies the LDAP entry's attributes
-	}
-	var after identity.Identity
-	if change.Fingerprint != (identity.Digest{}) {
-		change.Fingerprint = user.Fingerprint(change.At)
-		after, err = op.Users.Update(ctx, op.realm, user.Name, change)
-	} else {
-		after, err = op.writeUnconditionally(ctx, user, change)
-	}
-	if err == nil && revoked != revokeNothing {
-		user = after
-		after, err = op.advanceMarker(ctx, user, revoked)
-	}
-	if err != nil && op.edit.Password != "" {
-		err = errors.Join(err, op.finishPartialEdit(ctx, before, user, min(revoked, revokeSessions)))
-	}
-	return after, err
-}
-
-// markTemporaryPassword forces an LDAP user to change the password, if the edit sets a temporary
-// one. The flag is set before the password as well as after it, so that a directory that refuses the
-// flag does not store the password as a permanent one.
-func (op *editOperation) markTemporaryPassword(ctx context.Context, user identity.Identity) error {
-	if op.edit.Current != nil || !(identity.Identity{Attributes: op.edit.Change.Attributes}).MustChangePassword() {
-		return nil
-	}
-	_, err := op.Users.Update(ctx, op.realm, user.Name, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeReset: {"TRUE"}}})
-	return err
-}
-
-// finishPartialEdit revokes the logins and sessions that relied on the old password. It is called
-// if the LDAP directory stored the new password but the rest of the edit failed.
-func (op *editOperation) finishPartialEdit(ctx context.Context, before, stored identity.Identity, revoked revocationScope) error {
-	changes := Diff(before, stored)
-	changes.Password = true
-	_, err := op.advanceMarker(ctx, stored, revoked)
-	return errors.Join(err, op.notifyAndRevokeSessions(ctx, before, stored, changes, revoked))
-}
-
-// advanceMarker stores a new revocation marker for an LDAP user, which invalidates earlier logins
-// and, depending on revoked, earlier tokens.
-func (op *editOperation) advanceMarker(ctx context.Context, user identity.Identity, revoked revocationScope) (identity.Identity, error) {
-	return op.Users.Update(ctx, op.realm, user.Name, identity.SetAttributes{Attributes: op.withNextMarker(nil, user, revoked)})
-}
-
-// writeDirectoryPassword stores the new password in the LDAP directory: as a change by the user if
-// the edit has the current password, and otherwise as a reset.
-func (op *editOperation) writeDirectoryPassword(ctx context.Context, user identity.Identity) (identity.Identity, error) {
-	current := op.edit.Current
-	if current == nil {
-		return op.Directory.ResetPassword(ctx, op.realm, user.Name, op.edit.Password)
-	}
-	verdict, after, err := op.Directory.ChangePassword(ctx, op.realm, user.Name, current.Password, op.edit.Password, current.Guess)
-	if err == nil && verdict != identity.Match {
-		err = &PasswordError{verdict}
-	}
-	return after, err
-}
-
-// endSessions revokes the named user's sessions if the revocation scope includes sessions.
-func (op *editOperation) endSessions(ctx context.Context, name string, revoked revocationScope) error {
-	switch {
-	case op.Sessions == nil || op.actor.Bulk || revoked < revokeSessions:
-		return nil
-	case revoked == revokeAccount:
-		return op.Sessions.EndForDisabledAccount(ctx, op.actor.Cause, op.realm, name)
-	}
-	return op.Sessions.EndAllForUser(ctx, op.actor.Cause, op.realm, name, op.actor.Session)
-}
-
 // RevokeAll revokes a user's sessions, tokens and logins in progress. The user need not have an
 // account, because a realm can allow logins without a profile. Sessions are revoked even if the
 // account cannot be read.
 func (e *Editor) RevokeAll(ctx context.Context, r realm.Name, name string, actor Actor) error {
 	_, err := e.Apply(ctx, r, name, Edit{Revoke: true}, actor)
-	if err == nil {
-		return nil
+	if _, commitFailed := errors.AsType[*unavailable.Error](err); err == nil || commitFailed && !errors.Is(err, identity.ErrUnavailable) {
+		return err // a cutoff alone would leave the logins in progress
 	}
 	if errors.Is(err, identity.ErrUnavailable) && e.SetDirectoryMarker != nil {
 		err = e.SetDirectoryMarker(ctx, r, name, identity.Revocation{}.Next(e.Now(), actor.Login, false))
 	}
-	if e.Sessions == nil {
+	if e.Store == nil {
 		return ignoreMissingAccount(err)
 	}
-	return errors.Join(ignoreMissingAccount(err), e.Sessions.EndAllForUser(ctx, actor.Cause, r, name, actor.Session))
+	_, cutoffErr := e.Store.Commit(ctx, Write{Cutoff: &session.Cutoff{Realm: r, Username: name, Keep: actor.Session, Cause: actor.Cause}})
+	return errors.Join(ignoreMissingAccount(err), cutoffErr)
 }
 
 // ignoreMissingAccount returns nil if err means that no account, or no unique account, was found.

@@ -26,7 +26,7 @@ type editorFixture struct {
 	before func(call string) error
 	// directoryPassword is the password of an LDAP user.
 	directoryPassword identity.Secret
-	// ended is when EndAllForUser last succeeded.
+	// ended is when a cutoff was last committed.
 	ended time.Time
 }
 
@@ -40,7 +40,7 @@ func newLDAPFixture() *editorFixture {
 
 func (w *editorFixture) editor() *account.Editor {
 	return &account.Editor{
-		Users: w, Directory: w, Sessions: w, Now: noon,
+		Users: w, Directory: w, Store: w, Now: noon,
 		Hash: func(_ context.Context, _ identity.Identity, password identity.Secret) (identity.SetPassword, error) {
 			return identity.SetPassword{Hash: "hash of " + identity.Hash(password)}, w.call("hash")
 		},
@@ -100,24 +100,46 @@ func (w *editorFixture) Authenticate(_ context.Context, _ realm.Name, _ string, 
 	return identity.Match, w.user, err
 }
 
-func (w *editorFixture) Update(_ context.Context, _ realm.Name, _ string, c identity.Change) (identity.Identity, error) {
-	matched, conditional := c.(identity.CompareAndSet)
-	parts := []identity.Change{c}
-	if conditional {
-		parts = matched.Changes()
+func (w *editorFixture) Update(ctx context.Context, _ realm.Name, _ string, c identity.Change) (identity.Identity, error) {
+	return w.Commit(ctx, account.Write{User: &identity.Write{Change: c}})
+}
+
+// Commit records one call, such as "write hash+marker and end all".
+func (w *editorFixture) Commit(_ context.Context, write account.Write) (identity.Identity, error) {
+	var names []string
+	var change identity.Change = identity.CompareAndSet{}
+	if write.User != nil {
+		change = write.User.Change
+		names = append(names, "write "+describeChange(change))
 	}
-	if err := w.call("write " + describeChanges(parts)); err != nil {
+	switch c := write.Cutoff; {
+	case c == nil && write.User == nil:
+		return write.After, nil
+	case c == nil:
+	case c.Account == session.AccountStaysOpen:
+		names = append(names, "end all"+exception(c.Keep))
+	default:
+		names = append(names, "close")
+	}
+	if err := w.call(strings.Join(names, " and ")); err != nil {
 		return identity.Identity{}, err
 	}
-	if conditional && !matched.Matches(w.user) {
+	if condition, ok := change.(identity.CompareAndSet); ok && !condition.Matches(w.user) {
 		return identity.Identity{}, realm.ErrConflict
 	}
-	w.user = identity.Apply(w.user, c)
+	w.user = identity.Apply(w.user, change)
+	if write.Cutoff != nil {
+		w.ended = noon()
+	}
 	return w.user, nil
 }
 
-// describeChanges names what one write changes, such as "hash+marker+status".
-func describeChanges(parts []identity.Change) string {
+// describeChange names what one write changes, such as "hash+marker+status".
+func describeChange(c identity.Change) string {
+	parts := []identity.Change{c}
+	if combined, ok := c.(identity.CompareAndSet); ok {
+		parts = combined.Changes()
+	}
 	var names []string
 	for _, part := range parts {
 		switch part := part.(type) {
@@ -148,24 +170,8 @@ func (w *editorFixture) ResetPassword(_ context.Context, _ realm.Name, _ string,
 	return w.user, nil
 }
 
-func (w *editorFixture) EndServerSide(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
-	return w.call("end stored" + exception(except))
-}
-
-func (w *editorFixture) EndAllForUser(_ context.Context, _ session.Cause, _ realm.Name, _ string, except session.ID) error {
-	err := w.call("end all" + exception(except))
-	if err == nil {
-		w.ended = noon()
-	}
-	return err
-}
-
 func (w *editorFixture) AllEndedSince(_ context.Context, _ realm.Name, _ string, since time.Time) (bool, error) {
 	return !w.ended.Before(since), nil
-}
-
-func (w *editorFixture) EndForDisabledAccount(context.Context, session.Cause, realm.Name, string) error {
-	return w.call("close")
 }
 
 func exception(except session.ID) string {

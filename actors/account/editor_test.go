@@ -28,7 +28,7 @@ func revokedBy(who identity.Identity) string {
 	return "nothing"
 }
 
-// In the embedded store, an edit and its revocation marker are one write.
+// In the embedded store, an edit, its revocation marker and its cutoff are one write.
 func TestEditorRevokes(t *testing.T) {
 	own, inactive := account.Actor{Session: session.ID{1}}, identity.CompareAndSet{Status: identity.Inactive}
 	for name, tc := range map[string]struct {
@@ -40,13 +40,13 @@ func TestEditorRevokes(t *testing.T) {
 		"an authenticator":    {account.Edit{Change: setAttributes("oathDeviceProfiles", app)}, own, "write oathDeviceProfiles", "nothing"},
 		"the email address":   {account.Edit{Change: setAttributes("mail", "new@example.com")}, own, "write mail+marker", "tokens"},
 		"the same address":    {account.Edit{Change: setAttributes("mail", "old@example.com")}, own, "write mail", "nothing"},
-		"a password reset":    {account.Edit{Password: "new"}, account.Actor{}, "hash, end stored, write hash+marker+status, end all", "tokens"},
-		"a password change":   {changePassword("old"), own, "verify, hash, end stored but one, write hash+marker+status, end all but one", "tokens"},
+		"a password reset":    {account.Edit{Password: "new"}, account.Actor{}, "hash, write hash+marker+status and end all", "tokens"},
+		"a password change":   {changePassword("old"), own, "verify, hash, write hash+marker+status and end all but one", "tokens"},
 		"keeping sessions":    {account.Edit{Password: "new"}, account.Actor{KeepSessions: true}, "hash, write hash+marker+status", "logins"},
-		"an imported hash":    {account.Edit{Change: identity.CompareAndSet{Hash: "other"}}, account.Actor{Bulk: true}, "write hash+marker", "tokens"},
-		"disabling":           {account.Edit{Change: inactive}, own, "write marker+status, close", "tokens"},
+		"an imported hash":    {account.Edit{Change: identity.CompareAndSet{Hash: "other"}}, account.Actor{Bulk: true}, "write hash+marker and end all", "tokens"},
+		"disabling":           {account.Edit{Change: inactive}, own, "write marker+status and close", "tokens"},
 		"a lockout":           {account.Edit{Change: inactive, Lock: true}, own, "write status", "nothing"},
-		"ending all sessions": {account.Edit{Revoke: true}, own, "write marker, end all but one", "tokens"},
+		"ending all sessions": {account.Edit{Revoke: true}, own, "write marker and end all but one", "tokens"},
 		"a forged marker":     {account.Edit{Change: setAttributes("sn", "D", identity.AttributeRevocation, "1 1 "+identity.Digest{}.String())}, own, "write sn", "nothing"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestEditorDoesNotRevokeTheEditingLogin(t *testing.T) {
 // The first run of a step may have created the login's session, so a repeated step ends sessions only if the first
 // run did not end them.
 func TestRepeatedStepEndsSessionsOnce(t *testing.T) {
-	const whole = "hash, end stored, write hash+marker+status, end all"
+	const whole = "hash, write hash+marker+status and end all"
 	edit, by := account.Edit{Password: "new"}, account.Actor{Login: identity.Digest{1}, Step: identity.Digest{2}}
 	for name, tc := range map[string]struct {
 		firstFailure error
@@ -91,7 +91,7 @@ func TestRepeatedStepEndsSessionsOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newEmbeddedFixture()
-			w.beforeFirstCall("end all", func() error { return tc.firstFailure })
+			w.beforeFirstCall("write", func() error { return tc.firstFailure })
 			if err := w.apply(t, edit, by); !errors.Is(err, tc.firstFailure) {
 				t.Fatal(err)
 			}
@@ -254,7 +254,7 @@ func TestRevokeAllEndsSessionsInAnyCase(t *testing.T) {
 	if err := w.editor().RevokeAll(t.Context(), realm.Root, "demo", account.Actor{}); !errors.Is(err, errInjected) {
 		t.Errorf("storing the marker failed: got %v, want the injected error", err)
 	}
-	w.wantCalls(t, "write marker, end all")
+	w.wantCalls(t, "write marker and end all, end all")
 }
 
 // Once the LDAP directory has the new password, sessions and tokens from the old password must be revoked, even if

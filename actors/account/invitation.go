@@ -116,14 +116,17 @@ func IsInvitable(user identity.Identity, lockout realm.Lockout) bool {
 	return checkInvitable(user, lockout) == nil
 }
 
+// StoredInvitation returns the account's invitation, whether or not it can be accepted.
+func StoredInvitation(user identity.Identity) (invitation Invitation, exists bool) {
+	values := user.Attributes[identity.AttributeInvitation]
+	exists = len(values) == 1 && json.Unmarshal([]byte(values[0]), &invitation) == nil
+	return invitation, exists
+}
+
 // PendingInvitation returns the account's invitation if it can be accepted at the time now.
 func PendingInvitation(user identity.Identity, settings *realm.Settings, now time.Time) (Invitation, bool) {
-	var invitation Invitation
-	values := user.Attributes[identity.AttributeInvitation]
-	if len(values) != 1 || json.Unmarshal([]byte(values[0]), &invitation) != nil {
-		return Invitation{}, false
-	}
-	valid := now.Before(invitation.Expires) && invitation.Account == hashInvitedState(user) && IsInvitable(user, settings.Lockout) &&
+	invitation, exists := StoredInvitation(user)
+	valid := exists && now.Before(invitation.Expires) && invitation.Account == hashInvitedState(user) && IsInvitable(user, settings.Lockout) &&
 		(!invitation.BySupport || user.Role(settings.Roles) == realm.User)
 	if !valid {
 		return Invitation{}, false
@@ -148,13 +151,10 @@ func (op *editOperation) withInvitation(attributes map[string][]string, before i
 	maps.Copy(merged, attributes)
 	switch verified := op.actor.VerifiedEmail; {
 	case next != nil && *next != Invitation{}:
-		invitation := *next
-		invitation.Account = hashInvitedState(before)
-		encoded, err := json.Marshal(invitation)
-		if err != nil {
-			return nil, fmt.Errorf("encode an invitation: %w", err)
+		var err error
+		if merged[identity.AttributeInvitation], err = next.encodeFor(before); err != nil {
+			return nil, err
 		}
-		merged[identity.AttributeInvitation] = []string{string(encoded)}
 	case !changes.Email && !before.EmailVerified(verified):
 		merged[identity.AttributeUnverifiedEmail] = slices.DeleteFunc(slices.Clone(before.Attributes[identity.AttributeUnverifiedEmail]), func(address string) bool {
 			return strings.EqualFold(address, verified)
@@ -169,4 +169,33 @@ func (op *editOperation) checkInvitation(before identity.Identity) error {
 		return nil
 	}
 	return checkInvitable(before, op.actor.Lockout)
+}
+
+// encodeFor returns the attribute values that store the invitation, bound to the account's current state.
+func (i Invitation) encodeFor(user identity.Identity) ([]string, error) {
+	i.Account = hashInvitedState(user)
+	encoded, err := json.Marshal(i)
+	if err != nil {
+		return nil, fmt.Errorf("encode an invitation: %w", err)
+	}
+	return []string{string(encoded)}, nil
+}
+
+// InvitedCreation is like Creation for an account that starts with the Invitation and the job of edit. The
+// account must already have its ID. The error can be a *NotInvitableError.
+func InvitedCreation(user identity.Identity, edit Edit, actor Actor) (Write, error) {
+	if err := checkInvitable(user, actor.Lockout); err != nil {
+		return Write{}, err
+	}
+	values, err := edit.Invitation.encodeFor(user)
+	if err != nil {
+		return Write{}, err
+	}
+	w := Creation(identity.Apply(user, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeInvitation: values}}), actor)
+	if edit.PrepareJob == nil {
+		return w, nil
+	}
+	put, err := edit.PrepareJob(w.After)
+	w.Jobs = append(w.Jobs, put)
+	return w, err
 }

@@ -1,10 +1,13 @@
 package account
 
 import (
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"sojourn/internal/users/factor"
 )
 
 // Method is a way in which a user can authenticate.
@@ -33,6 +36,10 @@ const (
 	SecurityKey
 	Passkey
 	RecoveryCode
+	// External is authentication by a script or a service, as the journey declares.
+	External
+	// Registration means that the login has created the account.
+	Registration
 
 	methodCount
 )
@@ -54,6 +61,8 @@ var methodTable = [methodCount]struct{ name, amr string }{ //nolint:gochecknoglo
 	SecurityKey:       {"securityKey", "hwk"},
 	Passkey:           {"passkey", "hwk"},
 	RecoveryCode:      {"recoveryCode", "otp"},
+	External:          {"external", ""},
+	Registration:      {"registration", ""},
 }
 
 // String returns the method's stored name.
@@ -69,27 +78,46 @@ func ParseMethod(name string) (Method, bool) {
 	return 0, false
 }
 
-// Methods records which authentication methods were used, and when each was last used. It is a
-// comparable value. The zero value records none.
+// Methods records which authentication methods were used, and when and with which authenticator each
+// was last used. It is a comparable value. The zero value records none, and proves nothing.
 type Methods struct {
-	lastUsed [methodCount]int64 // Unix time in seconds for each method; zero if the method was not used
+	lastUsed       [methodCount]int64 // Unix time in seconds for each method; zero if the method was not used
+	authenticators [methodCount]factor.Tag
 }
 
 // neverRecent is the Unix time recorded for a method that was used but must never count as recent.
 const neverRecent = 1
 
 // With returns a copy of ms that also records the use of method m at the given time.
-func (ms Methods) With(m Method, at time.Time) Methods {
-	ms.lastUsed[m] = max(ms.lastUsed[m], at.Unix(), neverRecent)
+func (ms Methods) With(m Method, at time.Time) Methods { return ms.WithAuthenticator(m, 0, at) }
+
+// WithAuthenticator is like With, for a method that counts only while the account has the authenticator.
+func (ms Methods) WithAuthenticator(m Method, authenticator factor.Tag, at time.Time) Methods {
+	if seconds := max(at.Unix(), neverRecent); seconds >= ms.lastUsed[m] {
+		ms.lastUsed[m] = seconds
+		ms.authenticators[m] = authenticator
+	}
 	return ms
 }
 
-// Merge returns the union of two sets of methods, with the later time of use for each method.
+// Merge returns the union of two sets of methods, with the later use of each method. Within the same
+// second, the use in other counts as the later one.
 func (ms Methods) Merge(other Methods) Methods {
 	for m, at := range other.lastUsed {
-		ms.lastUsed[m] = max(ms.lastUsed[m], at)
+		if at >= ms.lastUsed[m] {
+			ms.lastUsed[m] = at
+			ms.authenticators[m] = other.authenticators[m]
+		}
 	}
 	return ms
+}
+
+// Latest returns when a method was last used, or the zero time if none has a time of use.
+func (ms Methods) Latest() time.Time {
+	if at := slices.Max(ms.lastUsed[:]); at > neverRecent {
+		return time.Unix(at, 0)
+	}
+	return time.Time{}
 }
 
 // WithoutTimes returns the same methods without their times of use, so that none counts as recent.
@@ -128,11 +156,14 @@ func (ms Methods) AMR() []string {
 
 // HasFirstFactor reports whether the user proved something other than possession of a device.
 func (ms Methods) HasFirstFactor() bool {
-	return ms.Has(Password, EmailLink, EmailCode, SMSCode, IdentityProvider, SecurityQuestions, RememberMe, Passkey)
+	return ms.Has(Password, EmailLink, EmailCode, SMSCode, IdentityProvider, SecurityQuestions, RememberMe, Passkey, External)
 }
 
+// authenticatorSuffix follows a method's name in the entry that names its authenticator.
+const authenticatorSuffix = ".by"
+
 // String returns the form that sessions, cookies and waiting journeys store, such as
-// "password=1766722628 totp=1766722640".
+// "password=1766722628 totp=1766722640 totp.by=2746193058".
 func (ms Methods) String() string {
 	b := make([]byte, 0, 64)
 	for m, at := range ms.lastUsed {
@@ -143,6 +174,9 @@ func (ms Methods) String() string {
 			b = append(b, ' ')
 		}
 		b = strconv.AppendInt(append(append(b, methodTable[m].name...), '='), at, 10)
+		if tag := ms.authenticators[m]; tag != 0 {
+			b = strconv.AppendUint(append(b, " "+methodTable[m].name+authenticatorSuffix+"="...), uint64(tag), 10)
+		}
 	}
 	return string(b)
 }
@@ -152,10 +186,15 @@ func (ms Methods) String() string {
 func ParseMethods(s string) Methods {
 	var ms Methods
 	for entry := range strings.FieldsSeq(s) {
-		name, seconds, _ := strings.Cut(entry, "=")
+		name, value, _ := strings.Cut(entry, "=")
+		name, isAuthenticator := strings.CutSuffix(name, authenticatorSuffix)
 		m, known := ParseMethod(name)
-		if at, err := strconv.ParseInt(seconds, 10, 64); known && err == nil && at > 0 {
-			ms.lastUsed[m] = at
+		switch n, err := strconv.ParseInt(value, 10, 64); {
+		case !known || err != nil || n <= 0:
+		case !isAuthenticator:
+			ms.lastUsed[m] = n
+		case ms.lastUsed[m] != 0 && n <= math.MaxUint32:
+			ms.authenticators[m] = factor.Tag(n)
 		}
 	}
 	return ms

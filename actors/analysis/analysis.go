@@ -1,16 +1,17 @@
-// Package analysis finds the paths on which a journey succeeds without verifying a credential, or
-// with fewer credentials than an earlier version required. It reads only journey definitions.
+// Package analysis finds the paths on which a journey succeeds or changes an account without verifying a
+// credential, or succeeds with fewer credentials than an earlier version required. It reads only journey
+// definitions, and what their node types declare (see package fact).
 //
-//   - state.go models what a login has established about its user.
-//   - rules.go specifies how each node outcome changes that state. The transcripts of package nodes
-//     test these rules against what every node type reports to the engine.
+//   - state.go models a login whose client attacks one account and owns all others.
+//   - facts.go applies the declarations of nodes to that state.
 //   - graph.go resolves pages, inner journeys and outcomes.
 //   - search.go finds a shortest path to each state in which a login can succeed.
 //   - baseline.go computes what the earlier version required.
 //   - sign_in.go uses the search to find out whether anyone can sign in.
 //
 // The result describes the journey as written. It ignores the step-up authentication that the
-// engine may add, because that depends on the realm's settings.
+// engine may add, because that depends on the realm's settings. TestRandomJourneys in package
+// journeytest tests the result against the engine.
 package analysis
 
 import (
@@ -33,17 +34,26 @@ func Analyze(set, earlier *tree.Set, name string, types *node.Registry) []Findin
 	if current == nil {
 		return nil
 	}
-	baselines := computeBaselines(buildGraph(earlier, name, types))
+	before := buildGraph(earlier, name, types)
+	tested := current.tested
+	if before != nil {
+		tested |= before.tested
+	}
+	situations := listSituations(tested)
+	baselines := computeBaselines(before, situations)
 	type group struct {
 		kind     Kind
 		decision *edge
 	}
 	worst := map[group]Finding{}
-	for _, s := range allSituations() {
-		for _, end := range findSuccesses(current, s, baselines.countLimit()) {
+	for _, s := range situations {
+		for _, end := range findEnds(current, s, baselines.countLimit()) {
 			finding, found := classify(end.state, baselines)
 			if !found {
 				continue
+			}
+			if finding.Kind == NoCredential && (current.main.NoSession || current.main.Transactional) {
+				finding.NeedsDeclaration = false // no session results, which could change credentials later
 			}
 			finding.Path, finding.Decider, finding.Truncated = end.trace()
 			key := group{finding.Kind, end.decision}
@@ -55,14 +65,20 @@ func Analyze(set, earlier *tree.Set, name string, types *node.Registry) []Findin
 	return slices.SortedFunc(maps.Values(worst), compareFindings)
 }
 
-// classify returns the finding, without a path, for a login that succeeds in state s. It returns
+// classify returns the finding, without a path, for a path that ends in state s. It returns
 // false if the login has verified enough credentials.
 func classify(s state, earlier baselines) (Finding, bool) {
 	switch {
-	case s.user == nobody:
+	case s.violation == unverifiedChange:
+		return Finding{Kind: UnverifiedChange, Unknown: s.isUncertain()}, true
+	case s.violation == undeclaredChange:
+		return Finding{Kind: UnverifiedChange, Unknown: true, NeedsDeclaration: true}, true
+	case s.violation == unfoundedAuthentication:
+		return Finding{Kind: UnfoundedAuthentication, Unknown: s.isUncertain()}, true
+	case s.verified == 0 && s.namedUser() == nobody:
 		return Finding{Kind: SessionOnly}, true
 	case s.verified == 0:
-		return Finding{Kind: NoCredential, Unknown: s.isUncertain()}, true
+		return Finding{Kind: NoCredential, Unknown: s.isUncertain(), NeedsDeclaration: s.needsDeclaration()}, true
 	}
 	before, unknown, fewer := earlier.compare(s)
 	return Finding{Kind: FewerCredentials, Unknown: unknown, Verified: s.verified, Before: before}, fewer
@@ -70,13 +86,8 @@ func classify(s state, earlier baselines) (Finding, bool) {
 
 // compareFindings orders findings by severity, and then by the length of their paths.
 func compareFindings(a, b Finding) int {
-	if a.Unknown != b.Unknown {
-		if b.Unknown {
-			return -1
-		}
-		return 1
-	}
 	return cmp.Or(
+		cmp.Compare(a.rank(), b.rank()),
 		cmp.Compare(a.Verified.Count(), b.Verified.Count()),
 		cmp.Compare(len(a.Path), len(b.Path)),
 		cmp.Compare(a.Kind, b.Kind),

@@ -9,39 +9,49 @@ import (
 	"testing"
 
 	"sojourn/actors/analysis"
+	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 )
 
-var types = nodes.Builtin()
+var types = nodes.Builtin().Extend(node.Type{
+	Name: "SilentNode",
+	New:  func(*node.Config) (node.Node, error) { return node.Func(func(*node.Context) {}), nil },
+})
 
 // shorthands holds the type and attributes of each kind of node that parseJourneys accepts.
 var shorthands = map[string]string{
-	"name":        `UsernameCollectorNode {}`,
-	"secret":      `PasswordCollectorNode {}`,
-	"mail":        `AttributeCollectorNode {"attributesToCollect": ["mail"]}`,
-	"password":    `DataStoreDecisionNode {}`,
-	"totp":        `OathTokenVerifierNode {}`,
-	"enroll":      `OathRegistrationNode {}`,
-	"passkey":     `WebAuthnAuthenticationNode {"requiresResidentKey": true, "userVerificationRequirement": "REQUIRED"}`,
-	"weakPasskey": `WebAuthnAuthenticationNode {"requiresResidentKey": true, "userVerificationRequirement": "PREFERRED"}`,
-	"cookie":      `PersistentCookieDecisionNode {}`,
-	"recovery":    `RecoveryCodeCollectorDecisionNode {}`,
-	"questions":   `KbaVerifyNode {}`,
-	"find":        `IdentifyExistingUserNode {"identityAttribute": "userName"}`,
-	"findByMail":  `IdentifyExistingUserNode {}`,
-	"link":        `EmailSuspendNode {"objectLookup": "true"}`,
-	"linkByMail":  `EmailSuspendNode {"objectLookup": true, "identityAttribute": "mail"}`,
-	"confirmMail": `EmailSuspendNode {}`,
-	"send":        `OneTimePasswordSmtpSenderNode {}`,
-	"code":        `OneTimePasswordCollectorDecisionNode {}`,
-	"create":      `CreateObjectNode {}`,
-	"patch":       `PatchObjectNode {}`,
-	"guest":       `AnonymousUserNode {}`,
-	"session":     `SessionDataNode {"sessionDataKey": "UserToken", "sharedStateKey": "userName"}`,
-	"ask":         `MessageNode {}`,
-	"script":      `ScriptedDecisionNode {"outcomes": ["true", "false"]}`,
-	"alien":       `NoSuchNode {}`,
+	"name":         `UsernameCollectorNode {}`,
+	"secret":       `PasswordCollectorNode {}`,
+	"mail":         `AttributeCollectorNode {"attributesToCollect": ["mail"]}`,
+	"password":     `DataStoreDecisionNode {}`,
+	"totp":         `OathTokenVerifierNode {}`,
+	"enroll":       `OathRegistrationNode {}`,
+	"passkey":      `WebAuthnAuthenticationNode {"requiresResidentKey": true, "userVerificationRequirement": "REQUIRED"}`,
+	"weakPasskey":  `WebAuthnAuthenticationNode {"requiresResidentKey": true, "userVerificationRequirement": "PREFERRED"}`,
+	"cookie":       `PersistentCookieDecisionNode {}`,
+	"recovery":     `RecoveryCodeCollectorDecisionNode {}`,
+	"questions":    `KbaVerifyNode {}`,
+	"find":         `IdentifyExistingUserNode {"identityAttribute": "userName"}`,
+	"findByMail":   `IdentifyExistingUserNode {}`,
+	"nameFromMail": `IdentifyExistingUserNode {"identityAttribute": "userName", "identifier": "mail"}`,
+	"link":         `EmailSuspendNode {"objectLookup": "true"}`,
+	"linkByMail":   `EmailSuspendNode {"objectLookup": true, "identityAttribute": "mail"}`,
+	"confirmMail":  `EmailSuspendNode {}`,
+	"send":         `OneTimePasswordSmtpSenderNode {}`,
+	"code":         `OneTimePasswordCollectorDecisionNode {}`,
+	"create":       `CreateObjectNode {}`,
+	"patch":        `PatchObjectNode {}`,
+	"guest":        `AnonymousUserNode {}`,
+	"session":      `SessionDataNode {"sessionDataKey": "UserToken", "sharedStateKey": "userName"}`,
+	"ask":          `MessageNode {}`,
+	"script":       `ScriptedDecisionNode {"outcomes": ["true", "false"]}`,
+	"generate":     `OneTimePasswordGeneratorNode {}`,
+	"lock":         `AccountLockoutNode {}`,
+	"unlock":       `AccountLockoutNode {"lockAction": "UNLOCK"}`,
+	"external":     `ExternalAuthenticationNode {}`,
+	"silent":       `SilentNode {}`,
+	"alien":        `NoSuchNode {}`,
 }
 
 // parseJourneys builds journeys from text such as "Main: a name b; b password true=S false=a".
@@ -103,13 +113,16 @@ func addConfig(set *tree.Set, id tree.NodeID, kind string) string {
 	return typeName
 }
 
-// describe returns each finding as its kind, "?" if it is unknown, and the nodes of its path.
+// describe returns each finding as its kind, "?" if it is unknown, "!" if it needs a declaration, and the nodes of its path.
 func describe(findings []analysis.Finding) string {
 	var all []string
 	for _, f := range findings {
 		text := string(f.Kind)
 		if f.Unknown {
 			text += "?"
+		}
+		if f.NeedsDeclaration {
+			text += "!"
 		}
 		for _, step := range f.Path {
 			text += " " + step.Name
@@ -135,21 +148,39 @@ func TestFindings(t *testing.T) {
 		{"name after a password", "", login + "c; c name S", ""},
 		{"lookup of another name after a password", "", login + "c; c name d; d find S", "no-credential a b c d"},
 		{"lookup of an entered address after a password", "", login + "c; c mail d; d findByMail S", "no-credential a b c d"},
+		{"lookup of a name from the user's own profile", "", login + "c; c nameFromMail d; d find S", "no-credential a b c d"},
 		{"name after a cookie", "", "a cookie b; b name S", "no-credential a b"},
 		{"password reset", "", "a mail b; b findByMail c false=c; c link d; d patch S", ""},
 		{"password reset by address", "", "a mail b; b findByMail c false=c; c linkByMail d; d patch S", ""},
-		{"link to an entered address", "", "a name+mail b; b confirmMail c; c patch S", "no-credential a b c"},
+		{"link to an entered address", "", "a name+mail b; b confirmMail c; c patch S", "no-credential a b c, unverified-change a b c"},
 		{"link to another account", "", "a name+mail b; b linkByMail S", "no-credential a b"},
-		{"password that the login has set", "", "a name+secret b; b patch c; c password S", "no-credential a b c"},
+		{"password that the login has set", "", "a name+secret b; b patch c; c password S", "unverified-change a b, no-credential a b c"},
 		{"login after a password reset", "", "a name b; b link c; c patch d; d name+secret e; e password S", ""},
-		{"app that the login has enrolled", "", "a name b; b enroll c; c totp S", "no-credential a b c"},
+		{"app that the login has enrolled", "", "a name b; b enroll c; c totp S", "unverified-change a b, no-credential a b c"},
 		{"registration", "", "a name+secret b; b create S", ""},
-		{"registration as an existing user", "", "a name b; b find c; c create S", "no-credential a b c"},
+		{"registration as an existing user", "", "a name b; b find c; c name d; d create S", "no-credential a b c d"},
 		{"one-time code", "", "a name b; b send c; c code S", ""},
 		{"code sent to another user", "", "a name b; b send c; c name d; d code S", "no-credential? a b c d"},
-		{"script decides", "", "a name b; b script S false=F", "no-credential? a b"},
+		{"code sent to an entered address", "", "a name+mail b; b send c; c code S", "no-credential a b c"},
+		{"code sent to the address that found the user", "", "a mail b; b findByMail c; c send d; d code S", ""},
+		{"new code for each name", "", "a name b; b generate c; c send d; d code S false=a", ""},
+		{"code that no node sends", "", "a name b; b generate c; c code S", "no-credential? a b c"},
+		{"password stored before the link", "", "a name b; b patch c; c link S", "unverified-change a b"},
+		{"change in an inner journey that fails", "", "a name x; x @Inner S | Inner: b patch F", "unverified-change a b"},
+		{"change before an unconnected outcome", "", "a name b; b patch", "unverified-change a b"},
+		{"change of another user", "", login + "c; c name d; d find e; e patch F", "unverified-change a b c d e"},
+		{"lock after a wrong password", "", login + "S false=c; c lock F", ""},
+		{"unlock without a credential", "", "a name b; b unlock F", "unverified-change a b"},
+		{"change after a script", "", "a name b; b script c false=F; c patch F", "unverified-change?! a b c"},
+		{"change after a script that does not decide", "", "a name b; b script c false=c; c patch F", "unverified-change a b c"},
+		{"change after a declared script", "", "a name b; b script c false=F; c external d; d patch F", "unverified-change? a b c d"},
+		{"declaration without a script", "", "a name b; b external S", "no-credential a b, unfounded-authentication a b"},
+		{"declaration after a cookie", "", "a cookie b; b external c; c patch S", "unfounded-authentication a b"},
+		{"type that declares nothing", "", login + "c; c silent S", "no-credential? a b c, unverified-change? a b c"},
+		{"script decides", "", "a name b; b script S false=F", "no-credential?! a b"},
+		{"declared script", "", "a name b; b script c false=F; c external S", "no-credential? a b c"},
 		{"script does not decide", "", "a name b; b script S false=S", "no-credential a b"},
-		{"script names the user", "", "a script S false=S", "no-credential? a"},
+		{"script names the user", "", "a script S false=S", "no-credential?! a"},
 		{"script after a password", "", login + "c; c script S false=F", ""},
 		{"unknown type", "", "a name b; b alien true=S", "no-credential? a b"},
 		{"missing inner journey", "", "a @Gone S", "no-credential? a"},
@@ -185,6 +216,14 @@ func TestFindings(t *testing.T) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestEveryTypeDeclaresItsFacts(t *testing.T) {
+	for _, typ := range nodes.Builtin().Types() {
+		if declarations, _ := typ.Declarations(tree.Config{}); typ.Inert == (len(declarations) > 0) {
+			t.Errorf("%s must either declare what it proves and changes, or set Inert", typ.Name)
+		}
 	}
 }
 

@@ -21,12 +21,12 @@ type baselines map[situation]baseline
 
 // computeBaselines returns the fewest credentials with which the journey g succeeds, for each kind of
 // user (situation). g may be nil.
-func computeBaselines(g *graph) baselines {
+func computeBaselines(g *graph, situations []situation) baselines {
 	all := baselines{}
 	if g == nil {
 		return all
 	}
-	for _, s := range allSituations() {
+	for _, s := range situations {
 		all[s] = computeBaseline(g, s)
 	}
 	return all

@@ -16,15 +16,19 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
-	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
-// sessionUser is the user of the request's session. Logins enter only other names.
-const sessionUser = "ann"
+// Logins attack targetUser. A client with the session of otherUser owns that account, and can add or remove its
+// authenticator app at any time.
+const (
+	targetUser  = "bob"
+	otherUser   = "cy"
+	unknownUser = "zed"
+)
 
 // randomNode returns the definition of node i of a journey with the given number of nodes. Each
 // decision follows a prompt, so that one choice per request reaches all outcomes.
@@ -80,18 +84,21 @@ func randomVersions(random *rand.Rand) (earlier, current string) {
 }
 
 // world specifies the users of an exhaustive run.
-type world struct{ hasApp, signedIn bool }
+type world struct {
+	hasApp  bool
+	session string // the user of the request's session, if any
+}
 
 // env returns the environment of one request, in which checks pass or fail as specified.
-func (w world) env(set *tree.Set, pass bool) journey.Env {
+func (w world) env(set *tree.Set, pass bool, before evidence) journey.Env {
 	settings := realm.DefaultSettings()
 	settings.Lockout.Enabled = false
 	env := journey.Env{Now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Settings: &settings, Request: &node.Request{}, Rand: rand.NewChaCha8([32]byte{})}
-	if w.signedIn {
-		env.Request.Session = map[string]string{node.PropertyUser: sessionUser}
+	if w.session != "" {
+		env.Request.Session = map[string]string{node.PropertyUser: w.session}
 	}
 	verdict := func(name string) identity.Verdict {
-		if pass && name != "" {
+		if pass && name != "" && name != unknownUser {
 			return identity.Match
 		}
 		return identity.Mismatch
@@ -99,24 +106,25 @@ func (w world) env(set *tree.Set, pass bool) journey.Env {
 	env.RunEffect = func(s *journey.State, effect any) (any, time.Time, error) {
 		switch e := effect.(type) {
 		case node.Authenticate:
-			return node.AuthenticateResult{Verdict: verdict(e.User), Identity: w.user(e.User)}, env.Now, nil
+			return node.AuthenticateResult{Verdict: verdict(e.User), Identity: w.user(e.User, pass)}, env.Now, nil
 		case node.VerifyProof:
-			return node.ProofResult{Verdict: verdict(e.User), Identity: w.user(e.User)}, env.Now, nil
+			return node.ProofResult{Verdict: verdict(e.User), Identity: w.user(e.User, pass)}, env.Now, nil
 		case node.Lookup:
 			searches := set.Nodes[s.Frames[len(s.Frames)-1].Node].Type == "IdentifyExistingUserNode"
-			if !pass && searches && e.User != sessionUser && e.User != s.Ending.User {
+			isKnown := e.User == targetUser && (before.count() > 0 || !before.enteredName)
+			if e.User == unknownUser || !pass && searches && !isKnown {
 				return node.UserResult{}, env.Now, nil
 			}
-			return node.UserResult{OK: true, Identity: w.user(e.User)}, env.Now, nil
+			return node.UserResult{OK: true, Identity: w.user(e.User, pass)}, env.Now, nil
 		}
 		return nil, env.Now, errors.New("unexpected effect")
 	}
 	return env
 }
 
-func (w world) user(name string) identity.Identity {
+func (w world) user(name string, otherHasApp bool) identity.Identity {
 	user := identity.Identity{Name: name}
-	if w.hasApp {
+	if name == otherUser && otherHasApp || name == targetUser && w.hasApp {
 		user.Attributes = map[string][]string{string(factor.OATH): {`{"uuid":"2","sharedSecret":"00"}`}}
 	}
 	return user
@@ -140,16 +148,21 @@ func answer(asked []callback.Callback, name string, pass bool) journey.Input {
 	return in
 }
 
-// countCredentials returns how many credentials the engine recorded for a successful login. The
-// session counts if a node has identified its user.
-func countCredentials(s journey.State, done journey.Done) int {
-	methods, count := account.ParseMethods(done.Session.Properties[session.PropertyMethods]), 0
-	for _, used := range []bool{methods.Has(account.Password), methods.Has(account.TOTP), s.Ending.User == sessionUser} {
-		if used {
-			count++
-		}
+// evidence holds the credentials of the target that a login has needed so far.
+type evidence struct{ password, totp, session, enteredName bool }
+
+// after adds what the engine has recorded in s. The session counts if a node has identified its user.
+func (e evidence) after(s journey.State) evidence {
+	if s.Login.User == targetUser {
+		e.password = e.password || s.Login.Methods.Has(account.Password)
+		e.totp = e.totp || s.Login.Methods.Has(account.TOTP)
 	}
-	return count
+	e.session = e.session || s.Ending.User == targetUser && !e.enteredName
+	return e
+}
+
+func (e evidence) count() int {
+	return len(slices.DeleteFunc([]bool{e.password, e.totp, e.session}, func(used bool) bool { return !used }))
 }
 
 // runExhaustively runs the engine with all answers in all states. It returns the fewest credentials
@@ -161,31 +174,39 @@ func runExhaustively(t *testing.T, set *tree.Set) map[world]int {
 		t.Fatal(err)
 	}
 	fewest := map[world]int{}
-	for _, w := range []world{{false, false}, {false, true}, {true, false}, {true, true}} {
+	for _, w := range []world{{false, ""}, {false, targetUser}, {false, otherUser}, {true, ""}, {true, targetUser}, {true, otherUser}} {
+		names := []string{targetUser, unknownUser}
+		if w.session == otherUser {
+			names = []string{targetUser, otherUser}
+		}
 		seen := map[string]bool{}
-		var explore func(journey.State, journey.Step, error)
-		explore = func(s journey.State, step journey.Step, err error) {
+		var explore func(journey.State, journey.Step, evidence, error)
+		explore = func(s journey.State, step journey.Step, used evidence, err error) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if done, ended := step.(journey.Done); ended && done.Success {
-				if known, exists := fewest[w]; !exists || countCredentials(s, done) < known {
-					fewest[w] = countCredentials(s, done)
+			used = used.after(s)
+			if done, ended := step.(journey.Done); ended && done.Success && s.User() == targetUser {
+				if known, exists := fewest[w]; !exists || used.count() < known {
+					fewest[w] = used.count()
 				}
 			}
 			ask, asks := step.(journey.Ask)
-			key := fmt.Sprintf("%v %q %q %q %v", s.Frames, s.Values.GetString(node.KeyUsername), s.Ending.User, s.Login.User, s.Login.Methods)
+			key := fmt.Sprintf("%v %q %q %q %v", s.Frames, s.Values.GetString(node.KeyUsername), s.Ending.User, s.Login.User, used)
 			if !asks || seen[key] {
 				return
 			}
 			seen[key] = true
-			for _, name := range []string{"bob", "cy"} {
+			used.enteredName = used.enteredName || ask.Callbacks[0].Out("prompt") == "User Name"
+			for _, name := range names {
 				for _, pass := range []bool{true, false} {
-					explore(journey.Advance(plan, s, answer(ask.Callbacks, name, pass), w.env(set, pass)))
+					next, step, err := journey.Advance(plan, s, answer(ask.Callbacks, name, pass), w.env(set, pass, used))
+					explore(next, step, used, err)
 				}
 			}
 		}
-		explore(journey.Start(plan, w.env(set, true), false, nil))
+		s, step, err := journey.Start(plan, w.env(set, true, evidence{}), false, nil)
+		explore(s, step, evidence{}, err)
 	}
 	return fewest
 }
@@ -206,6 +227,7 @@ func isWeaker(before, after map[world]int) bool {
 
 // The most severe finding for a random change of a journey must match what the engine does.
 func TestAnalysisAgreesWithExhaustiveRuns(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	journeys := testenv.ChooseSize[uint64](1000, 80)
 	verdicts := map[string]uint64{}
 	for seed := range journeys {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 )
 
@@ -21,20 +22,33 @@ const (
 	// FewerCredentials is a path that verifies fewer credentials than the earlier version required
 	// of the same user.
 	FewerCredentials Kind = "fewer-credentials"
+	// UnverifiedChange is a path to a node that changes an account of which no credential was verified.
+	UnverifiedChange Kind = "unverified-change"
+	// UnfoundedAuthentication is a path to an External Authentication node that passes no script or
+	// external service.
+	UnfoundedAuthentication Kind = "unfounded-authentication"
 )
 
-// Finding reports a path to success that verifies too few credentials.
+// EndsInSuccess reports whether a path of this kind leads to success. Other paths end with the reported node.
+func (k Kind) EndsInSuccess() bool {
+	return k == NoCredential || k == SessionOnly || k == FewerCredentials
+}
+
+// Finding reports a path that verifies too few credentials.
 type Finding struct {
 	Kind Kind
 	// Unknown is true if the result depends on a node that the analysis cannot see into: a script,
 	// an external service, an unknown node type or a missing inner journey.
 	Unknown bool
+	// NeedsDeclaration is true if only a script or an external service can have authenticated the user, and no
+	// External Authentication node declares that it has. The login and its session then cannot change credentials.
+	NeedsDeclaration bool
 	// Decider is the step at the node that makes the result unknown, such as a script. It is nil if the
 	// path has no such node.
 	Decider *Step
 	// Verified holds the credentials that the path verifies, and Before is how many the earlier
 	// version required. Both are set only for FewerCredentials.
-	Verified Credentials
+	Verified fact.Credentials
 	Before   int
 	// Path is a shortest example. The steps of an inner journey precede the step of the node that
 	// calls it. Truncated is true if the path is so long that its beginning is omitted.
@@ -53,10 +67,25 @@ type Step struct {
 // label returns the node's quoted name, which is safe to print on a terminal.
 func (s Step) label() string { return fmt.Sprintf("%q", cmp.Or(s.Name, string(s.Node))) }
 
+// rank orders findings by urgency, the most urgent first.
+func (f Finding) rank() int {
+	switch {
+	case !f.Unknown:
+		return 0
+	case f.NeedsDeclaration:
+		return 1
+	}
+	return 2
+}
+
 // Summary describes the finding in one sentence, without its path.
 func (f Finding) Summary() string {
 	text := "a path to success verifies no credential"
 	switch {
+	case f.Kind == UnverifiedChange:
+		text = "a path changes an account before it verifies a credential of that account"
+	case f.Kind == UnfoundedAuthentication:
+		text = "a path reaches an External Authentication node without passing a script or external service"
 	case f.Kind == SessionOnly:
 		text += ", and succeeds only for users who already have a session"
 	case f.Kind == FewerCredentials && f.Before == f.Verified.Count():
@@ -87,5 +116,8 @@ func (f Finding) FormatPath(journey string) string {
 		}
 		parts = append(parts, fmt.Sprintf("%s (%s)", part, step.Outcome))
 	}
-	return strings.Join(append(parts, "success"), " > ")
+	if f.Kind.EndsInSuccess() {
+		parts = append(parts, "success")
+	}
+	return strings.Join(parts, " > ")
 }

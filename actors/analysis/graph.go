@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 )
 
@@ -18,6 +19,13 @@ type graph struct {
 	// error, which the outcome "error" of a calling node can catch.
 	success, failure, fault *vertex
 	catchesErrors           bool
+	// violated is the end of the paths that have a finding before success.
+	violated *vertex
+	// attributes lists the collected attributes by which nodes select an account or a recipient.
+	attributes []string
+	// tested holds the authenticators on which an outcome depends, and creates is true if a node creates accounts.
+	tested  fact.Credentials
+	creates bool
 }
 
 // vertex is a node of a journey.
@@ -31,29 +39,68 @@ type vertex struct {
 	branches bool
 }
 
-// edge is a connected outcome of a node.
+// edge is an outcome of a node. An unconnected outcome leads to graph.fault.
 type edge struct {
 	step    Step
-	effects []effect
+	rules   []rule
 	opacity opacity
 	to      *vertex
+	// repeatsPage is true if the edge stands for a node on a page that is then shown again.
+	repeatsPage bool
 }
 
-// apply returns a login's state after it has followed the edge e, or false if a login in state s cannot
-// take that outcome.
-func (e *edge) apply(s state) (_ state, possible bool) {
-	for _, change := range e.effects {
-		if s, possible = change(s); !possible {
-			return s, false
+// rule is a declaration of a node, with at least one fact.
+type rule struct {
+	facts []fact.Fact
+	// branches is true if the rest of the login depends on which outcome the node takes.
+	branches bool
+}
+
+// opacity specifies how much of a node's behavior is hidden from the analysis.
+type opacity uint8
+
+const (
+	mayDecide opacity = iota + 1 // the node makes a result unknown only in some states
+	decides
+)
+
+// addRules adds to e those of a node's declarations that apply to the outcome.
+func (e *edge) addRules(declarations []fact.Declaration, outcome tree.Outcome, branches bool) {
+	for _, d := range declarations {
+		if len(d.Facts) == 0 || d.Outcome != "" && d.Outcome != outcome {
+			continue
+		}
+		e.rules = append(e.rules, rule{facts: d.Facts, branches: branches})
+		for _, f := range d.Facts {
+			switch {
+			case f == fact.Unknown, f == fact.AsksService, f == fact.RunsScript && branches:
+				e.opacity = decides
+			case f == fact.RunsScript, f == fact.VerifiesCode:
+				e.opacity = max(e.opacity, mayDecide)
+			}
 		}
 	}
-	return s, true
 }
 
-// addRule adds to the edge e the effects that the rule r specifies for the given outcome.
-func (e *edge) addRule(r rule, outcome tree.Outcome) {
-	if effects := slices.Concat(r.always, r.byOutcome[outcome]); len(effects) > 0 {
-		e.effects, e.opacity = append(e.effects, effects...), max(e.opacity, r.opacity)
+// track notes what a state must include for the search to evaluate f.
+func (g *graph) track(f fact.Fact) {
+	var attribute string
+	switch f := f.(type) {
+	case fact.FoundBy:
+		attribute = string(f)
+	case fact.IdentifiedOrFoundBy:
+		attribute = string(f)
+	case fact.AddressIn:
+		attribute = string(f)
+	case fact.Has:
+		g.tested |= fact.Credentials(f)
+	case fact.Lacks:
+		g.tested |= fact.Credentials(f)
+	case fact.Action:
+		g.creates = g.creates || f == fact.Creates
+	}
+	if attribute != "" && len(g.attributes) < maxAttributes && !slices.Contains(g.attributes, attribute) {
+		g.attributes = append(g.attributes, attribute)
 	}
 }
 
@@ -76,7 +123,7 @@ func buildGraph(set *tree.Set, name string, types *node.Registry) *graph {
 	if set == nil || set.Trees[name] == nil || set.Trees[name].InnerOnly {
 		return nil
 	}
-	g := &graph{main: set.Trees[name], success: &vertex{}, failure: &vertex{}, fault: &vertex{}}
+	g := &graph{main: set.Trees[name], success: &vertex{}, failure: &vertex{}, fault: &vertex{}, violated: &vertex{}}
 	g.entry = graphBuilder{g, set, types, map[nodeRef]*vertex{}}.buildVertex(g.main, g.main.Entry)
 	return g
 }
@@ -100,11 +147,15 @@ func (b graphBuilder) buildVertex(t *tree.Tree, id tree.NodeID) *vertex {
 	var exits map[tree.Outcome]*edge
 	exits, v.branches = b.buildExits(config, definition)
 	for _, outcome := range slices.Sorted(maps.Keys(exits)) {
-		if next, connected := definition.Connections[outcome]; connected {
-			e := exits[outcome]
-			e.step, e.to = Step{t.Name, id, definition.DisplayName, outcome}, b.buildVertex(t, next)
-			v.edges = append(v.edges, e)
-		}
+		e := exits[outcome]
+		e.step = Step{Journey: t.Name, Node: id, Name: definition.DisplayName, Outcome: outcome}
+		e.to = b.buildVertex(t, definition.Connections[outcome])
+		v.edges = append(v.edges, e)
+	}
+	for _, e := range b.buildRepeats(config) {
+		e.step = Step{Journey: t.Name, Node: id, Name: definition.DisplayName, Outcome: e.step.Outcome}
+		e.to = v
+		v.edges = append(v.edges, e)
 	}
 	if inner := b.innerJourney(config); inner != nil {
 		v.inner, v.catchesErrors = b.buildVertex(inner, inner.Entry), exits[node.ErrorOutcome] != nil
@@ -144,16 +195,16 @@ func (b graphBuilder) buildExits(config tree.Config, definition tree.Vertex) (ex
 		targets[definition.Connections[exposedName(outcome)]] = true
 	}
 	exits, branches = map[tree.Outcome]*edge{}, len(targets) > 1
-	lastRule := b.findRule(last, branches)
+	declarations := b.findDeclarations(last)
 	lastType, known := b.types.Type(last.Type)
 	for _, outcome := range outcomes {
 		e := &edge{}
 		if !known || outcome != lastType.SkipPageOutcome {
 			for _, child := range leading {
-				e.addRule(b.findRule(b.nodeConfig(child.ID, child.Type), false), node.Next)
+				e.addRules(b.findDeclarations(b.nodeConfig(child.ID, child.Type)), node.Next, false)
 			}
 		}
-		e.addRule(lastRule, outcome)
+		e.addRules(declarations, outcome, branches)
 		exits[exposedName(outcome)] = e
 	}
 	return exits, branches
@@ -172,13 +223,46 @@ func (b graphBuilder) listOutcomes(config tree.Config, definition tree.Vertex, p
 	return outcomes
 }
 
-// findRule returns the rule that describes how a node changes a login's state. A node whose definition
-// is unavailable may do anything.
-func (b graphBuilder) findRule(config tree.Config, branches bool) rule {
+// buildRepeats returns an unconnected edge for each outcome of each node on a page. The engine runs all of them
+// whenever it shows the page, and what one has done remains if another prompts again.
+func (b graphBuilder) buildRepeats(page tree.Config) []*edge {
+	var repeats []*edge
+	children, _ := tree.Children(page) // validation reports a malformed page
+	if len(children) < 2 {
+		return nil
+	}
+	for _, child := range children {
+		declarations := b.findDeclarations(b.nodeConfig(child.ID, child.Type))
+		var outcomes []tree.Outcome
+		for _, d := range declarations {
+			outcomes = append(outcomes, cmp.Or(d.Outcome, node.Next))
+		}
+		slices.Sort(outcomes)
+		for _, outcome := range slices.Compact(outcomes) {
+			e := &edge{step: Step{Outcome: outcome}, repeatsPage: true}
+			e.addRules(declarations, outcome, false)
+			repeats = append(repeats, e)
+		}
+	}
+	return repeats
+}
+
+// findDeclarations returns what a node proves and changes. A node whose definition is unavailable cannot run, but
+// may stand for a check. A node whose type declares nothing does run, and may select and change any account.
+func (b graphBuilder) findDeclarations(config tree.Config) []fact.Declaration {
 	t, known := b.types.Type(config.Type)
 	_, configured := b.set.Nodes[config.ID]
 	if !known || !configured || t.Name == tree.InnerTreeType && b.innerJourney(config) == nil {
-		return opaqueRule(true)
+		return []fact.Declaration{{Facts: []fact.Fact{fact.Unknown}}}
 	}
-	return configuredNode{t, config}.rule(branches)
+	declarations, declared := t.Declarations(config)
+	if !declared {
+		return []fact.Declaration{{Facts: []fact.Fact{fact.Unknown, fact.AnyUser, fact.Changes, fact.Identifies}}}
+	}
+	for _, d := range declarations {
+		for _, f := range d.Facts {
+			b.track(f)
+		}
+	}
+	return declarations
 }

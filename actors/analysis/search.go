@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 )
 
@@ -62,16 +63,23 @@ type search struct {
 }
 
 // findSuccesses returns a shortest path to each position at which a login in the given situation can
-// succeed. The search treats all sets of at least countLimit credentials as equal.
+// sign in the target.
 func findSuccesses(g *graph, from situation, countLimit int) []*visit {
+	return slices.DeleteFunc(findEnds(g, from, countLimit), func(end *visit) bool { return end.at != g.success })
+}
+
+// findEnds returns the paths of findSuccesses, and a shortest path to each violation. The search treats
+// all sets of at least countLimit credentials as equal.
+func findEnds(g *graph, from situation, countLimit int) []*visit {
 	start := state{situation: from}
 	switch {
-	case g.main.ManagesAccount() && !from.signedIn:
+	case g.main.ManagesAccount() && from.session == nobody:
 		return nil
 	case g.main.ManagesAccount():
-		start = start.useSession()
+		start.username = from.session
+		start.prove(from.session, fact.ExistingSession)
 	case g.main.Transactional: // the transaction names the user
-		start.user = named
+		start.username = target
 	}
 	s := search{graph: g, countLimit: countLimit, calls: map[callKey]*call{}, shortest: map[position]int{}}
 	main := s.startCall(g.entry, start)
@@ -80,7 +88,9 @@ func findSuccesses(g *graph, from situation, countLimit int) []*visit {
 			s.expand(v)
 		}
 	}
-	return slices.DeleteFunc(main.ends, func(end *visit) bool { return end.at != g.success || !end.state.hasUser() })
+	return slices.DeleteFunc(main.ends, func(end *visit) bool {
+		return end.at != g.violated && (end.at != g.success || end.state.user() != target)
+	})
 }
 
 // startCall returns the search of the journey that begins at entry with the login state initial, and
@@ -97,7 +107,12 @@ func (s *search) startCall(entry *vertex, initial state) *call {
 // enqueue schedules a visit, unless a path to its position is known that is at least as short.
 func (s *search) enqueue(v visit) {
 	if v.state.verified.Count() >= s.countLimit {
-		v.state.verified, v.decision = enough, nil
+		v.state.verified = enough
+		v.state.stored &= s.tested
+		v.decision = nil
+	}
+	if !s.creates || v.state.verified != 0 {
+		v.state.unbound = 0
 	}
 	v.length = min(v.length, maxLength)
 	if known, exists := s.shortest[v.position]; exists && known <= v.length {
@@ -111,7 +126,7 @@ func (s *search) enqueue(v visit) {
 // expand schedules the visits that follow v.
 func (s *search) expand(v *visit) {
 	switch {
-	case v.at == s.success, v.at == s.failure, v.at == s.fault:
+	case v.at == s.success, v.at == s.failure, v.at == s.fault, v.at == s.violated:
 		v.call.ends = append(v.call.ends, v)
 		for _, caller := range v.call.callers {
 			s.returnTo(caller, v)
@@ -130,15 +145,19 @@ func (s *search) expand(v *visit) {
 // followEdges schedules a visit for each outcome that the login can take, and for an error.
 func (s *search) followEdges(v *visit) {
 	for _, e := range v.at.edges {
-		next, possible := e.apply(v.state)
-		if !possible {
-			continue
+		for _, after := range s.follow(e, v.state) {
+			next := position{call: v.call, at: e.to, state: after, decision: v.decision}
+			switch {
+			case after.violation != 0:
+				next.at = s.violated
+				next.decision = v.at.edges[0] // one finding for all outcomes of the node
+			case e.to == s.fault && !s.catchesErrors:
+				continue
+			case v.at.branches && !e.repeatsPage:
+				next.decision = e
+			}
+			s.enqueue(visit{position: next, length: v.length + 1, previous: v, via: e})
 		}
-		decision := v.decision
-		if v.at.branches {
-			decision = e
-		}
-		s.enqueue(visit{position: position{v.call, e.to, next, decision}, length: v.length + 1, previous: v, via: e})
 	}
 	if s.catchesErrors {
 		s.enqueue(visit{position: position{call: v.call, at: s.fault, state: v.state}, length: v.length, previous: v})
@@ -148,6 +167,12 @@ func (s *search) followEdges(v *visit) {
 // returnTo continues the caller's path after its inner journey has reached end.
 func (s *search) returnTo(caller, end *visit) {
 	next := visit{position: position{call: caller.call, state: end.state}, length: caller.length + end.length + 1, previous: caller, innerEnd: end}
+	if end.at == s.violated {
+		next.at = s.violated
+		next.decision = end.decision
+		s.enqueue(next)
+		return
+	}
 	outcome := tree.Outcome(node.BoolOutcome(end.at == s.success))
 	if end.at == s.fault {
 		outcome = node.ErrorOutcome

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 )
 
@@ -9,8 +10,8 @@ import (
 // whose result is unknown counts.
 func CanSignIn(set *tree.Set, name string, types *node.Registry) bool {
 	g := buildGraph(set, name, types)
-	for _, s := range allSituations() {
-		if g == nil || s.signedIn {
+	for _, s := range listSituations(authenticators) {
+		if g == nil || s.session != nobody {
 			continue
 		}
 		for _, end := range findSuccesses(g, s, 1) {
@@ -26,12 +27,12 @@ func CanSignIn(set *tree.Set, name string, types *node.Registry) bool {
 // journey without using one. A path whose result is unknown counts.
 func CanSkipSecondFactor(set *tree.Set, name string, types *node.Registry) bool {
 	const (
-		secondFactors = totp | push | passkey | deviceKey | recoveryCode
+		secondFactors = authenticators | fact.DeviceKey | fact.RecoveryCode
 		countLimit    = 4 // a path that verifies this many credentials is not reported
 	)
 	g := buildGraph(set, name, types)
-	for _, s := range allSituations() {
-		if g == nil || s.signedIn || s.enrolled == 0 {
+	for _, s := range listSituations(authenticators) {
+		if g == nil || s.session != nobody || s.enrolled == 0 {
 			continue
 		}
 		for _, end := range findSuccesses(g, s, countLimit) {

@@ -132,7 +132,7 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 		if value, ok := c.realms.Load(r); ok {
 			value.(*realmCache).clientsGeneration.Add(1)
 		}
-	case realm.KindWebhook, realm.KindEmailTemplate, realm.KindGroup, realm.KindRegistration, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindBackup, realm.KindChange: // these kinds are not cached
+	case realm.KindWebhook, realm.KindEmailTemplate, realm.KindGroup, realm.KindRegistration, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindChange: // these kinds are not cached
 	}
 }
 
@@ -311,6 +311,13 @@ func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settin
 	settings, err := layers.Settings()
 	if err != nil {
 		c.logger.Error("ignoring invalid stored settings: correct them with \"sojourn realms set\"", "realm", r, "err", err)
+	}
+	if r != realm.Root {
+		declared, err := c.documents.Document(ctx, realm.KindRealm, realm.Root, string(r))
+		if err != nil && !errors.Is(err, realm.ErrNoDocument) {
+			return nil, fmt.Errorf("read the realm %s: %w", r, err)
+		}
+		settings.Enabled = settings.Enabled && err == nil && realm.StateOf(declared) == realm.Complete
 	}
 	if settings.IdentityProviders, err = c.readIdentityProviders(ctx, r); err != nil {
 		return nil, fmt.Errorf("read identity providers of %s: %w", r, err)

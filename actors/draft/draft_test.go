@@ -145,6 +145,7 @@ func drawEdit(t *rapid.T, e draft.Editor) error {
 // Undo and redo move through exactly the journeys that were committed, and no edit leaves a reference to a
 // missing node.
 func TestRandomEditsCanBeUndone(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	rapid.Check(t, func(t *rapid.T) {
 		d := newLoginDraft(t)
 		states := []string{export(t, d.Journey())}

@@ -73,11 +73,11 @@ func (e *Runner) applyChange(ctx context.Context, inv Invocation, r realm.Name, 
 	panic(fmt.Sprintf("a node requested an unknown change of type %T", c))
 }
 
-// reportEvent passes an account event that bypassed the account.Editor, such as a new account or a
-// lockout, to the editor's Changed hook.
+// reportEvent records an account event that bypassed the account.Editor, such as a new account or a
+// lockout. The change is in effect, so a failure does not stop the login.
 func (e *Runner) reportEvent(ctx context.Context, event account.Event) {
-	if changed := e.config.Editor.OnChange; changed != nil {
-		changed(ctx, event)
+	if err := e.config.Editor.Report(ctx, event); err != nil {
+		e.config.Logger.Error("cannot record the change of an account: the change history may lack it", "realm", event.After.Realm, "err", err)
 	}
 }
 

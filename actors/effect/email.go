@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"time"
 
 	"sojourn/actors/node"
 	"sojourn/internal/mail"
@@ -22,6 +23,10 @@ type Mailer interface {
 	Send(m mail.Message) error
 }
 
+// codeLifetime is how long the delivery of a one-time code is retried. The node that verifies the code
+// has its own limit, which the sending node does not know.
+const codeLifetime = 15 * time.Minute
+
 // DocumentReader reads email templates and webhooks. Document returns realm.ErrNoDocument if the
 // document does not exist.
 type DocumentReader interface {
@@ -29,8 +34,8 @@ type DocumentReader interface {
 }
 
 // sendTemplateEmail renders one of the realm's email templates and queues the message. A retried
-// step sends the email again with the same message ID, so email clients and the member that just
-// sent it can discard the duplicate.
+// step sends the email again with the same message ID, so the queue and email clients
+// can discard the duplicate.
 func (e *Runner) sendTemplateEmail(ctx context.Context, inv Invocation, r realm.Name, s node.SendMail) (node.MailSent, error) {
 	if e.config.Mail == nil {
 		return node.MailSent{ErrorMessage: "no SMTP server is configured: set mail.host"}, nil
@@ -53,8 +58,12 @@ func (e *Runner) sendTemplateEmail(ctx context.Context, inv Invocation, r realm.
 		Brand: mail.NewBrand(inv.Settings, e.config.Host), Values: s.Values, LinkLifetime: s.LinkLifetime,
 		Localize: func(translations map[string]string) string { return node.Localize(translations, locales, "") },
 	})
+	m.Lifetime = s.LinkLifetime
+	if s.Values[node.KeyOTP] != nil {
+		m.Lifetime = codeLifetime
+	}
 	id := inv.idempotencyKey("mail", string(r), s.Template, s.To)
-	return e.enqueueMessage(m, id)
+	return e.enqueueMessage(ctx, inv, m, r, id)
 }
 
 // sendTextMessage queues a message that a node has composed, such as a one-time code, for delivery
@@ -72,7 +81,7 @@ func (e *Runner) sendTextMessage(ctx context.Context, inv Invocation, r realm.Na
 		if err != nil {
 			return node.MailSent{}, err
 		}
-		return e.enqueueMessage(mail.Message{To: s.To, Subject: s.Subject, Body: string(s.Body), Realm: string(r), Webhook: s.Webhook}, id)
+		return e.enqueueMessage(ctx, inv, mail.Message{To: s.To, Subject: s.Subject, Body: string(s.Body), Webhook: s.Webhook, Lifetime: codeLifetime}, r, id)
 	}
 	to, err := mail.NormalizeAddress(s.To)
 	if err != nil && s.To != "" {
@@ -88,7 +97,8 @@ func (e *Runner) sendTextMessage(ctx context.Context, inv Invocation, r realm.Na
 	if s.Layout.Language != "" { // also without a recipient, so that the response time does not reveal whether there is one
 		m = mail.NewBrand(inv.Settings, e.config.Host).Apply(m, s.Layout)
 	}
-	return e.enqueueMessage(m, id)
+	m.Lifetime = codeLifetime
+	return e.enqueueMessage(ctx, inv, m, r, id)
 }
 
 // htmlTagPattern matches an HTML tag. A message body that contains one is sent as HTML.
@@ -96,8 +106,11 @@ var htmlTagPattern = regexp.MustCompile(`(?i)</?[a-z][^<>]*>`)
 
 // enqueueMessage passes m to the Mailer with the given message ID. A missing mail server is
 // reported in the result, not as an error.
-func (e *Runner) enqueueMessage(m mail.Message, id identity.Digest) (node.MailSent, error) {
+func (e *Runner) enqueueMessage(ctx context.Context, inv Invocation, m mail.Message, r realm.Name, id identity.Digest) (node.MailSent, error) {
 	m.ID = hex.EncodeToString(id[:])
+	m.Realm = string(r)
+	m.Client = inv.clientAddressKey()
+	m.Account = e.findBudgetAccount(ctx, inv, r, m)
 	err := e.config.Mail.Send(m)
 	if unsent, ok := errors.AsType[*mail.PermanentError](err); ok {
 		return node.MailSent{ErrorMessage: unsent.Reason}, nil

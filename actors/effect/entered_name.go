@@ -1,6 +1,7 @@
 package effect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -81,7 +82,7 @@ func (e *Runner) findUser(ctx context.Context, r realm.Name, l node.Lookup) (use
 	case l.Attribute == "":
 		return e.config.Users.Lookup(ctx, r, l.User)
 	case !strings.EqualFold(l.Attribute, identity.AttributeEmail) || !l.Entered && !l.VerifiedOnly:
-		return e.config.Users.Search(ctx, r, l.Attribute, l.Value)
+		return e.searchUser(ctx, r, l)
 	}
 	user, byEmail, err := account.Resolve(ctx, e.config.Users, r, l.Value)
 	has, verified := user.HasEmail(identity.StripInvisible(l.Value))
@@ -89,4 +90,17 @@ func (e *Runner) findUser(ctx context.Context, r realm.Name, l node.Lookup) (use
 		return identity.Identity{}, identity.ErrNotFound
 	}
 	return user, err
+}
+
+// searchUser finds the user whose attribute has a value. See node.Lookup.IsUsername.
+func (e *Runner) searchUser(ctx context.Context, r realm.Name, l node.Lookup) (identity.Identity, error) {
+	user, err := e.config.Users.Search(ctx, r, l.Attribute, l.Value)
+	if err != nil || !l.IsUsername || identity.SameName(user.Name, l.Value) {
+		return user, err
+	}
+	named, err := e.findUser(ctx, r, node.Lookup{User: l.Value, Entered: true})
+	if errors.Is(err, identity.ErrNotFound) || err == nil && identity.SameName(named.Name, user.Name) {
+		return user, nil
+	}
+	return identity.Identity{}, cmp.Or(err, identity.ErrNotFound)
 }

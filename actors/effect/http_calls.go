@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"sojourn/actors/node"
@@ -44,7 +45,8 @@ func (s *Scripts) sendNodeRequest(ctx context.Context, inv Invocation, r realm.N
 		s.config.Log.Warn("HTTP request from a node failed", "realm", r, "err", result.ErrorMessage)
 	}
 	status := result.Response.Status
-	if err == nil && c.Essential && (result.ErrorMessage != "" || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError) {
+	isBroken := status >= http.StatusInternalServerError || c.OutageText != "" && strings.Contains(result.Response.Body, c.OutageText)
+	if err == nil && c.Essential && (result.ErrorMessage != "" || status == http.StatusTooManyRequests || isBroken) {
 		if result.ErrorMessage == "" {
 			s.config.Log.Warn("HTTP request from a node failed", "realm", r, "request", c.String(), "status", status)
 		}

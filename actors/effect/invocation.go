@@ -36,6 +36,8 @@ type Invocation struct {
 	Request *node.Request
 	Session session.ID
 	User    string
+	// Authenticated is true if User has passed a check in this login, or is the user of Session.
+	Authenticated bool
 	// VerifiedEmail is the email address that the login has verified, if any.
 	VerifiedEmail string
 	// Passwords and Lockout are the realm's password policy and lockout policy.
@@ -75,13 +77,16 @@ func (inv Invocation) makeIdempotent(r realm.Name, user string, c identity.Chang
 	return identity.Once{Key: inv.idempotencyKey(purpose, string(r), identity.Key(user)), Until: inv.Expires.Add(idempotencyKeyMargin), Change: c}
 }
 
-// passwordAttempt returns the lockout parameters for a password check. It returns the zero value if
-// the realm has disabled lockout.
-func (inv Invocation) passwordAttempt(r realm.Name, user string, policy realm.Lockout) identity.Guess {
-	if !policy.Enabled {
-		return identity.Guess{}
+// passwordAttempt returns the parameters of a password check. It omits those of the lockout if the realm
+// has disabled it.
+func (inv Invocation) passwordAttempt(r realm.Name, user string, policy realm.Lockout) (attempt identity.Guess) {
+	if policy.Enabled {
+		attempt = inv.authenticatorAttempt(r, user, identity.PasswordAuthenticator, policy)
 	}
-	return inv.authenticatorAttempt(r, user, identity.PasswordAuthenticator, policy)
+	if inv.Settings != nil {
+		attempt.Roles = inv.Settings.Roles
+	}
+	return attempt
 }
 
 // authenticatorAttempt returns the lockout parameters for one check of an authenticator, with keys

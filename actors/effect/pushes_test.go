@@ -19,8 +19,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// pushing is a test fixture with a token store, a push gateway and a phone.
-type pushing struct {
+// pushFixture is a test fixture with a token store, a push gateway and a phone.
+type pushFixture struct {
 	*Pushes
 
 	t     *testing.T
@@ -29,9 +29,9 @@ type pushing struct {
 	sent  []map[string]string
 }
 
-func newPushing(t *testing.T) *pushing {
+func newPushing(t *testing.T) *pushFixture {
 	t.Helper()
-	p := &pushing{t: t, store: &fakeTokenStore{stored: map[token.ID]token.Token{}}, phone: phonetest.Phone{Mechanism: "m", Secret: []byte(strings.Repeat("p", 32))}}
+	p := &pushFixture{t: t, store: &fakeTokenStore{stored: map[token.ID]token.Token{}}, phone: phonetest.Phone{Mechanism: "m", Secret: []byte(strings.Repeat("p", 32))}}
 	var err error
 	p.Pushes, err = NewPushes(PushesConfig{Tokens: p.store, Key: []byte("key"), Now: time.Now, Rand: zeroReader{}, Gateway: func(_ context.Context, _ realm.Name, _ string, values map[string]string) error {
 		p.sent = append(p.sent, values)
@@ -44,7 +44,7 @@ func newPushing(t *testing.T) *pushing {
 }
 
 // ask sends a push message with the challenge, as the given step of a login.
-func (p *pushing) ask(step uint32, challenge string) node.PushResult {
+func (p *pushFixture) ask(step uint32, challenge string) node.PushResult {
 	m := factor.PushMessage{User: "ann", Challenge: []byte(challenge), Until: time.Now().Add(time.Hour)}
 	m.Device.Secret = factor.Secret(base64.StdEncoding.EncodeToString(p.phone.Secret))
 	m.SignedToken = p.phone.Sign(map[string]any{"u": "m", "c": base64.StdEncoding.EncodeToString(m.Challenge)})
@@ -55,7 +55,7 @@ func (p *pushing) ask(step uint32, challenge string) node.PushResult {
 	return pushed
 }
 
-func (p *pushing) says(in realm.Name, sent map[string]string, more map[string]any) error {
+func (p *pushFixture) says(in realm.Name, sent map[string]string, more map[string]any) error {
 	post, err := p.phone.Respond(sent["id"], sent["message"], more)
 	if err != nil {
 		return err

@@ -159,7 +159,7 @@ func (h *scriptHost) toScriptIdentity(user identity.Identity, err error) (*scrip
 		return nil, nil
 	case errors.Is(err, identity.ErrEmailTaken):
 		return nil, forbiddenException("another user has this email address, and the realm requires unique addresses")
-	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrInvalidValue):
+	case errors.Is(err, identity.ErrReadOnly), errors.Is(err, identity.ErrInvalidValue), errors.Is(err, realm.ErrTaken):
 		return nil, forbiddenException("the user store rejected the change")
 	case err != nil:
 		return nil, err

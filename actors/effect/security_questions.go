@@ -62,7 +62,7 @@ func (e *Runner) checkAnswers(ctx context.Context, inv Invocation, r realm.Name,
 	verdict, user, err := e.config.Users.AuthenticateFactor(ctx, r, c.User, guess, func(ctx context.Context, _ identity.Identity) (bool, error) {
 		return e.compareAnswers(ctx, c)
 	})
-	return node.ProofResult(e.toAuthenticated(r, verdict, user)), err
+	return e.toProofResult(r, verdict, user, 0), err
 }
 
 // compareAnswers reports whether all answers to the security questions are correct. It always

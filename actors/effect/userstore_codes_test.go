@@ -22,17 +22,17 @@ type fakeTOTPApp struct {
 	typed    string
 }
 
-func (a fakeTOTPApp) Verify(who identity.Identity, attempt string) (bool, identity.Change, error) {
+func (a fakeTOTPApp) Verify(who identity.Identity, attempt string) (node.ProofCheck, error) {
 	if who.Name != "" {
 		a.compared.Add(1)
 	}
 	switch used := who.Attributes["used"]; {
 	case slices.Contains(used, attempt):
-		return true, nil, nil
+		return node.ProofCheck{Valid: true}, nil
 	case a.typed != a.code || len(used) > 0:
-		return false, nil, nil
+		return node.ProofCheck{}, nil
 	}
-	return true, identity.CompareAndSet{Fingerprint: who.Fingerprint(time.Now()), At: time.Now(), Attributes: map[string][]string{"used": {attempt}}}, nil
+	return node.ProofCheck{Valid: true, Change: identity.CompareAndSet{Fingerprint: who.Fingerprint(time.Now()), At: time.Now(), Attributes: map[string][]string{"used": {attempt}}}}, nil
 }
 
 func totpProof(phone fakeTOTPApp, lockout realm.Lockout) node.VerifyProof {

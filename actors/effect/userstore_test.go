@@ -90,7 +90,7 @@ func (f *lockoutFixture) loginWithEffect(ctx context.Context, n int, check any) 
 		return identity.Mismatch, identity.Identity{}, err
 	}
 	if proven, is := result.(node.ProofResult); is {
-		result = node.AuthenticateResult(proven)
+		result = node.AuthenticateResult{Verdict: proven.Verdict, Identity: proven.Identity}
 	}
 	checked := result.(node.AuthenticateResult)
 	if checked.Verdict == identity.Match || checked.Verdict == identity.MatchButLocked {

@@ -5,10 +5,11 @@
 // it, so memberships that were written as plain attributes need no migration. The first change through
 // this package stores the document.
 //
-// Deleting or renaming a group (a removal) rewrites every user in the group, which cannot be atomic.
+// A change of a group or of memberships is one transaction (Change). The exception is deleting or
+// renaming a group (a removal), which rewrites any number of users.
 // The group's document is therefore first marked as being removed, and is deleted only after the last
 // user has left the group. While the mark exists, the name stays taken and the group accepts no
-// changes, and any cluster member can continue the work: see Service.FinishRemovals.
+// changes, and a job finishes the work if the request does not: see Service.FinishRemoval.
 //
 // The package does not authorize callers. Any group may carry a role, so only administrators of the
 // realm may call the methods that make changes.

@@ -45,7 +45,8 @@ type Group struct {
 	// RenamedFrom is the group's previous name, if any.
 	RenamedFrom string `json:"renamedFrom,omitempty"`
 
-	// Rev is the revision of the group's document, or unstoredRev. Memberships do not affect it.
+	// Rev is the revision of the group's document, or unstoredRev. Adding or removing a single member does not
+	// affect it.
 	Rev     string `json:"-"`
 	Members int    `json:"-"`
 }
@@ -65,8 +66,6 @@ type Store interface {
 	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
 	ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error
-	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error)
-	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 	GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) ([]identity.Identity, error)
 	GroupSizes(ctx context.Context, r realm.Name) (map[string]int, error)
@@ -76,23 +75,13 @@ type Store interface {
 // Service reads and changes groups. Every field is required. It is safe for concurrent use.
 type Service struct {
 	Store Store
-	// EditUser is account.Editor.Apply.
-	EditUser func(ctx context.Context, r realm.Name, name string, edit account.Edit, actor account.Actor) (identity.Identity, error)
+	// Commit stores a change in one transaction, and returns the new revision of its first document. It
+	// returns realm.ErrConflict if a group or user has changed since it was read.
+	Commit func(context.Context, Change) (rev string, err error)
 	// CheckRealm returns an error if the realm's groups are managed elsewhere, in an LDAP directory.
 	CheckRealm func(realm.Name) error
-	// OnChange is called for each stored change, before the method that made it returns.
-	OnChange func(context.Context, Event)
-	Rand     io.Reader
-	Now      func() time.Time
-}
-
-// Event reports a change of a group. Operation is CREATE, MODIFY or DELETE. For MODIFY, Field names
-// what changed from Before to After: "description", "name" or "member".
-type Event struct {
-	Realm                realm.Name
-	Group, Operation     string
-	Field, Before, After string
-	Actor                account.Actor
+	Rand       io.Reader
+	Now        func() time.Time
 }
 
 // Get returns a group by its name, ignoring case, or an error that wraps ErrNotFound.
@@ -157,6 +146,8 @@ type Fields struct {
 	Description *string
 	// ID is the ID for a group that has none yet, as in an import. If it is empty, one is generated.
 	ID string
+	// Members replaces the users in the group, unless it is nil.
+	Members []string
 }
 
 // check returns an error that wraps ErrInvalid if a value is not allowed.
@@ -173,7 +164,7 @@ func (f Fields) check() error {
 // maxAttempts limits how often a write is retried after conflicts with concurrent writes.
 const maxAttempts = 50
 
-// Put creates or changes a group, and reports whether it was created. It returns realm.ErrConflict
+// Put creates or changes a group in one transaction, and reports whether it was created. It returns realm.ErrConflict
 // if the group does not meet the precondition.
 func (s *Service) Put(ctx context.Context, r realm.Name, name string, f Fields, p realm.Precondition, actor account.Actor) (Group, bool, error) {
 	if err := f.check(); err != nil {
@@ -203,33 +194,35 @@ func (s *Service) Put(ctx context.Context, r realm.Name, name string, f Fields, 
 // setFields stores the group g with the fields f. It writes nothing if the stored group already has
 // those values.
 func (s *Service) setFields(ctx context.Context, r realm.Name, g Group, f Fields, actor account.Actor) (Group, error) {
-	event := Event{Realm: r, Group: g.Name, Operation: "MODIFY", Field: "description", Before: g.Description, Actor: actor}
+	c := Change{Realm: r, Actor: actor}
+	event := Event{Group: g.Name, Operation: "MODIFY", Field: "description", Before: g.Description}
 	if f.Description != nil {
 		g.Description = *f.Description
 	}
 	event.After = g.Description
-	switch {
-	case g.Rev == unstoredRev:
+	if g.Rev == unstoredRev {
 		event.Operation = "CREATE"
-		if err := s.checkIDUnused(ctx, r, f.ID); err != nil {
-			return g, err
+		if f.ID != "" {
+			c.Check = func(ctx context.Context) error { return s.checkIDUnused(ctx, r, f.ID) }
 		}
 		g.ID = strings.ToLower(f.ID)
-	case event.Before == event.After:
+	}
+	if g.Rev == unstoredRev || event.Before != event.After {
+		c.Events = append(c.Events, event)
+	}
+	if f.Members != nil {
+		if err := s.planMembers(ctx, &c, g, f.Members); err != nil {
+			return g, err
+		}
+	}
+	if len(c.Events) == 0 {
 		return g, nil
 	}
-	g, err := s.save(ctx, r, g)
-	if err == nil {
-		s.OnChange(ctx, event)
-	}
-	return g, err
+	return s.save(ctx, c, g) // the new revision makes a concurrent list of members start again
 }
 
 // checkIDUnused returns a *StateError if a group of the realm has the ID.
 func (s *Service) checkIDUnused(ctx context.Context, r realm.Name, id string) error {
-	if id == "" {
-		return nil
-	}
 	stored, err := s.loadAll(ctx, r)
 	if n := slices.IndexFunc(stored, func(g Group) bool { return strings.EqualFold(g.ID, id) }); n >= 0 {
 		return &StateError{fmt.Sprintf("The group %q already has the ID %s: rename that group, or omit the ID", stored[n].Name, id)}
@@ -275,27 +268,4 @@ func decodeGroup(d realm.Document) (Group, error) {
 		return Group{}, fmt.Errorf("decode the group %q of realm %s: %w", d.ID, d.Realm, err)
 	}
 	return g, nil
-}
-
-// save stores g's document and returns g with its new revision and, if it had none, a new ID. It
-// returns realm.ErrConflict if the stored revision is not g.Rev.
-func (s *Service) save(ctx context.Context, r realm.Name, g Group) (Group, error) {
-	if g.ID == "" {
-		id, err := uuid.NewRandomFromReader(s.Rand)
-		if err != nil {
-			return g, fmt.Errorf("generate a group ID: %w", err)
-		}
-		g.ID = id.String()
-	}
-	body, err := json.Marshal(g)
-	if err != nil {
-		return g, err
-	}
-	p := realm.Precondition{IfMatch: g.Rev}
-	if g.Rev == unstoredRev {
-		p = realm.Precondition{IfNoneMatch: true}
-	}
-	d, _, err := s.Store.PutDocument(ctx, realm.Document{Kind: realm.KindGroup, Realm: r, ID: realm.GroupKey(g.Name), Body: body}, p)
-	g.Rev = d.Rev
-	return g, err
 }

@@ -32,6 +32,11 @@ func create(t *testing.T, s *groups.Service, name string) groups.Group {
 	return g
 }
 
+func setMembers(t *testing.T, s *groups.Service, name string, usernames ...string) error {
+	_, _, err := s.Put(t.Context(), realm.Root, name, groups.Fields{Members: usernames}, always, operator)
+	return err
+}
+
 // remove deletes a group or, if newName is set, renames it.
 func remove(t *testing.T, s *groups.Service, name, newName string) (done bool, err error) {
 	if newName == "" {
@@ -109,7 +114,7 @@ func TestLargeGroupIsRenamedInSteps(t *testing.T) {
 		memberships[fmt.Sprint("user", n)] = []string{"staff"}
 	}
 	s, _ := newService(memberships)
-	if err := s.CheckMembers(t.Context(), realm.Root, "staff", []string{"new"}); !errors.Is(err, groups.ErrInvalid) {
+	if err := setMembers(t, s, "staff", "new"); !errors.Is(err, groups.ErrInvalid) {
 		t.Errorf("a list may replace the members of a large group: %v", err)
 	}
 	if done, err := remove(t, s, "staff", "team"); done || err != nil {
@@ -137,6 +142,16 @@ func TestMemberAddedDuringDeletionIsNotInALaterGroup(t *testing.T) {
 	}
 	expectRefusal(t, s.AddMember(t.Context(), realm.Root, "staff", "ann", operator))
 	expectGroups(t, s, "staff:0 ")
+}
+
+func TestConcurrentListsOfMembersDoNotMix(t *testing.T) {
+	s, store := newService(map[string][]string{"ann": nil, "bob": nil})
+	create(t, s, "staff")
+	store.beforeEdit = func() { must(t, setMembers(t, s, "staff", "bob")) }
+	must(t, setMembers(t, s, "staff", "ann", "ann"))
+	if store.users["bob"].InGroup("staff") || !store.users["ann"].InGroup("staff") {
+		t.Errorf("the users are %v, want only ann in the group", store.users)
+	}
 }
 
 func TestSlowDeletionSparesALaterGroup(t *testing.T) {
@@ -201,7 +216,7 @@ func TestProviderMembershipGivesARoleOnlyAfterAddMember(t *testing.T) {
 	sync(identity.GrantedGroup{Name: "staff"})
 	_, err := remove(t, s, "staff", "team")
 	must(t, err)
-	must(t, s.SetMembers(t.Context(), realm.Root, "team", []string{"ann"}, operator))
+	must(t, setMembers(t, s, "team", "ann"))
 	must(t, s.SetUserGroups(t.Context(), realm.Root, "ann", []string{"team"}, operator))
 	roles := realm.RoleGroups{Support: []string{"team"}}
 	if role := store.users["ann"].Role(roles); role != realm.User {

@@ -1,13 +1,12 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-
-	"golang.org/x/sync/errgroup"
 
 	"sojourn/actors/account"
 	"sojourn/internal/realm"
@@ -16,9 +15,6 @@ import (
 
 // MaxListed limits the length of a list that replaces all users in a group, or all groups of a user.
 const MaxListed = 1000
-
-// maxConcurrentWrites is how many users are written at once, so that writes share raft log entries.
-const maxConcurrentWrites = 64
 
 // Members returns up to limit users who are in a group, sorted by name. To get the next page, pass the
 // last username of the previous page in the argument after. The cost does not depend on the size of the
@@ -33,159 +29,150 @@ func (s *Service) Members(ctx context.Context, r realm.Name, name, after string,
 // AddMember makes a user a member of an existing group. If an identity provider granted the
 // membership, it becomes one that the provider cannot withdraw.
 func (s *Service) AddMember(ctx context.Context, r realm.Name, name, username string, actor account.Actor) error {
-	g, err := s.open(ctx, r, name, actor)
-	if err != nil {
-		return err
-	}
-	if err := s.editMember(ctx, r, g.Name, username, identity.Identity.JoinGroup, actor); err != nil {
-		return err
-	}
-	// A deletion or rename of the group that starts after this check sees the newly added user. One
-	// that started earlier may have finished without seeing that user.
-	current, err := s.load(ctx, r, name)
-	if err != nil && !errors.Is(err, ErrNotFound) || current.ID == g.ID && current.Removal == nil {
-		return err
-	}
-	if err := s.editMember(ctx, r, g.Name, username, identity.Identity.LeaveGroup, actor); err != nil {
-		return err
-	}
-	return &StateError{fmt.Sprintf("The user was not added, because the group %q was deleted or renamed at the same time", g.Name)}
+	return s.changeMemberships(ctx, r, username, actor, s.Get, func(identity.Identity) (leave, join []string) { return nil, []string{name} })
 }
 
 // RemoveMember removes a user from an existing group. It does nothing if the user is not a member.
 func (s *Service) RemoveMember(ctx context.Context, r realm.Name, name, username string, actor account.Actor) error {
-	g, err := s.Get(ctx, r, name)
-	if err == nil && g.Removal == nil { // the group must outlive its last member
-		g, err = s.open(ctx, r, name, actor)
-	}
-	if err != nil {
-		return err
-	}
-	err = s.editMember(ctx, r, g.Name, username, identity.Identity.LeaveGroup, actor)
-	if err == nil && g.Removal != nil && g.Removal.NewName != "" { // the user may have been moved already
-		err = s.editMember(ctx, r, g.Removal.NewName, username, identity.Identity.LeaveGroup, actor)
-	}
-	return err
+	return s.changeMemberships(ctx, r, username, actor, s.Get, func(identity.Identity) (leave, join []string) { return []string{name}, nil })
 }
 
-// CheckMembers returns an error if SetMembers would refuse the list of usernames, or the group's
-// current size. The group need not exist yet.
-func (s *Service) CheckMembers(ctx context.Context, r realm.Name, name string, usernames []string) error {
-	g, err := s.Get(ctx, r, name)
-	switch {
-	case err != nil && !errors.Is(err, ErrNotFound):
-		return err
-	case max(len(usernames), g.Members) > MaxListed:
-		return fmt.Errorf("%w: a list of members can replace at most %d members: add and remove members one by one", ErrInvalid, MaxListed)
-	}
-	for _, username := range usernames {
-		if _, err := s.Store.Identity(ctx, r, username); errors.Is(err, identity.ErrNotFound) {
-			return fmt.Errorf("%w: the member %.100q is not a user of realm %s", ErrInvalid, username, r)
-		} else if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// SetMembers replaces the users in an existing group with a list that CheckMembers has accepted. It is
-// not atomic, but can be repeated after an error.
-func (s *Service) SetMembers(ctx context.Context, r realm.Name, name string, usernames []string, actor account.Actor) error {
-	current, err := s.Members(ctx, r, name, "", MaxListed)
-	if err != nil {
-		return err
-	}
-	missing := map[string]string{}
-	for _, username := range usernames {
-		missing[identity.Key(identity.StripInvisible(username))] = username
-	}
-	var writes errgroup.Group
-	writes.SetLimit(maxConcurrentWrites)
-	for _, user := range current {
-		key := identity.Key(identity.StripInvisible(user.Name))
-		if _, stays := missing[key]; !stays {
-			writes.Go(func() error { return s.RemoveMember(ctx, r, name, user.Name, actor) })
-		}
-		delete(missing, key)
-	}
-	for _, username := range missing {
-		writes.Go(func() error { return s.AddMember(ctx, r, name, username, actor) })
-	}
-	return writes.Wait()
-}
-
-// SetUserGroups replaces a user's groups with existing groups. It is not atomic, but can be repeated
-// after an error. It removes memberships first, so the user never has both the old and new groups.
+// SetUserGroups replaces a user's groups with existing groups.
 func (s *Service) SetUserGroups(ctx context.Context, r realm.Name, username string, names []string, actor account.Actor) error {
-	if err := s.CheckRealm(r); err != nil {
-		return err
-	}
 	if len(names) > MaxListed {
 		return fmt.Errorf("%w: the list has more than %d groups", ErrInvalid, MaxListed)
 	}
-	user, err := s.Store.Identity(ctx, r, username)
-	if err != nil {
-		return err
+	isKept := func(group string) bool {
+		return group == "" || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, group) })
 	}
-	added := slices.DeleteFunc(slices.Clone(names), user.InGroup)
-	for _, name := range added {
-		if _, err := s.open(ctx, r, name, actor); err != nil {
-			return err
-		}
-	}
-	for _, group := range user.Groups() {
-		if group != "" && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, group) }) {
-			if err := s.RemoveMember(ctx, r, group, user.Name, actor); err != nil && !errors.Is(err, ErrNotFound) {
-				return err
-			}
-		}
-	}
-	for _, name := range added {
-		if err := s.AddMember(ctx, r, name, user.Name, actor); err != nil {
-			return err
-		}
-	}
-	return nil
+	return s.changeMemberships(ctx, r, username, actor, s.Get, func(user identity.Identity) (leave, join []string) {
+		return slices.DeleteFunc(user.Groups(), isKept), slices.DeleteFunc(slices.Clone(names), user.InGroup)
+	})
 }
 
-// open returns an existing group that accepts changes, and stores its document if it has none.
-func (s *Service) open(ctx context.Context, r realm.Name, name string, actor account.Actor) (Group, error) {
-	g, _, err := s.Put(ctx, r, name, Fields{}, realm.Precondition{IfMatch: "*"}, actor)
+// ChangeUserGroups takes a user out of some groups and into others, which it creates if necessary.
+func (s *Service) ChangeUserGroups(ctx context.Context, r realm.Name, username string, leave, join []string, actor account.Actor) error {
+	if len(leave)+len(join) > MaxListed {
+		return fmt.Errorf("%w: the lists have more than %d groups", ErrInvalid, MaxListed)
+	}
+	get := func(ctx context.Context, r realm.Name, name string) (Group, error) {
+		if slices.Contains(leave, name) {
+			return s.Get(ctx, r, name)
+		}
+		return s.getOrNew(ctx, r, name)
+	}
+	return s.changeMemberships(ctx, r, username, actor, get, func(identity.Identity) (_, _ []string) { return leave, join })
+}
+
+// PlanGroupsOf returns the change that creates the missing groups of a new user. Commit it with that user.
+func (s *Service) PlanGroupsOf(ctx context.Context, user identity.Identity, actor account.Actor) (Change, error) {
+	c := Change{Realm: user.Realm, Actor: actor}
+	names := user.Groups()
+	if len(names) > MaxListed {
+		return c, fmt.Errorf("%w: the user has more than %d groups", ErrInvalid, MaxListed)
+	}
+	for _, name := range names {
+		if slices.ContainsFunc(c.Groups, func(w realm.ConditionalWrite) bool { return w.ID == realm.GroupKey(name) }) {
+			continue
+		}
+		g, err := s.getOrNew(ctx, c.Realm, name)
+		if err != nil {
+			return c, err
+		}
+		if err := cmp.Or(checkNotInRemoval(g), s.planReliance(&c, g)); err != nil {
+			return c, err
+		}
+	}
+	return c, nil
+}
+
+// getOrNew is like Get, but returns an unstored group if the name is valid and unused.
+func (s *Service) getOrNew(ctx context.Context, r realm.Name, name string) (Group, error) {
+	g, err := s.Get(ctx, r, name)
+	if errors.Is(err, ErrNotFound) {
+		return Group{Name: name, Rev: unstoredRev}, identity.CheckGroupName(name)
+	}
 	return g, err
 }
 
-// editMember changes one user's membership in a group by applying the function edit. It stores the
-// result, and reports a change to OnChange.
-func (s *Service) editMember(ctx context.Context, r realm.Name, group, username string, edit func(identity.Identity, string) identity.Identity, actor account.Actor) error {
+// changeMemberships takes a user out of the groups and into the groups that choose names, in one
+// transaction. It refuses if one of them is deleted or renamed at the same time. get reads a group.
+func (s *Service) changeMemberships(
+	ctx context.Context, r realm.Name, username string, actor account.Actor,
+	get func(context.Context, realm.Name, string) (Group, error), choose func(identity.Identity) (leave, join []string),
+) error {
+	if err := s.CheckRealm(r); err != nil {
+		return err
+	}
+	ids := map[string]string{} // of the groups, as they were first read
 	for range maxAttempts {
-		before, err := s.Store.Identity(ctx, r, username)
+		user, err := s.Store.Identity(ctx, r, username)
 		if err != nil {
 			return err
 		}
-		after := edit(before, group)
-		if before.ChangedAttributes(after) == nil {
-			return nil
+		c := Change{Realm: r, Actor: actor}
+		var leave, join []string
+		leaving, joining := choose(user)
+		planned := map[string]bool{}
+		for i, name := range slices.Concat(leaving, joining) {
+			key := realm.GroupKey(name)
+			if planned[key] {
+				continue
+			}
+			planned[key] = true
+			g, err := get(ctx, r, name)
+			switch {
+			case ids[key] != "" && (errors.Is(err, ErrNotFound) || err == nil && g.ID != ids[key]):
+				return &StateError{fmt.Sprintf("Nothing was changed, because the group %q was deleted or renamed at the same time", name)}
+			case err != nil:
+				return err
+			case i >= len(leaving):
+				join = append(join, g.Name)
+				err = checkNotInRemoval(g)
+			case g.Removal != nil && g.Removal.NewName != "": // the user may have been moved already
+				leave = append(leave, g.Name, g.Removal.NewName)
+			default:
+				leave = append(leave, g.Name)
+			}
+			ids[key] = g.ID
+			if err := cmp.Or(err, s.planReliance(&c, g)); err != nil {
+				return err
+			}
 		}
-		if err := s.writeUser(ctx, r, before, after, actor); errors.Is(err, realm.ErrConflict) {
-			continue
-		} else if err != nil {
+		if err := s.planMemberships(&c, user, leave, join); err != nil || len(c.Members) == 0 {
 			return err
 		}
-		event := Event{Realm: r, Group: group, Operation: "MODIFY", Field: "member", Before: before.Name, Actor: actor}
-		if after.InGroup(group) {
-			event.Before, event.After = "", before.Name
+		if _, err := s.Commit(ctx, c); !errors.Is(err, realm.ErrConflict) {
+			return err
 		}
-		s.OnChange(ctx, event)
-		return nil
 	}
 	return realm.ErrConflict
 }
 
-// writeUser stores the attributes of the updated user (after). It returns realm.ErrConflict if the
-// stored user differs from the version that was read (before).
-func (s *Service) writeUser(ctx context.Context, r realm.Name, before, after identity.Identity, actor account.Actor) error {
-	now := s.Now()
-	change := identity.CompareAndSet{Fingerprint: before.Fingerprint(now), At: now, Attributes: before.ChangedAttributes(after)}
-	_, err := s.EditUser(ctx, r, before.Name, account.Edit{Change: change}, actor)
+// planMembers adds the writes that make the named users the only members of g to c.
+func (s *Service) planMembers(ctx context.Context, c *Change, g Group, usernames []string) error {
+	if max(len(usernames), g.Members) > MaxListed {
+		return fmt.Errorf("%w: a list of members can replace at most %d members: add and remove members one by one", ErrInvalid, MaxListed)
+	}
+	listed := map[string]bool{}
+	for _, username := range usernames {
+		user, err := s.Store.Identity(ctx, c.Realm, username)
+		if errors.Is(err, identity.ErrNotFound) {
+			return fmt.Errorf("%w: the member %.100q is not a user of realm %s", ErrInvalid, username, c.Realm)
+		}
+		if err == nil && !listed[user.Name] && !user.InGroup(g.Name) {
+			err = s.planMemberships(c, user, nil, []string{g.Name})
+		}
+		if err != nil {
+			return err
+		}
+		listed[user.Name] = true
+	}
+	current, err := s.Store.GroupMembers(ctx, c.Realm, g.Name, "", MaxListed)
+	for _, user := range current {
+		if err == nil && !listed[user.Name] {
+			err = s.planMemberships(c, user, []string{g.Name}, nil)
+		}
+	}
 	return err
 }

@@ -20,10 +20,12 @@ const (
 	membersPerCall = 2000
 	// removalPageSize is how many users are read at a time when a group is deleted or renamed.
 	removalPageSize = 500
+	// maxConcurrentWrites is how many users are written at once, so that writes share raft log entries.
+	maxConcurrentWrites = 64
 )
 
 // Delete removes all users from a group and then deletes the group. It returns the group, marked as
-// being deleted. done is false if users remain in the group. A further call or FinishRemovals continues
+// being deleted. done is false if users remain in the group. A further call or FinishRemoval continues
 // the work, even after an error.
 func (s *Service) Delete(ctx context.Context, r realm.Name, name string, p realm.Precondition, actor account.Actor) (g Group, done bool, err error) {
 	if g, err = s.mark(ctx, r, name, "", p, actor); err != nil {
@@ -54,15 +56,26 @@ func (s *Service) Rename(ctx context.Context, r realm.Name, settings *realm.Sett
 	return g, done, err
 }
 
-// FinishRemovals completes the deletions and renames in a realm that were started but not finished.
+// FinishRemoval completes the deletion or rename of a group, if one was started but not finished.
+func (s *Service) FinishRemoval(ctx context.Context, r realm.Name, name string) error {
+	g, err := s.load(ctx, r, name)
+	if errors.Is(err, ErrNotFound) || err == nil && g.Removal == nil {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var actor account.Actor
+	actor.Cause.By = g.Removal.By
+	_, err = s.continueRemoval(ctx, r, g, math.MaxInt, actor)
+	return err
+}
+
+// FinishRemovals calls FinishRemoval for every group of a realm that needs it.
 func (s *Service) FinishRemovals(ctx context.Context, r realm.Name) error {
 	stored, err := s.loadAll(ctx, r)
 	for _, g := range stored {
 		if g.Removal != nil {
-			var actor account.Actor
-			actor.Cause.By = g.Removal.By
-			_, removalErr := s.continueRemoval(ctx, r, g, math.MaxInt, actor)
-			err = errors.Join(err, removalErr)
+			err = errors.Join(err, s.FinishRemoval(ctx, r, g.Name))
 		}
 	}
 	return err
@@ -127,7 +140,7 @@ func (s *Service) mark(ctx context.Context, r realm.Name, name, newName string, 
 			return g, err
 		}
 		g.Removal = &Removal{NewName: newName, By: actor.Cause.By}
-		if g, err = s.save(ctx, r, g); !errors.Is(err, realm.ErrConflict) {
+		if g, err = s.save(ctx, Change{Realm: r, Actor: actor, Removing: g.Name, StartsDeletion: newName == ""}, g); !errors.Is(err, realm.ErrConflict) {
 			return g, err
 		}
 	}
@@ -177,22 +190,23 @@ func (s *Service) continueRemoval(ctx context.Context, r realm.Name, g Group, li
 			break
 		}
 	}
-	event := Event{Realm: r, Group: g.Name, Operation: "DELETE", Actor: actor}
+	event := Event{Group: g.Name, Operation: "DELETE"}
 	if newName != "" {
 		event.Operation, event.Field, event.Before, event.After = "MODIFY", "name", g.Name, newName
 	}
+	c := Change{Realm: r, Actor: actor, Events: []Event{event}}
 	var err error
 	if respells {
 		g.Name, g.Removal = newName, nil
-		_, err = s.save(ctx, r, g)
+		_, err = s.save(ctx, c, g)
 	} else {
-		_, err = s.Store.DeleteDocument(ctx, realm.KindGroup, r, realm.GroupKey(g.Name), realm.Precondition{IfMatch: g.Rev})
+		c.Groups = []realm.ConditionalWrite{ifUnchanged(r, g)}
+		c.Groups[0].Delete = true
+		c.Groups[0].MustExist = true
+		_, err = s.Commit(ctx, c)
 	}
 	if errors.Is(err, realm.ErrConflict) || errors.Is(err, realm.ErrNoDocument) { // another caller was faster
 		return true, nil
-	}
-	if err == nil {
-		s.OnChange(ctx, event)
 	}
 	return err == nil, err
 }
@@ -203,7 +217,7 @@ func (s *Service) claimNewName(ctx context.Context, r realm.Name, g Group) error
 	newName := g.Removal.NewName
 	target, err := s.load(ctx, r, newName)
 	if errors.Is(err, ErrNotFound) {
-		target, err = s.save(ctx, r, Group{Name: newName, Description: g.Description, ID: g.ID, RenamedFrom: g.Name, Rev: unstoredRev})
+		target, err = s.save(ctx, Change{Realm: r}, Group{Name: newName, Description: g.Description, ID: g.ID, RenamedFrom: g.Name, Rev: unstoredRev})
 		if errors.Is(err, realm.ErrConflict) {
 			target, err = s.load(ctx, r, newName)
 		}
@@ -212,7 +226,7 @@ func (s *Service) claimNewName(ctx context.Context, r realm.Name, g Group) error
 		return err
 	}
 	g.Removal = nil
-	if _, err := s.save(ctx, r, g); err != nil && !errors.Is(err, realm.ErrConflict) {
+	if _, err := s.save(ctx, Change{Realm: r}, g); err != nil && !errors.Is(err, realm.ErrConflict) {
 		return err
 	}
 	return nameTaken(newName)
@@ -242,12 +256,16 @@ func (s *Service) rewriteMembers(ctx context.Context, r realm.Name, g Group, lim
 			if g.Removal.NewName != "" {
 				next = user.RenameGroup(g.Name, g.Removal.NewName)
 			}
-			if user.ChangedAttributes(next) == nil {
+			c := Change{Realm: r, Actor: actor}
+			if err := s.planUser(&c, user, next); err != nil {
+				return found, errors.Join(err, writes.Wait())
+			}
+			if len(c.Members) == 0 {
 				continue
 			}
 			found++
 			writes.Go(func() error {
-				if err := s.writeUser(writeCtx, r, user, next, actor); !errors.Is(err, realm.ErrConflict) && !errors.Is(err, identity.ErrNotFound) {
+				if _, err := s.Commit(writeCtx, c); !errors.Is(err, realm.ErrConflict) && !errors.Is(err, identity.ErrNotFound) {
 					return err
 				}
 				return nil

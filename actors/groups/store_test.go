@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/actors/account"
 	"sojourn/actors/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -38,8 +37,8 @@ func newService(memberships map[string][]string) (*groups.Service, *memoryStore)
 		m.users[name] = identity.Identity{Realm: realm.Root, Name: name, Attributes: map[string][]string{identity.AttributeMemberOf: names}}
 	}
 	return &groups.Service{
-		Store: m, EditUser: m.editUser, Rand: rand.Reader, Now: func() time.Time { return time.Time{} },
-		CheckRealm: func(realm.Name) error { return nil }, OnChange: func(context.Context, groups.Event) {},
+		Store: m, Commit: m.commit, Rand: rand.Reader, Now: func() time.Time { return time.Time{} },
+		CheckRealm: func(realm.Name) error { return nil },
 	}, m
 }
 
@@ -56,21 +55,43 @@ func (m *memoryStore) write(apply func()) error {
 	return nil
 }
 
-func (m *memoryStore) editUser(_ context.Context, _ realm.Name, name string, edit account.Edit, _ account.Actor) (identity.Identity, error) {
-	m.mu.Lock()
-	hook := m.beforeEdit
-	m.beforeEdit = nil
-	m.mu.Unlock()
-	if hook != nil {
-		hook()
+func (m *memoryStore) commit(ctx context.Context, c groups.Change) (string, error) {
+	if c.Check != nil {
+		if err := c.Check(ctx); err != nil {
+			return "", err
+		}
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !edit.Change.Matches(m.users[name]) {
-		return identity.Identity{}, realm.ErrConflict
+	if hook := m.beforeEdit; hook != nil && len(c.Members) > 0 {
+		m.beforeEdit = nil
+		m.mu.Unlock()
+		hook()
+		m.mu.Lock()
 	}
-	err := m.write(func() { m.users[name] = identity.Apply(m.users[name], edit.Change) })
-	return m.users[name], err
+	for _, w := range c.Groups {
+		if m.documents[w.ID].Rev != w.Precondition.IfMatch {
+			return "", realm.ErrConflict
+		}
+	}
+	for _, w := range c.Members {
+		if change, _ := w.User.Change.(identity.CompareAndSet); !change.Matches(m.users[w.User.Name]) {
+			return "", realm.ErrConflict
+		}
+	}
+	rev := strconv.Itoa(m.writes + 1)
+	return rev, m.write(func() {
+		for _, w := range c.Groups {
+			if w.Rev = rev; w.Delete {
+				delete(m.documents, w.ID)
+			} else if !w.CheckOnly {
+				m.documents[w.ID] = w.Document
+			}
+		}
+		for _, w := range c.Members {
+			m.users[w.User.Name] = identity.Apply(m.users[w.User.Name], w.User.Change)
+		}
+	})
 }
 
 func (m *memoryStore) Document(_ context.Context, _ realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
@@ -97,27 +118,6 @@ func (m *memoryStore) ScanDocuments(_ context.Context, _ realm.DocumentKind, _ r
 		}
 	}
 	return nil
-}
-
-func (m *memoryStore) PutDocument(_ context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	current, exists := m.documents[d.ID]
-	if current.Rev != p.IfMatch {
-		return realm.Document{}, false, realm.ErrConflict
-	}
-	d.Rev = strconv.Itoa(m.writes + 1)
-	return d, !exists, m.write(func() { m.documents[d.ID] = d })
-}
-
-func (m *memoryStore) DeleteDocument(_ context.Context, _ realm.DocumentKind, _ realm.Name, id string, p realm.Precondition) (realm.Document, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	d := m.documents[id]
-	if d.Rev != p.IfMatch {
-		return realm.Document{}, realm.ErrConflict
-	}
-	return d, m.write(func() { delete(m.documents, id) })
 }
 
 func (m *memoryStore) Identity(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {

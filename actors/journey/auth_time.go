@@ -2,46 +2,45 @@ package journey
 
 import (
 	"cmp"
-	"time"
 
+	"sojourn/actors/account"
+	"sojourn/actors/node"
 	"sojourn/cts/session"
 )
 
-// Each session records when its user last authenticated. With an existing session or a remember-me
-// cookie, a user can complete many trees without authenticating, so the new session must inherit
-// the old time. During the login, the inherited time is stored among the pending session
-// properties. It is set to "" once the user authenticates.
+// A session records when its user last authenticated, for the claim auth_time and the parameter max_age of
+// OpenID Connect. Unlike the times in Evidence, this one also covers a check by a script, so it never
+// authorizes a change of the account.
 
-// markAuthenticatedNow records that the user has authenticated during this login, by clearing any
-// inherited authentication time.
-func (e *executor) markAuthenticatedNow() {
-	if _, inherited := e.state.Ending.Properties[session.PropertyAuthTime]; inherited {
-		e.state.Ending.SetProperty(session.PropertyAuthTime, "")
+// unknownAuthTime is the authentication time of a login that must never count as recent.
+const unknownAuthTime = "1970-01-01T00:00:00Z"
+
+// noteAuthTime stores inheritedAuthTime among the pending session properties, once the login may rely on a
+// session or a remember-me cookie. Without the property, a client could renew its authentication time by
+// omitting the session from the last request. Its value is for members of release 0.4.0, which take it as the
+// age of a login that they continue.
+func (e *executor) noteAuthTime() {
+	if e.mayInheritAuthTime() {
+		user := cmp.Or(e.state.User(), e.request.Session[node.PropertyUser])
+		e.state.Ending.SetProperty(session.PropertyAuthTime, e.inheritedAuthTime(user))
 	}
 }
 
-// inheritAuthTime records that the login may rely on an earlier authentication, at authTime,
-// through a session or cookie. It does nothing if a time was already inherited or cleared.
-func (e *executor) inheritAuthTime(authTime string) {
-	if _, known := e.state.Ending.Properties[session.PropertyAuthTime]; !known {
-		e.state.Ending.SetProperty(session.PropertyAuthTime, authTime)
+func (e *executor) mayInheritAuthTime() bool {
+	_, noted := e.state.Ending.Properties[session.PropertyAuthTime]
+	return noted || e.request.Session != nil || e.state.Login.Methods.Has(account.RememberMe)
+}
+
+// inheritedAuthTime returns the time of the earlier authentication on which the login relies, in RFC 3339
+// format. It returns "" if the named user has authenticated in this login.
+func (e *executor) inheritedAuthTime(name string) string {
+	switch {
+	case !e.state.evidenceFor(name).Methods.Latest().IsZero():
+		return ""
+	case hasSession(&e.request, name):
+		return cmp.Or(e.request.Session[session.PropertyAuthTime], e.request.Session["authInstant"], unknownAuthTime)
+	case e.mayInheritAuthTime():
+		return unknownAuthTime
 	}
+	return ""
 }
-
-// inheritSessionAuthTime makes the login inherit the authentication time of the request's session,
-// if there is one.
-func (e *executor) inheritSessionAuthTime() {
-	if sessionProperties := e.request.Session; sessionProperties != nil {
-		e.inheritAuthTime(sessionAuthTime(sessionProperties))
-	}
-}
-
-// sessionAuthTime returns when the user of a session last authenticated, in RFC 3339 format.
-// properties may be nil.
-func sessionAuthTime(properties map[string]string) string {
-	return cmp.Or(properties[session.PropertyAuthTime], properties["authInstant"], epochAuthTime())
-}
-
-// epochAuthTime returns the Unix epoch in RFC 3339 format. It is the authentication time of a login
-// by remember-me cookie, which must never count as recent.
-func epochAuthTime() string { return time.Unix(0, 0).UTC().Format(time.RFC3339) }

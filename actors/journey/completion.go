@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
@@ -38,7 +39,6 @@ func (e *executor) completeLogin(success bool) Done {
 	e.state.MustStore, e.treeEnded = true, true
 	if success {
 		e.context.DefaultToSessionUser()
-		e.inheritSessionAuthTime()
 		return e.completeSuccess()
 	}
 	return e.completeFailure()
@@ -58,6 +58,8 @@ func (e *executor) completeSuccess() Done {
 		return Done{Message: messageNoProfile, URL: e.failureURL()}
 	case e.state.isAccountGone(name, profile):
 		return e.failureResult(errAccountReplaced)
+	case e.reliesOnForeignProof(name, profile):
+		return e.failureResult(errForeignProof)
 	case !profile.OK:
 		return e.approveWithoutProfile(name)
 	case e.state.isRevoked(e.env.JourneyID, profile.Identity):
@@ -120,8 +122,8 @@ func (e *executor) counterResets(user identity.Identity) []identity.Change {
 	// A successful login resets the account's count of wrong passwords only if it verified the
 	// password, or used no known method at all, as when a script did the check. A login that relies
 	// on a remember-me cookie or an existing session leaves the count unchanged.
-	used := e.state.loginOf(user.Name).Methods
-	ownCheck := used.IsZero() && e.state.Ending.Properties[session.PropertyAuthTime] == ""
+	used := e.state.evidenceFor(user.Name).Methods
+	ownCheck := (used.IsZero() || used.Has(account.External)) && e.inheritedAuthTime(user.Name) == ""
 	if user.Failures != (identity.Failures{}) && (used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck) {
 		changes = append(changes, identity.ClearFailures{})
 	}
@@ -142,7 +144,7 @@ func (e *executor) issuePersistentCookie(spec node.PersistentCookieSpec) error {
 	}
 	cookie, maxAge := spec.NewCookie(e.env.Now, e.user.Name, e.plan.Realm, e.request.ClientIP)
 	cookie.Account, cookie.Seen = e.user.AccountID(), e.user.Revocation().Logins
-	cookie.Methods = e.state.combinedProof(e.env, e.user.Name).Methods.WithoutTimes()
+	cookie.Methods = e.state.combinedMethods(e.env, e.user.Name).WithoutRemoved(e.user, time.Time{}).WithoutTimes()
 	effect.Cookie = cookie
 	value := node.Do(&e.context, effect)
 	e.state.Ending.SetCookie(node.Cookie{Name: spec.Name, Value: string(value), MaxAge: maxAge, Secure: spec.Secure, HTTPOnly: spec.HTTPOnly})
@@ -196,8 +198,12 @@ func (e *executor) successResult(username, universalID string) Done {
 	sess.Properties = sessionProperties(user, e.env.Settings, e.state.Ending.Properties)
 	sess.Properties[session.PropertyContextID] = e.env.JourneyID.AuditID()
 	account.BindSession(user, sess.Properties)
+	delete(sess.Properties, session.PropertyAuthTime)
+	if at := e.inheritedAuthTime(username); at != "" {
+		sess.Properties[session.PropertyAuthTime] = at
+	}
 	delete(sess.Properties, session.PropertyMethods)
-	if methods := e.state.combinedProof(e.env, username).Methods; !methods.IsZero() {
+	if methods := e.state.combinedMethods(e.env, username); !methods.IsZero() {
 		sess.Properties[session.PropertyMethods] = methods.String()
 	}
 	if e.request.ClientIP != "" {

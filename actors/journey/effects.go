@@ -19,7 +19,6 @@ func (e *executor) Do(effect any) any {
 		e.outage = ErrNeedsEffect
 		return nil
 	}
-	e.inheritSessionAuthTime()
 	effect = e.guardEmailLogin(effect)
 	result, now, err := e.env.RunEffect(&e.state, e.completeTransactionEffect(effect))
 	if err != nil {
@@ -34,9 +33,6 @@ func (e *executor) Do(effect any) any {
 	if !e.treeEnded {
 		e.nodeRefusal = refusalFromEffect(effect, result)
 		e.updateReasonFromEffect(effect, result)
-		if opened, ok := result.(node.CookieOpened); ok && opened.OK {
-			e.inheritAuthTime(epochAuthTime())
-		}
 	}
 	e.recordEffectResult(result)
 	if lookup, ok := effect.(node.Lookup); ok && lookup.BeforeChange && e.interrupt == nil {

@@ -64,13 +64,20 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if !s.Account.Matches(user) || s.isRevoked(env.JourneyID, user) {
 		return errRevoked
 	}
-	if !changes.NeedStrongestLogin() {
+	if !changes.NeedStrongestLogin() && !changes.FirstPhone {
 		return nil
 	}
+	required := account.ChangeRequirement(env.Settings, user, env.Now)
+	if !required.Strongest {
+		required = account.Requirement{AnyMethod: true}
+	}
+	required.Strongest = required.Strongest && changes.NeedStrongestLogin() // a code to a first phone number would be only a first factor
 	if p.Name == tree.InvitationJourney {
 		if err := s.authorizeInvitedChange(env, user); err != nil {
 			return err
 		}
+	} else if err := s.authorizeFirstPassword(p, env, user, changes); err != nil {
+		return err
 	}
 	// A journey may not make sensitive changes to a disabled account. The exception is a journey
 	// with a node that can unlock accounts, because PingAM's password reset trees may store the new
@@ -81,20 +88,17 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if s.reliesOnRevokedSession(env, user) {
 		return errRevoked
 	}
-	if !env.Settings.Account.StrongestLogin {
-		return nil
-	}
-	gap := account.Check(user, s.combinedProof(env, user.Name), account.ChangeRequirement(env.Settings, env.Now))
-	if gap == account.Satisfied && changes.Password && p.managesAccount {
+	gap := account.Check(user, s.combinedMethods(env, user.Name), required)
+	if gap == account.Satisfied && required.Strongest && changes.Password && p.managesAccount {
 		// The user is changing their own password, so check the realm's MFA policy now, not at the
 		// end of the login. The change revokes a client-side session, and without that session the
 		// user could no longer be prompted for a missing factor.
-		gap = account.Check(user, s.combinedProof(env, user.Name), account.Requirement{MFA: account.PolicyRequiresMFA(env.Settings, user)})
+		gap = account.Check(user, s.combinedMethods(env, user.Name), account.Requirement{MFA: account.PolicyRequiresMFA(env.Settings, user)})
 	}
 	// Allow the change if the login is strong enough. Also allow a password reset in which only the
 	// forgotten password is missing and the user has passed the second factor. However the journey
 	// identified the user then counts as the first factor.
-	if gap == account.Satisfied || gap == account.NeedsPassword && changes.Password && account.HasSecondFactor(user) {
+	if gap == account.Satisfied || gap == account.NeedsPassword && required.Strongest && changes.Password && account.HasSecondFactor(user) {
 		return nil
 	}
 	return &WeakLoginError{Account: user, Gap: gap}
@@ -118,13 +122,13 @@ func (e *executor) missingFactor(user identity.Identity) account.Gap {
 	if !enrolled || !mfa && !account.HasSecondFactor(user) {
 		return account.Satisfied
 	}
-	proof := e.state.combinedProof(e.env, user.Name)
+	proof := e.state.combinedMethods(e.env, user.Name)
 	if !e.plan.managesAccount {
 		// If this login has itself authenticated the user, check only the methods that it used. The
 		// second factor of the request's existing session must not count for a new login.
 		own := proof
-		if methods := e.state.loginOf(user.Name).Methods; !methods.IsZero() {
-			own.Methods = methods
+		if methods := e.state.evidenceFor(user.Name).Methods; !methods.IsZero() {
+			own = methods
 		}
 		if gap := account.Check(user, own, account.Requirement{Enrolled: true}); gap != account.Satisfied {
 			return gap
@@ -194,7 +198,7 @@ func (e *executor) checkLinkNotRevoked() {
 		return
 	}
 	reason := e.reason
-	if found := node.Do(&e.context, node.Lookup{User: e.state.Account.Name}); found.OK && e.state.isRevoked(e.env.JourneyID, found.Identity) {
+	if found := node.Do(&e.context, node.Lookup{User: e.state.AccountName()}); found.OK && e.state.isRevoked(e.env.JourneyID, found.Identity) {
 		e.interrupt = errRevoked
 	}
 	e.reason, e.nodeRefusal = reason, node.Refusal{}
@@ -208,7 +212,7 @@ func (e *executor) forgetProofOfOtherSession() {
 		return
 	}
 	e.state.Login.Methods = account.Methods{}
-	e.state.Ending.SetProperty(session.PropertyAuthTime, sessionAuthTime(e.request.Session))
+	e.state.Ending.SetProperty(session.PropertyAuthTime, unknownAuthTime)
 }
 
 // isLockedOut reports whether an account lock blocks this login. A temporary lock only serves to
@@ -221,7 +225,7 @@ func (e *executor) isLockedOut(user identity.Identity) bool {
 	if !user.Locked(e.env.Now) {
 		return false
 	}
-	used := e.state.loginOf(user.Name).Methods
+	used := e.state.evidenceFor(user.Name).Methods
 	exempt := used.Has(account.Passkey) || used.Has(account.Password) && slices.Contains(user.KnownAddresses, identity.RateLimitKey(e.request.ClientIP))
 	return !exempt
 }

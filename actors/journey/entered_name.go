@@ -36,6 +36,7 @@ func (e *executor) guardEmailLogin(effect any) any {
 // so that a login that ends now creates a replacement session.
 func (e *executor) followRename(renamed node.UserResult) {
 	former, name := renamed.FormerName, renamed.Identity.Name
+	e.renamedUser = true
 	if l := &e.state.Login; l.isForUser(former) {
 		l.User, l.ID = identity.Key(name), renamed.Identity.AccountID()
 	}

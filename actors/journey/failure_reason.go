@@ -94,7 +94,7 @@ func refusalFromEffect(effect, result any) node.Refusal {
 		if result.Verdict == identity.Unknown || result.Verdict == identity.Mismatch || result.Verdict == identity.Passwordless {
 			return node.Refusal{} // the node reports the details itself
 		}
-		return refusalFromEffect(effect, node.AuthenticateResult(result))
+		return refusalFromEffect(effect, node.AuthenticateResult{Verdict: result.Verdict, Identity: result.Identity})
 	case node.PasswordChanged:
 		if result.NewPasswordRejected {
 			return node.Refusal{Reason: node.PasswordRejected, Text: "the new password is not accepted"}

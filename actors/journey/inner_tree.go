@@ -80,6 +80,7 @@ func (e *executor) catchError(err error) error {
 			e.state.Values.PutShared("errorNode", string(nodeErr.vertex.id))
 		}
 		e.state.Values.PutShared(node.KeyErrorMessage, err.Error())
+		e.state.Paged = nil // the error may have left a page, whose callbacks are not those of the next one
 		return e.returnToFrame(i, node.ErrorOutcome)
 	}
 	return err

@@ -85,3 +85,43 @@ func TestInnerValues(t *testing.T) {
 		})
 	}
 }
+
+// failingNode prompts for a name, and fails when it gets the answer.
+type failingNode struct{}
+
+func (failingNode) Process(c *node.Context) (node.Action, error) {
+	if c.Answers != nil {
+		return nil, node.ErrMissingInput
+	}
+	return node.Ask{Callbacks: []callback.Callback{callback.NewName("Name", "")}}, nil
+}
+
+// The callbacks of a page that an error has ended must not be assigned to the nodes of the next page.
+func TestPageAfterCaughtErrorOnAnotherPage(t *testing.T) {
+	p := newTranscriptRunner()
+	for _, line := range []string{
+		"tree Main", "node call InnerTreeEvaluatorNode error>second", `config call {"tree": "Inner", "displayErrorOutcome": true}`,
+		"node second PageNode outcome>failure", "node a PasswordCollectorNode",
+		`config second {"children": ["a"]}`,
+		"tree Inner inner", "node first PageNode outcome>success", "node b UsernameCollectorNode", "node c FailingNode",
+		`config first {"children": ["b", "c"]}`,
+	} {
+		if _, err := p.do(line); err != nil {
+			t.Fatal(err)
+		}
+	}
+	failing := node.Type{Name: "FailingNode", New: func(*node.Config) (node.Node, error) { return failingNode{}, nil }}
+	plan, err := journey.Compile(p.set, "Main", node.NewRegistry(append(builtins(), failing)...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	state, _, err := journey.Start(plan, p.env(), false, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := callback.Answer{Type: callback.Name, Values: []any{"x"}}
+	_, step, err := journey.Advance(plan, state, journey.Input{Answers: []callback.Answer{name, name}}, p.env())
+	if ask, _ := step.(journey.Ask); len(ask.Callbacks) != 1 || ask.Callbacks[0].Type != callback.Password {
+		t.Errorf("got %+v, %v; want a prompt for the password", step, err)
+	}
+}

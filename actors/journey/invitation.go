@@ -19,7 +19,7 @@ func (s *State) authorizeInvitedChange(env Env, user identity.Identity) error {
 	if !invitation.Matches(s.Values.GetString(node.KeyInvitation)) && user.Revocation().By != env.JourneyID.Mark() {
 		return errInvitation
 	}
-	if gap := account.Check(user, s.combinedProof(env, user.Name), account.Requirement{Enrolled: true}); gap != account.Satisfied {
+	if gap := account.Check(user, s.combinedMethods(env, user.Name), account.Requirement{Enrolled: true}); gap != account.Satisfied {
 		return &WeakLoginError{Account: user, Gap: gap}
 	}
 	return nil

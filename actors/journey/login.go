@@ -2,13 +2,11 @@ package journey
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
 	"strings"
 	"time"
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
-	"sojourn/cts/session"
 	"sojourn/internal/codec"
 	"sojourn/internal/users/identity"
 )
@@ -16,21 +14,8 @@ import (
 // Login records what a login has established about its user: how the user authenticated, and the
 // state of the account at that time. Nodes and scripts cannot change it.
 type Login struct {
-	// User is the normalized username (identity.Key) of the account that is logging in, to which
-	// the authentication methods and account details in this struct belong. It is empty if no user
-	// is known yet.
-	User    string          `json:"user,omitempty"`
-	Methods account.Methods `json:"methods,omitzero"`
-	// Seen is the baseline for detecting that the account's logins were revoked, for example by a
-	// password change: any later revocation invalidates this login. Normally it is the account's
-	// last revocation time when the login first read the account. If the login named the user
-	// without reading the account, it is a time no later than that step.
-	Seen time.Time `json:"seen,omitzero"`
-	// ID is the account's ID and Email a digest of its email addresses, as the login first saw
-	// them; both are empty if unknown. The digest lets the login notice an address that is changed
-	// directly in an LDAP directory, which this server would not otherwise learn of.
-	ID    string `json:"id,omitempty"`
-	Email string `json:"email,omitempty"`
+	Evidence
+
 	// FirstAnswer is when the client first submitted answers, and so the earliest time at which the
 	// login can have read an account. It is compared with the account's last revocation. It stays
 	// zero if the login may have read data before those answers.
@@ -38,6 +23,9 @@ type Login struct {
 	// Counted is true once a wrong password or code was counted toward lockout, so that the Failure
 	// node does not count it again.
 	Counted bool `json:"counted,omitempty"`
+	// ProofDiscarded is true if the login has verified a user and then moved to another, who must therefore
+	// authenticate too.
+	ProofDiscarded bool `json:"proofDiscarded,omitempty"`
 	// StepUpOnly is true if the login skips the journey's nodes and only adds a factor to an
 	// existing session.
 	StepUpOnly bool `json:"stepUpOnly,omitempty"`
@@ -55,12 +43,19 @@ type Login struct {
 	ProviderUpdate *node.ProviderUpdate `json:"providerUpdate,omitempty"`
 }
 
+// discardedSuffix encodes Login.ProofDiscarded after the methods, where release 0.4.0 skips it. The format has
+// no flag left.
+const discardedSuffix = " discarded"
+
 // serialize encodes or decodes l in the binary format of the login state. Flags mark which optional
 // fields are present.
 func (l *Login) serialize(c *codec.Codec) {
 	methods, hasSeen, hasFirstAnswer := l.Methods.String(), !l.Seen.IsZero(), !l.FirstAnswer.IsZero()
 	hasVerifiedEmail, hasSessionID := l.VerifiedEmail != "", l.Session != ""
 	hasProviderUpdate := l.ProviderUpdate != nil
+	if l.ProofDiscarded {
+		methods += discardedSuffix
+	}
 	c.Serialize(&l.User, &methods, &l.ID, &l.Email)
 	if c.SerializeFlags(&hasSeen, &l.Counted, &l.StepUpOnly, &hasFirstAnswer, &hasVerifiedEmail, &hasSessionID, &hasProviderUpdate, &l.EmailEntered); hasSeen {
 		c.Serialize(&l.Seen)
@@ -77,6 +72,7 @@ func (l *Login) serialize(c *codec.Codec) {
 	if hasProviderUpdate {
 		codec.SerializeOptional(c, &l.ProviderUpdate, node.SerializeProviderUpdate)
 	}
+	methods, l.ProofDiscarded = strings.CutSuffix(methods, discardedSuffix)
 	l.Methods = account.ParseMethods(methods)
 }
 
@@ -99,30 +95,6 @@ var errAwaitsNewPassword = node.Refusal{ //nolint:gochecknoglobals // an error v
 	Text:   "the LDAP directory requires a new password: the user must log in with the password and change it",
 }
 
-// bindToAccount associates the login with the current state of an account, and clears the recorded
-// authentication methods.
-func (l *Login) bindToAccount(user identity.Identity) {
-	l.User, l.Methods = identity.Key(user.Name), account.Methods{}
-	l.Seen, l.ID, l.Email = user.Revocation().Logins, user.AccountID(), emailDigest(user)
-}
-
-// bindByTime associates the login with an account that has not been read, so that any revocation
-// after at applies. It clears the recorded authentication methods.
-func (l *Login) bindByTime(name string, at time.Time) {
-	l.User, l.Methods = identity.Key(name), account.Methods{}
-	l.Seen, l.ID, l.Email = at, "", ""
-}
-
-// emailDigest returns a short hash of the user's email addresses, or "" if the user has none.
-func emailDigest(user identity.Identity) string {
-	addresses := user.Attributes[identity.AttributeEmail]
-	if len(addresses) == 0 {
-		return ""
-	}
-	sum := sha256.Sum256([]byte(strings.Join(addresses, "\x00")))
-	return hex.EncodeToString(sum[:8])
-}
-
 // earliestReadTime returns the earliest time at which the login may have read anything about an
 // account, for comparison with the account's last revocation. It is the time of the first answers
 // if the login read nothing before them, and otherwise the start time. The former is more exact,
@@ -134,25 +106,10 @@ func (s *State) earliestReadTime() time.Time {
 	return s.Login.FirstAnswer
 }
 
-// loginOf returns how the named user has authenticated in this login, and the state of the account
-// at that time. For any other user than the login's own, the result has no authentication methods,
-// and any revocation since the login began applies to it.
-func (s *State) loginOf(name string) *Login {
-	if s.Login.isForUser(name) {
-		return &s.Login
-	}
-	other := new(Login)
-	other.bindByTime(name, s.earliestReadTime())
-	return other
-}
-
-// isForUser reports whether the login is associated with the named user.
-func (l *Login) isForUser(name string) bool { return name == l.User || identity.Key(name) == l.User }
-
 // IsRevokedBy reports whether the named user's revocation marker revokes the login with the given
 // ID.
 func (s *State) IsRevokedBy(id ID, name string, marker identity.Revocation) bool {
-	seen := s.loginOf(name).Seen
+	seen := s.evidenceFor(name).Seen
 	return marker.Logins.After(seen) && marker.RevokesLogin(id.Mark(), seen)
 }
 
@@ -160,7 +117,7 @@ func (s *State) IsRevokedBy(id ID, name string, marker identity.Revocation) bool
 // That is the case if, since the login began to rely on the account, the account was replaced, its
 // email address was changed outside this login, or its logins were revoked.
 func (s *State) isRevoked(id ID, user identity.Identity) bool {
-	l, marker := s.loginOf(user.Name), user.Revocation()
+	l, marker := s.evidenceFor(user.Name), user.Revocation()
 	replaced := l.ID != "" && l.ID != user.AccountID()
 	emailChanged := l.Email != "" && l.Email != emailDigest(user) && marker.By != id.Mark()
 	// While an LDAP directory awaits a new password, it hides the time of the last password change, so
@@ -172,7 +129,7 @@ func (s *State) isRevoked(id ID, user identity.Identity) bool {
 // reliesOnRevokedSession reports whether the login takes its user's first factor from a session that
 // a change in the LDAP directory has invalidated.
 func (s *State) reliesOnRevokedSession(env Env, user identity.Identity) bool {
-	return hasSession(env.Request, user.Name) && account.IsSessionRevoked(user, env.Request.Session) && !s.loginOf(user.Name).Methods.HasFirstFactor()
+	return hasSession(env.Request, user.Name) && account.IsSessionRevoked(user, env.Request.Session) && !s.evidenceFor(user.Name).Methods.HasFirstFactor()
 }
 
 // observeAccount checks the login against an account that a node has just read or written. If the
@@ -194,9 +151,9 @@ func (e *executor) observeAccount(user identity.Identity) {
 		// An earlier step named this user but saved nothing about the account, because it did not
 		// read the account or ran on release 0.3.0. That step may already have authenticated the
 		// user, so any revocation since the login began must invalidate the login.
-		l.bindByTime(user.Name, e.state.earliestReadTime())
+		l.Evidence = evidenceSince(user.Name, e.state.earliestReadTime())
 	default:
-		l.bindToAccount(user)
+		l.Evidence = evidenceOf(user)
 	}
 }
 
@@ -223,33 +180,13 @@ func (e *executor) recordVerification() {
 	switch {
 	case !otherUser && (!l.Methods.IsZero() || !v.Methods.Has(account.Password)):
 	case accountLoaded: // a first password was verified against the current account, so earlier revocations do not apply
-		l.bindToAccount(e.lastAccount.Identity)
+		l.Evidence = evidenceOf(e.lastAccount.Identity)
 		accountLoaded = false // skip the revocation check below, since the login was just bound to this account state
 	default:
-		l.bindByTime(v.User, e.env.Now)
+		l.Evidence = evidenceSince(v.User, e.env.Now)
 	}
 	l.Methods = l.Methods.Merge(v.Methods)
 	if accountLoaded && e.state.isRevoked(e.env.JourneyID, e.lastAccount.Identity) {
 		e.interrupt = errRevoked
 	}
-	if !v.Methods.Has(account.RememberMe) {
-		e.markAuthenticatedNow()
-	}
-}
-
-func hasSession(request *node.Request, name string) bool {
-	return request.Session != nil && identity.SameName(request.Session[node.PropertyUser], name)
-}
-
-// combinedProof returns how and when the named user authenticated, combining this login with the
-// request's session.
-func (s *State) combinedProof(env Env, name string) account.Proof {
-	p := account.Proof{Methods: s.loginOf(name).Methods, At: env.Now}
-	if hasSession(env.Request, name) {
-		p.Methods = p.Methods.Merge(account.ParseMethods(env.Request.Session[session.PropertyMethods]))
-	}
-	if at := s.Ending.Properties[session.PropertyAuthTime]; at != "" { // the login relies on a session or remember-me cookie, so use the inherited authentication time
-		p.At, _ = time.Parse(time.RFC3339, at)
-	}
-	return p
 }

@@ -22,7 +22,7 @@ func (e *executor) asksForUnstorablePassword(v *vertex) bool {
 		return false
 	}
 	storer, ok := next.node.(node.PasswordStorer)
-	return ok && storer.StoresPassword() && e.lookupProfile(e.state.Account.Name).Identity.Directory.PasswordReadOnly
+	return ok && storer.StoresPassword() && e.lookupProfile(e.state.AccountName()).Identity.Directory.PasswordReadOnly
 }
 
 // collectsNewPassword reports whether the node, or a node on the page, prompts for a new password.

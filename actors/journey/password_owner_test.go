@@ -15,8 +15,8 @@ func TestPasswordOwnerNeedsProof(t *testing.T) {
 		login Login
 		want  any
 	}{
-		"only identified":  {Login{User: "ann"}, nil},
-		"authenticated":    {Login{User: "ann", Methods: account.Methods{}.With(account.Password, time.Unix(1000, 0))}, "ann"},
+		"only identified":  {Login{Evidence: Evidence{User: "ann"}}, nil},
+		"authenticated":    {Login{Evidence: Evidence{User: "ann", Methods: account.Methods{}.With(account.Password, time.Unix(1000, 0))}}, "ann"},
 		"verified address": {Login{VerifiedEmail: "ann@example.com"}, "ann"},
 	} {
 		e := executor{state: State{Login: tc.login, Ending: node.Ending{User: "ann"}}}

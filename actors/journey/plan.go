@@ -32,8 +32,8 @@ type Plan struct {
 
 	// builtIn is true if the journey ships with the server, and managesAccount if it lets a
 	// logged-in user manage their account. unlocks is true if any node may activate an inactive
-	// account.
-	builtIn, managesAccount, unlocks bool
+	// account, and runsScripts if any runs a script.
+	builtIn, managesAccount, unlocks, runsScripts bool
 	// stepUps holds, by name, the built-in trees that prompt for an additional factor when a login
 	// is too weak (step-up authentication). stepUpTrees maps each kind of missing factor to the
 	// name of its tree.
@@ -151,7 +151,7 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 		main:          c.trees[name],
 		trees:         c.trees,
 
-		builtIn: main.BuiltIn(), managesAccount: main.ManagesAccount(), unlocks: c.unlocks,
+		builtIn: main.BuiltIn(), managesAccount: main.ManagesAccount(), unlocks: c.unlocks, runsScripts: c.runsScripts,
 	}
 	if trees, ok := types.StepUps(c.configs); ok {
 		plan.stepUps, plan.stepUpTrees = compileStepUps(trees), trees.Trees
@@ -183,7 +183,8 @@ type compiler struct {
 	types   *node.Registry
 	trees   map[string]*compiledTree
 	configs map[tree.NodeID]tree.Config // configurations of the nodes that were compiled successfully
-	unlocks bool
+
+	unlocks, runsScripts bool
 }
 
 // compileNodes compiles the nodes of one tree, without following inner trees, and adds the result
@@ -257,6 +258,9 @@ func (c *compiler) compileVertex(id tree.NodeID, typeName, version string, next 
 		v.node, v.pure, c.configs[id] = n, instance.Pure, raw
 		if unlocker, ok := n.(node.Unlocker); ok && unlocker.Unlocks() {
 			c.unlocks = true
+		}
+		if _, ok := n.(node.ScriptRunner); ok {
+			c.runsScripts = true
 		}
 	}
 	return v

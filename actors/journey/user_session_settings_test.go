@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -37,6 +38,25 @@ func TestPropertiesOfANewSession(t *testing.T) {
 	}
 	got := sessionProperties(who, &realm.Settings{SessionMapping: mapping}, map[string]string{"by.node": "node", "removed": "", "own": "x"})
 	want := map[string]string{"user.mail": "a@example.com", "by.node": "node", "own": "x"}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestForwardedPropertiesOfANewSession(t *testing.T) {
+	user := identity.Identity{Attributes: map[string][]string{
+		"mail": {"boss@example.com", "eve@example.com"}, identity.AttributeUnverifiedEmail: {"Boss@example.com"},
+	}}
+	settings := &realm.Settings{
+		SessionMapping:    []realm.AttributeMapping{{Attribute: "mail", Property: "email"}},
+		SessionProperties: []string{"tier"},
+		ForwardHeaders:    []realm.AttributeMapping{{Attribute: "mail", Property: "Email"}, {Attribute: "tier", Property: "Tier"}},
+	}
+	got := sessionProperties(user, settings, map[string]string{"tier": "gold"})
+	want := map[string]string{
+		"email": "eve@example.com", session.PropertyForwardPrefix + "Email": "eve@example.com",
+		"tier": "gold", session.PropertyForwardPrefix + "Tier": "gold",
+	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

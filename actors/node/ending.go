@@ -48,6 +48,9 @@ type Ending struct {
 	NodeTypes []string `json:"nodeTypes,omitempty"`
 }
 
+// AnonymousNodeType is the entry of Ending.NodeTypes for a login that was mapped to a guest account.
+const AnonymousNodeType = "Anonymous"
+
 // SetProperty sets a property of the session that the login will create. An empty value removes the
 // property.
 func (e *Ending) SetProperty(name, value string) {

@@ -3,6 +3,7 @@ package node
 import (
 	"sojourn/actors/account"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
 )
 
 // StepUps holds the trees for step-up authentication. The server runs one when a login lacks a
@@ -46,6 +47,15 @@ type Verification struct {
 func (c *Context) Verified(user string, m account.Method) {
 	c.Verification = Verification{User: user, Methods: account.Methods{}.With(m, c.Now)}
 }
+
+// VerifiedDevice is like Verified, for a method that depends on a device or an identity provider.
+func (c *Context) VerifiedDevice(user string, m account.Method, device factor.Tag) {
+	c.Verification = Verification{User: user, Methods: account.Methods{}.WithAuthenticator(m, device, c.Now)}
+}
+
+// ScriptRunner is implemented by nodes that run a script, which may authenticate the user without the
+// server's knowledge.
+type ScriptRunner interface{ RunsScript() }
 
 // Unlocker is implemented by nodes that may activate an inactive account.
 type Unlocker interface{ Unlocks() bool }

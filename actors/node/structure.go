@@ -34,6 +34,7 @@ func pageType() Type {
 		Name:  PageType,
 		Title: "Page Node",
 		Help:  describePage(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *Config) (Node, error) {
 			p := Page{
@@ -86,6 +87,7 @@ func innerTreeType() Type {
 		Name:  InnerTreeType,
 		Title: "Inner Tree Evaluator",
 		Help:  describeInnerTree(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *Config) (Node, error) {
 			t := InnerTree{

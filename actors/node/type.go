@@ -6,6 +6,7 @@ import (
 	"maps"
 	"time"
 
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 )
 
@@ -16,6 +17,10 @@ type Type struct {
 	Name, Title string
 	// Help documents the type for the authors of journeys.
 	Help Help
+	// Inert is true if the node proves nothing, selects no user and changes nothing that requires
+	// proof. Every other type declares what it does with Config.On or Config.Always. The bypass check
+	// assumes the worst of a type that does neither.
+	Inert bool
 	// Pure is true if the node can safely be run again: Process depends only on the configuration,
 	// settings, locale and state, and uses no side effects, randomness, headers or clock. If only
 	// pure nodes run before the first prompt, the server stores nothing for the login until the
@@ -39,7 +44,7 @@ type Type struct {
 	// reason for a failed login is then taken from an earlier node.
 	Refusals      Refusals
 	CountsRetries bool
-	// New reads the node's attributes, declares its inputs and outcomes, and builds the node. It
+	// New reads the node's attributes, declares its inputs, outcomes and facts, and builds the node. It
 	// must do all reading and declaring before it validates anything, because it is also called
 	// with an empty configuration to discover the attributes. An error must name the attribute.
 	New func(*Config) (Node, error)
@@ -61,6 +66,7 @@ type Config struct {
 	inputs       []string
 	outcomes     []tree.Outcome
 	impure       bool
+	declarations []fact.Declaration
 }
 
 // Inputs declares the state keys that the node reads; "*" means all keys. The engine drops
@@ -71,6 +77,22 @@ func (c *Config) Inputs(keys ...string) { c.inputs = append(c.inputs, keys...) }
 // Next.
 func (c *Config) Outcomes(outcomes ...tree.Outcome) {
 	c.outcomes = append(append([]tree.Outcome{}, c.outcomes...), outcomes...)
+}
+
+// On declares what the node has proved or changed when it takes the outcome.
+func (c *Config) On(outcome tree.Outcome, facts ...fact.Fact) {
+	c.declarations = append(c.declarations, fact.Declaration{Outcome: outcome, Facts: facts})
+}
+
+// Always declares what the node has proved or changed on every outcome. Without facts, it declares
+// that the node is inert in this configuration.
+func (c *Config) Always(facts ...fact.Fact) { c.On("", facts...) }
+
+// Declarations returns what a node of this type proves and changes. Invalid attributes count as
+// their defaults. It returns false if the type declares nothing and is not inert.
+func (t *Type) Declarations(raw tree.Config) ([]fact.Declaration, bool) {
+	c, _, _ := t.readConfig(raw) // a constructor declares before it validates
+	return c.declarations, t.Inert || len(c.declarations) > 0
 }
 
 // MarkImpure declares that this node is not pure, although its type is. See Type.Pure.

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
+	"sojourn/internal/users/factor"
 )
 
 // attributePresentDecision is the node that checks whether the user's profile has a value for an
@@ -20,10 +22,12 @@ func attributePresentDecisionType() node.Type {
 		Help:  describeAttributePresentDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
-			return attributePresentDecision{
+			n := attributePresentDecision{
 				attributeName:     c.String("presentAttribute", "Present Attribute", node.Default(node.KeyPassword)),
 				identityAttribute: readIdentityAttribute(c, "userName"),
-			}, nil
+			}
+			n.declareFacts(c)
+			return n, nil
 		},
 	}
 }
@@ -67,6 +71,7 @@ func attributeValueDecisionType() node.Type {
 		Name:  "AttributeValueDecisionNode",
 		Title: "Attribute Value Decision",
 		Help:  describeAttributeValueDecision(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return attributeValueDecision{
@@ -108,4 +113,15 @@ func (n attributeValueDecision) Process(c *node.Context) (node.Action, error) {
 		return node.BoolOutcome(len(values) > 0), nil
 	}
 	return node.BoolOutcome(n.value != "" && slices.Contains(values, n.value)), nil
+}
+
+// declareFacts declares the outcomes as a test for an authenticator, if the attribute stores one.
+func (n attributePresentDecision) declareFacts(c *node.Config) {
+	c.Always()
+	for kind, authenticator := range map[factor.Kind]fact.Credentials{factor.OATH: fact.TOTP, factor.Push: fact.Push, factor.WebAuthn: fact.Passkey} {
+		if n.attributeName == string(kind) {
+			c.On(node.True, fact.IdentifiedOrFoundBy(n.identityAttribute), fact.Has(authenticator))
+			c.On(node.False, fact.IdentifiedOrFoundBy(n.identityAttribute), fact.Lacks(authenticator))
+		}
+	}
 }

@@ -3,6 +3,7 @@ package nodes
 import (
 	"sojourn/actors/account"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/cts/session"
 	"sojourn/internal/users/identity"
 )
@@ -26,6 +27,7 @@ func dataStoreDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername, node.KeyPassword)
 			c.Outcomes(node.True, node.False)
+			c.On(node.True, fact.AdoptsSessionUser, fact.EnteredUser, fact.Proves(fact.Password), fact.Identifies)
 			return dataStoreDecision{}, nil
 		},
 	}
@@ -52,6 +54,7 @@ func agentDataStoreDecisionType() node.Type {
 	t.New = func(c *node.Config) (node.Node, error) {
 		c.Inputs(node.KeyUsername, node.KeyPassword)
 		c.Outcomes(node.True, node.False)
+		c.On(node.True, fact.EnteredUser, fact.Proves(fact.Password), fact.Identifies)
 		return dataStoreDecision{agentsOnly: true}, nil
 	}
 	return t

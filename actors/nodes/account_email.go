@@ -6,6 +6,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/mail"
 	"sojourn/internal/users/identity"
@@ -46,6 +47,11 @@ func emailSuspendType() node.Type {
 				duration:          c.Minutes("suspendDuration", "Suspend Duration (minutes)"),
 			}
 			c.Inputs(keyLinkRecipient, keySharedRecipients)
+			if n.useStoredAddress {
+				c.Always(fact.FoundBy(n.identityAttribute), fact.Proves(fact.EmailLink), fact.MayIdentify)
+			} else {
+				c.Always(fact.AddressIn(n.addressAttribute), fact.Proves(fact.EmailLink))
+			}
 			if n.duration < 0 {
 				return nil, errors.New("suspendDuration: must not be negative")
 			}
@@ -104,6 +110,8 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 		}
 		address, values = emailRecipient(user, n.addressAttribute)
 		c.State.PutTransient(keyLinkRecipient, user.Name)
+	} else if n.isIdentifiedUsersAddress(c, address) {
+		c.State.PutTransient(keyLinkRecipient, c.Ending.User)
 	}
 	if address == "" {
 		return suspend, nil
@@ -115,6 +123,12 @@ func (n emailSuspend) Process(c *node.Context) (node.Action, error) {
 	values[mail.LinkVariable] = mail.Secret(link)
 	sent := node.Do(c, node.SendMail{To: address, Template: n.template, Locales: c.Request.Locales, Values: values, LinkLifetime: c.LinkLifetime(n.duration)})
 	return suspend, mailError(sent)
+}
+
+// isIdentifiedUsersAddress reports whether a collected address is the one in the account of the user whom
+// an earlier node has identified, so that the link authenticates that user.
+func (n emailSuspend) isIdentifiedUsersAddress(c *node.Context, address string) bool {
+	return c.Ending.User != "" && identity.SameMailbox(address, firstAttributeValue(node.Do(c, node.Lookup{User: c.Ending.User}).Identity, n.addressAttribute))
 }
 
 // findUnrecordedRecipient looks up the user to whom a magic link was emailed, and returns the
@@ -187,13 +201,15 @@ func emailTemplateType() node.Type {
 		Title: "Email Template Node",
 		Help:  describeEmailTemplate(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyOTP)
+			c.Inputs(node.KeyOTP, node.KeyOTPDelivery)
 			c.Outcomes(emailSent, emailNotSent)
-			return emailTemplate{
+			n := emailTemplate{
 				template:          c.String("emailTemplateName", "Email Template Name", node.Default("welcome"), node.Required),
 				addressAttribute:  c.String("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
 				identityAttribute: readIdentityAttribute(c, "userName"),
-			}, nil
+			}
+			c.On(emailSent, fact.IdentifiedOrFoundBy(n.identityAttribute), fact.SendsCode)
+			return n, nil
 		},
 	}
 }
@@ -226,7 +242,11 @@ func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
 	if address == "" {
 		return node.Goto(emailNotSent), nil
 	}
-	if code := c.State.GetString(node.KeyOTP); code != "" {
+	if c.State.GetString(node.KeyOTP) != "" {
+		code, err := n.prepareCode(c, user, address)
+		if err != nil {
+			return nil, err
+		}
 		values[node.KeyOTP] = mail.Secret(code)
 	}
 	sent := node.Do(c, node.SendMail{To: address, Template: n.template, Locales: c.Request.Locales, Values: values})
@@ -234,4 +254,16 @@ func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(emailNotSent), err
 	}
 	return node.Goto(emailSent), nil
+}
+
+// prepareCode returns the one-time password for the template. The template need not use it, so a code
+// that another node has sent stays valid. It is withheld from any account but that of the login's user.
+func (emailTemplate) prepareCode(c *node.Context, user identity.Identity, address string) (string, error) {
+	switch isLoginUser := identity.SameName(user.Name, c.User()); {
+	case !c.State.Has(node.KeyOTPDelivery) && (isLoginUser || c.User() == ""):
+		return prepareOTPDelivery(c, address, isLoginUser, account.EmailCode)
+	case isLoginUser, c.State.GetString(node.KeyOTPDelivery) == otpDeliveryTag(pseudoUsernameForAddress(address), account.EmailCode):
+		return c.State.GetString(node.KeyOTP), nil
+	}
+	return "", nil
 }

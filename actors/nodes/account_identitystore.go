@@ -8,6 +8,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/identity"
 )
@@ -80,6 +81,7 @@ func identityStoreDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername, node.KeyPassword)
 			c.Outcomes(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
+			c.On(storeTrue, fact.EnteredUser, fact.Proves(fact.Password), fact.Identifies)
 			return identityStoreDecision{
 				passwordVerifier: realmPasswordVerifier{},
 				minLength:        c.Int("minimumPasswordLength", "Minimum Password Length", node.Default(8)),

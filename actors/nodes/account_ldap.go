@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/identity"
 )
 
@@ -25,6 +26,7 @@ func ldapDecisionType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername, node.KeyPassword)
 			c.Outcomes(storeTrue, storeFalse, storeLocked, storeCancelled, storeExpired)
+			c.On(storeTrue, fact.EnteredUser, fact.Proves(fact.Password), fact.Identifies)
 			primary := c.StringList("primaryServers", "Primary LDAP Server", node.Required)
 			secondary := c.StringList("secondaryServers", "Secondary LDAP Server")
 			directory := identity.Directory{

@@ -19,6 +19,7 @@ func incrementLoginCountType() node.Type {
 		Name:  "IncrementLoginCountNode",
 		Title: "Increment Login Count",
 		Help:  describeIncrementLoginCount(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			return incrementLoginCount{readIdentityAttribute(c, "userName")}, nil
 		},
@@ -65,6 +66,7 @@ func loginCountDecisionType() node.Type {
 		Name:  "LoginCountDecisionNode",
 		Title: "Login Count Decision",
 		Help:  describeLoginCountDecision(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return loginCountDecision{

@@ -35,6 +35,7 @@ func retryLimitDecisionType() node.Type {
 		Title:         "Retry Limit Decision",
 		Help:          describeRetryLimitDecision(),
 		CountsRetries: true,
+		Inert:         true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(string(c.ID)+retryCountSuffix, node.KeyUsername)
 			c.Outcomes(outcomeRetry, outcomeReject)

@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/identity"
 )
 
@@ -16,6 +17,7 @@ func accountActiveDecisionType() node.Type {
 		Name:     "AccountActiveDecisionNode",
 		Title:    "Account Active Decision",
 		Help:     describeAccountActiveDecision(),
+		Inert:    true,
 		Refusals: node.Refusals{node.False: {Reason: node.AccountInactive, Text: "the account is inactive"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername)
@@ -61,8 +63,10 @@ func accountLockoutType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername)
 			if c.String("lockAction", "Lock Action", node.Default("LOCK"), node.OneOf("LOCK", "UNLOCK")) == "UNLOCK" {
+				c.Always(fact.Changes)
 				return accountLockout{identity.Active}, nil
 			}
+			c.Always() // journeys lock an account because its user has failed to prove anything
 			return accountLockout{identity.Inactive}, nil
 		},
 	}

@@ -6,6 +6,7 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/identity"
 )
 
@@ -19,11 +20,12 @@ func anonymousUserType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			name := c.String("anonymousUserName", "Anonymous User Name", node.Default("anonymous"), node.Required)
+			c.Always(fact.AnyUser, fact.Sets(node.KeyUsername), fact.Identifies)
 			return node.Func(func(c *node.Context) {
 				c.State.PutShared(node.KeyUsername, name)
 				c.State.Remove(node.KeyUniversalID)
 				c.Ending.User, c.Ending.UniversalID = name, ""
-				c.Ending.AddNodeType("Anonymous")
+				c.Ending.AddNodeType(node.AnonymousNodeType)
 			}), nil
 		},
 	}
@@ -50,6 +52,7 @@ func displayUserNameType() node.Type {
 		Name:  "DisplayUserNameNode",
 		Title: "Display Username",
 		Help:  describeDisplayUserName(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := displayUserName{
 				nameAttribute:     c.String("userName", "Username", node.Default("userName"), node.Required),
@@ -110,10 +113,12 @@ func identifyExistingUserType() node.Type {
 		Help:  describeIdentifyExistingUser(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
-			return identifyExistingUser{
+			n := identifyExistingUser{
 				identifier:        c.String("identifier", "Identifier", node.Default("userName")),
 				identityAttribute: readIdentityAttribute(c, "mail"),
-			}, nil
+			}
+			n.declareFacts(c)
+			return n, nil
 		},
 	}
 }
@@ -161,4 +166,14 @@ func (n identifyExistingUser) Process(c *node.Context) (node.Action, error) {
 		c.State.PutTransient(keyCopiedLinks, toAnySlice(aliases))
 	}
 	return node.Goto(node.True), nil
+}
+
+func (n identifyExistingUser) declareFacts(c *node.Config) {
+	c.On(node.False, fact.FoundBy(n.identityAttribute), fact.NotFound)
+	c.On(node.True, fact.FoundBy(n.identityAttribute), fact.Identifies, fact.Sets(node.KeyObjectID))
+	if isUsernameAttribute(n.identifier) {
+		c.On(node.True, fact.Sets(node.KeyUsername), fact.Sets(n.identifier))
+	} else { // the profile may lack the attribute, or hold another account's name in it
+		c.On(node.True, fact.Maybe, fact.Sets(n.identifier), fact.AnyUser, fact.Sets(node.KeyUsername))
+	}
 }

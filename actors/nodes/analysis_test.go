@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"sojourn/actors/account"
 	"sojourn/actors/analysis"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
@@ -14,11 +15,11 @@ import (
 // The credential analysis must not count it.
 var enrollingTypes = []string{
 	"CombinedMultiFactorRegistrationNode", "DeviceBindingNode", "DeviceBindingStorageNode", "OathDeviceStorageNode", "OathRegistrationNode",
-	"PushRegistrationNode", "WebAuthnDeviceStorageNode", "WebAuthnRegistrationNode",
+	"IotRegistrationNode", "PushRegistrationNode", "WebAuthnDeviceStorageNode", "WebAuthnRegistrationNode",
 }
 
-// checkCredentialAnalysis compares the rules of package analysis with what the node's next call reports to the
-// engine. The transcripts cover every outcome of every type, so no rule can be forgotten.
+// checkCredentialAnalysis compares the facts that a node declares with what its next call reports to the
+// engine. The transcripts cover every outcome of every type, so no fact can be forgotten.
 func (r *transcriptRunner) checkCredentialAnalysis() {
 	c := r.context()
 	userBefore, identifiedBefore := c.User(), c.Ending.User
@@ -28,13 +29,13 @@ func (r *transcriptRunner) checkCredentialAnalysis() {
 		return
 	}
 	outcome := tree.Outcome(left)
-	verified := c.Verification.User != "" && !slices.Contains(enrollingTypes, r.typ.Name)
+	verified := c.Verification.User != "" && !slices.Contains(enrollingTypes, r.typ.Name) && !c.Verification.Methods.Has(account.External)
 	findings := r.analyzeAfter(outcome, "UsernameCollectorNode", "OneTimePasswordSmtpSenderNode")
 	switch {
 	case len(findings) > 0 && findings[0].Unknown:
 		return
 	case verified && len(findings) > 0:
-		r.t.Errorf("%s verifies a credential on outcome %q: add a rule to package analysis", r.typ.Name, outcome)
+		r.t.Errorf("%s verifies a credential on outcome %q: declare that with Config.On", r.typ.Name, outcome)
 	case !verified && len(findings) == 0 && !r.mayLeaveMethodUnrecorded():
 		r.t.Errorf("%s verifies nothing on outcome %q, but package analysis counts a credential", r.typ.Name, outcome)
 	}
@@ -46,7 +47,7 @@ func (r *transcriptRunner) checkCredentialAnalysis() {
 		earlierNodes = []string{"UsernameCollectorNode", "DataStoreDecisionNode", "UsernameCollectorNode"}
 	}
 	if !r.runsScript() && len(r.analyzeAfter(outcome, earlierNodes...)) == 0 {
-		r.t.Errorf("%s changes the user on outcome %q: add a rule to package analysis", r.typ.Name, outcome)
+		r.t.Errorf("%s changes the user on outcome %q: declare that with Config.On", r.typ.Name, outcome)
 	}
 }
 
@@ -55,7 +56,8 @@ func (r *transcriptRunner) checkCredentialAnalysis() {
 // earlier node has sent the code or link to the user.
 func (r *transcriptRunner) mayLeaveMethodUnrecorded() bool {
 	return slices.Contains([]string{
-		"CreateObjectNode", "ProvisionDynamicAccountNode", "OathTokenVerifierNode", "OneTimePasswordCollectorDecisionNode", "EmailSuspendNode",
+		"CreateObjectNode", "IotRegistrationNode", "ProvisionDynamicAccountNode",
+		"OathTokenVerifierNode", "OneTimePasswordCollectorDecisionNode", "EmailSuspendNode",
 	}, r.typ.Name)
 }
 
@@ -75,5 +77,5 @@ func (r *transcriptRunner) analyzeAfter(outcome tree.Outcome, earlierTypes ...st
 		t.Nodes[id] = tree.Vertex{Type: typeName, Connections: map[tree.Outcome]tree.NodeID{node.Next: t.Entry, node.True: t.Entry}}
 		t.Entry, set.Nodes[id] = id, tree.Config{ID: id, Type: typeName, Attributes: map[string]json.RawMessage{}}
 	}
-	return analysis.Analyze(set, nil, t.Name, r.types)
+	return slices.DeleteFunc(analysis.Analyze(set, nil, t.Name, r.types), func(f analysis.Finding) bool { return !f.Kind.EndsInSuccess() })
 }

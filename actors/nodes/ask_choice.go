@@ -24,6 +24,7 @@ func choiceCollectorType() node.Type {
 		Name:           "ChoiceCollectorNode",
 		Title:          "Choice Collector",
 		Help:           describeChoiceCollector(),
+		Inert:          true,
 		Pure:           true,
 		CustomOutcomes: true,
 		New: func(c *node.Config) (node.Node, error) {
@@ -85,6 +86,7 @@ func messageType() node.Type {
 		Name:  "MessageNode",
 		Title: "Message Node",
 		Help:  describeMessage(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)

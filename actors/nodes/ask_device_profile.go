@@ -23,6 +23,7 @@ func deviceProfileCollectorType() node.Type {
 		Name:  "DeviceProfileCollectorNode",
 		Title: "Device Profile Collector",
 		Help:  describeDeviceProfileCollector(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return deviceProfileCollector{

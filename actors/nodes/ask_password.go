@@ -19,6 +19,7 @@ func passwordCollectorType() node.Type {
 		Name:  "PasswordCollectorNode",
 		Title: "Password Collector",
 		Help:  describePasswordCollector(),
+		Inert: true,
 		Pure:  true,
 		New:   func(*node.Config) (node.Node, error) { return passwordCollector{}, nil },
 	}
@@ -57,6 +58,7 @@ func createPasswordType() node.Type {
 		Name:  "CreatePasswordNode",
 		Title: "Create Password",
 		Help:  describeCreatePassword(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return createPassword{c.Int("minPasswordLength", "Minimum Password Length", node.Default(8))}, nil
@@ -132,6 +134,7 @@ func validatedPasswordType() node.Type {
 		Name:  "ValidatedPasswordNode",
 		Title: "Platform Password",
 		Help:  describeValidatedPassword(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return validatedPassword{

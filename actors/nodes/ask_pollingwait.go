@@ -36,6 +36,7 @@ func pollingWaitType() node.Type {
 		Name:  "PollingWaitNode",
 		Title: "Polling Wait Node",
 		Help:  describePollingWait(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(string(c.ID)+waitEndSuffix, string(c.ID)+earlyCountSuffix)
 			n := pollingWait{

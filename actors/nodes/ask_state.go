@@ -22,6 +22,7 @@ func stateMetadataType() node.Type {
 		Name:  "MetadataNode",
 		Title: "State Metadata",
 		Help:  describeStateMetadata(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := stateMetadata{c.StringList("attributes", "Attributes")}
@@ -67,6 +68,7 @@ func debugType() node.Type {
 		Name:  "DebugNode",
 		Title: "Debug Node",
 		Help:  describeDebug(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs("*")

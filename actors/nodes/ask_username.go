@@ -3,6 +3,7 @@ package nodes
 import (
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 )
 
 type usernameCollector struct{}
@@ -17,6 +18,7 @@ func usernameCollectorType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.StringList("autocompleteValues", "Autocomplete Values")
+			c.Always(fact.AnyUser, fact.Sets(node.KeyUsername), fact.Replaces(attributeUserName))
 			return usernameCollector{}, nil
 		},
 	}
@@ -78,6 +80,11 @@ func validatedUsernameType() node.Type {
 				c.Inputs(node.KeyUsername)
 			}
 			n.policies = usernamePolicies(n.attribute)
+			if n.validate {
+				c.Always(fact.AnyUser, fact.Sets(node.KeyUsername), fact.Sets(n.attribute))
+			} else {
+				c.Always(fact.UnlessEmpty, fact.AnyUser, fact.Sets(node.KeyUsername), fact.Sets(n.attribute))
+			}
 			return n, nil
 		},
 	}

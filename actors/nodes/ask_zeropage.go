@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 )
 
 // zeroPageLogin is the node that reads the username and password from request headers. The values
@@ -27,6 +28,7 @@ func zeroPageLoginType() node.Type {
 		Help:  describeZeroPageLogin(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
+			c.On(node.True, fact.AnyUser, fact.Sets(node.KeyUsername))
 			return zeroPageLogin{
 				usernameHeader:  textproto.CanonicalMIMEHeaderKey(c.String("usernameHeader", "Username Header name", node.Default("X-OpenAM-Username"))),
 				passwordHeader:  textproto.CanonicalMIMEHeaderKey(c.String("passwordHeader", "Password Header name", node.Default("X-OpenAM-Password"))),

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/transaction"
 	"sojourn/actors/tree"
 )
@@ -54,6 +55,7 @@ func backchannelInitType() node.Type {
 		Name:     "BackChannelInitNode",
 		Title:    "Backchannel Initialize",
 		Help:     describeBackchannelInit(),
+		Inert:    true,
 		Refusals: node.Refusals{backchannelUnknown: {Reason: node.NoSuchUser, Text: "no such user"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := backchannelInit{tree: c.String("tree", "Journey", node.Required)}
@@ -184,6 +186,7 @@ func backchannelStatusType() node.Type {
 			}
 			c.Inputs(keyBackchannelID)
 			c.Outcomes(backchannelPending, backchannelInProgress, outcomeSuccess, outcomeFailure, backchannelError, backchannelUnknown)
+			c.On(outcomeSuccess, fact.AsksService)
 			return n, nil
 		},
 	}
@@ -259,6 +262,7 @@ func backchannelNotificationType() node.Type {
 			},
 			Example: []string{"dataKey: progress"},
 		},
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := backchannelNotification{dataKey: c.String("dataKey", "Data Object Key", node.Required)}
 			c.Inputs(n.dataKey)

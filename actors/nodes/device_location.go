@@ -40,6 +40,7 @@ func geofenceType() node.Type {
 		Name:     "DeviceGeoFencingNode",
 		Title:    "Device Geofencing",
 		Help:     describeGeofence(),
+		Inert:    true,
 		Refusals: node.Refusals{node.False: {Text: "the device is not at a trusted location, or did not report its location"}},
 		New: func(c *node.Config) (_ node.Node, err error) {
 			c.Inputs(keyDeviceProfile)
@@ -90,6 +91,7 @@ func locationMatchType() node.Type {
 		Name:     "DeviceLocationMatchNode",
 		Title:    "Device Location Match",
 		Help:     describeLocationMatch(),
+		Inert:    true,
 		Refusals: node.Refusals{node.False: {Text: "the device is too far from its saved location"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(keyDeviceProfile, node.KeyUsername)
@@ -145,6 +147,7 @@ func tamperingCheckType() node.Type {
 		Name:     "DeviceTamperingVerificationNode",
 		Title:    "Device Tampering Verification",
 		Help:     describeTamperingCheck(),
+		Inert:    true,
 		Refusals: node.Refusals{node.False: {Text: "the device may be rooted, or did not report a tampering score"}},
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(keyDeviceProfile)

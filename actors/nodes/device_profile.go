@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 )
@@ -79,8 +80,10 @@ func deviceMatchType() node.Type {
 			c.Outcomes(node.True, node.False, unknownDevice)
 			r, err := newScriptRunner(c, id)
 			if !useScript {
+				c.Always() // a client can copy the profile of a device
 				return n, nil
 			}
+			c.Always(fact.RunsScript)
 			r.isDeviceMatch = true
 			return &scriptedDecision{scriptRunner: r, outcomes: []string{string(node.True), string(node.False), string(unknownDevice)}}, err
 		},
@@ -199,6 +202,7 @@ func deviceSaveType() node.Type {
 			if n.nameKey != "" {
 				c.Inputs(n.nameKey)
 			}
+			c.Always(fact.Changes)
 			return n, nil
 		},
 	}

@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
@@ -56,6 +57,7 @@ func deviceSigningType() node.Type {
 			c.Bool("captureFailure", "Capture Failure")
 			c.Outcomes(outcomeSuccess, outcomeFailure, outcomeNoBoundDevice, outcomeKeyNotFound)
 			c.Outcomes(toOutcomes(n.errorOutcomes)...)
+			c.On(outcomeSuccess, fact.CredentialOwner, fact.Proves(fact.DeviceKey), fact.Identifies, fact.Sets(node.KeyUsername))
 			if !useChallenge && dataKey == "" {
 				return nil, errors.New("sharedStateAttribute: a value is required if challenge is false")
 			}
@@ -174,7 +176,7 @@ func (n deviceSigning) verifySignature(c *node.Context, jws string) (node.Action
 		return nil, err
 	}
 	setIdentifiedUser(c, found.Identity, found.UniversalID)
-	c.Verified(found.Identity.Name, account.DeviceKey)
+	c.VerifiedDevice(found.Identity.Name, account.DeviceKey, devices[i].Tag())
 	c.State.PutShared(node.KeyUsername, found.Identity.Name)
 	c.State.PutTransient(keySignedJWT, jws)
 	return node.Goto(outcomeSuccess), nil

@@ -120,16 +120,16 @@ func (r *transcriptRunner) evaluateProof(rest string) node.ProofResult {
 		r.user = identity.Identity{Realm: "/alpha", Name: "demo"}
 		r.decode(rest, &r.user)
 	}
-	right, change, err := r.proof.Verify(r.user, fmt.Sprint(r.steps))
+	check, err := r.proof.Verify(r.user, fmt.Sprint(r.steps))
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	if change != nil {
+	if change := check.Change; change != nil {
 		r.output = fmt.Sprintf("stores %v\n", change.(identity.CompareAndSet).Attributes)
 		r.user = identity.Apply(r.user, change)
 	}
 	verdict := identity.Mismatch
-	if right {
+	if check.Valid {
 		verdict = identity.Match
 	}
 	return node.ProofResult{Verdict: verdict, Identity: r.user, UniversalID: r.universalID(r.user)}

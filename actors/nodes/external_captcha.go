@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"sojourn/actors/callback"
@@ -44,6 +46,7 @@ type captcha struct {
 	verifyURL, secret string
 	secretLabel       string // names a secret in the server's configuration, which takes precedence
 	minScore          float64
+	scoresRisk        bool // the provider gives a bot the score 1, as hCaptcha does
 }
 
 // captchaRefusals returns the explanation of the CAPTCHA nodes' negative outcome.
@@ -53,7 +56,7 @@ func captchaRefusals() node.Refusals {
 
 // captchaType returns the CAPTCHA node type, for reCAPTCHA v2 and v3, hCaptcha and Turnstile.
 func captchaType() node.Type {
-	return node.Type{Name: "CaptchaNode", Title: "CAPTCHA", Help: describeCaptcha(), Pure: true, Refusals: captchaRefusals(), New: newCaptcha}
+	return node.Type{Name: "CaptchaNode", Title: "CAPTCHA", Help: describeCaptcha(), Pure: true, Refusals: captchaRefusals(), Inert: true, New: newCaptcha}
 }
 
 func newCaptcha(c *node.Config) (node.Node, error) {
@@ -61,14 +64,13 @@ func newCaptcha(c *node.Config) (node.Node, error) {
 		secret:      c.String("secretKey", "CAPTCHA Secret Key", node.Secret("captchaUri")),
 		secretLabel: cmp.Or(c.String("secretLabelIdentifier", "CAPTCHA Secret Label Identifier"), c.String("secretKeyPurpose", "CAPTCHA Secret Key Purpose")),
 		verifyURL:   c.String("captchaUri", "CAPTCHA Verification URL", node.Default(reCaptchaVerifyURL), node.Required),
-		prompt: callback.NewCaptcha(
-			c.String("siteKey", "CAPTCHA Site Key", node.Required),
-			c.String("apiUri", "CAPTCHA API URL", node.Default(reCaptchaScriptURL), node.Required),
-			c.String("divClass", "Class of CAPTCHA HTML Element", node.Default(reCaptchaClass), node.Required),
-			c.Bool("reCaptchaV3", "ReCaptcha V3 node"),
-			c.Bool("disableSubmission", "Disable submission until verified", node.Default(true)),
-		),
 	}
+	siteKey := c.String("siteKey", "CAPTCHA Site Key", node.Required)
+	scriptURL := c.String("apiUri", "CAPTCHA API URL", node.Default(reCaptchaScriptURL), node.Required)
+	class := c.String("divClass", "Class of CAPTCHA HTML Element", node.Default(reCaptchaClass), node.Required)
+	n.prompt = callback.NewCaptcha(siteKey, scriptURL, class,
+		c.Bool("reCaptchaV3", "ReCaptcha V3 node"), c.Bool("disableSubmission", "Disable submission until verified", node.Default(true)))
+	n.scoresRisk = class == "h-captcha" || strings.Contains(strings.ToLower(scriptURL+" "+n.verifyURL), "hcaptcha.com/")
 	c.Outcomes(node.True, node.False)
 	threshold := cmp.Or(c.String("scoreThreshold", "Score Threshold", node.Default("0.0")), "0")
 	var err error
@@ -93,7 +95,7 @@ func describeCaptcha() node.Help {
 			"apiUri":            "The URL of the provider's script. Sojourn's login page loads only the official scripts of the supported providers.",
 			"divClass":          "The CSS class of the widget, for SDKs: `g-recaptcha`, `h-captcha` or `cf-turnstile`.",
 			"reCaptchaV3":       "Uses reCAPTCHA v3, which rates the visitor without showing a challenge.",
-			"scoreThreshold":    "The lowest accepted score, from `0.0` (a bot) to `1.0` (a person). Ignored if the provider returns no score.",
+			"scoreThreshold":    "The lowest accepted score, from `0.0` (a bot) to `1.0` (a person). hCaptcha reports a risk instead, which is subtracted from 1. Ignored if the provider returns no score.",
 			"disableSubmission": "Asks the login page not to submit the form until the CAPTCHA is solved.",
 		},
 		Outcomes: describeCaptchaOutcomes(),
@@ -119,6 +121,7 @@ func legacyCaptchaType() node.Type {
 			Outcomes:   describeCaptchaOutcomes(),
 			Example:    []string{"siteKey: your-site-key", `secretKey: "&{esv.captcha.secret}"`, "then: {true: Next, false: failure}"},
 		},
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return captcha{
@@ -167,7 +170,7 @@ func (n captcha) verifyToken(c *node.Context, token string) (bool, error) {
 	if secret == "" {
 		return false, errNoCaptchaSecret
 	}
-	response := node.Do(c, node.SendHTTPRequest{Anonymous: true, Timeout: captchaTimeout, Essential: true, Request: script.Request{
+	response := node.Do(c, node.SendHTTPRequest{Anonymous: true, Timeout: captchaTimeout, Essential: true, OutageText: `"internal-error"`, Request: script.Request{
 		Method: "POST", URL: n.verifyURL, Body: url.Values{"secret": {secret}, "response": {token}}.Encode(),
 		Headers: map[string][]string{"Content-Type": {"application/x-www-form-urlencoded"}},
 	}}).Response
@@ -176,10 +179,15 @@ func (n captcha) verifyToken(c *node.Context, token string) (bool, error) {
 		Score   *float64 `json:"score"`
 		Errors  []string `json:"error-codes"`
 	}
-	switch err := json.Unmarshal([]byte(response.Body), &verdict); {
+	err := json.Unmarshal([]byte(response.Body), &verdict)
+	if n.scoresRisk && verdict.Score != nil {
+		*verdict.Score = math.Round((1-*verdict.Score)*1e6) / 1e6 // so that a risk of 0.9 meets the threshold 0.1
+	}
+	switch {
 	case err != nil || verdict.Success == nil:
 		return false, fmt.Errorf("cannot verify the CAPTCHA, because the provider's response (HTTP status %d) has no verdict: check the verification URL", response.Status)
-	case slices.Contains(verdict.Errors, "invalid-input-secret"), slices.Contains(verdict.Errors, "missing-input-secret"):
+	case slices.Contains(verdict.Errors, "invalid-input-secret"), slices.Contains(verdict.Errors, "missing-input-secret"),
+		slices.Contains(verdict.Errors, "sitekey-secret-mismatch"):
 		return false, errors.New("cannot verify the CAPTCHA, because the provider rejected the secret key: check secretKey")
 	case !*verdict.Success:
 		c.Reason = fmt.Sprintf("the CAPTCHA provider rejected the token: %.60q", verdict.Errors[:min(len(verdict.Errors), 3)])

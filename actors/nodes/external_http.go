@@ -16,6 +16,7 @@ import (
 	"github.com/ohler55/ojg/jp"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 )
@@ -123,6 +124,7 @@ func newHTTPClientNode(c *node.Config) (node.Node, error) {
 	skipCertChecks := c.Bool("disableCertChecks", "Disable Certificate Checks")
 	c.Outcomes(toOutcomes(slices.Concat(n.statusOutcomes, slices.Sorted(maps.Keys(outcomes))))...)
 	c.Outcomes(outcomeNoMatch, outcomeNoResponse)
+	c.Always(fact.RunsScript)
 	for _, template := range slices.Concat([]string{n.url, n.body, n.basicAuth, n.clientCertPEM}, slices.Collect(maps.Values(n.query)), slices.Collect(maps.Values(n.headers))) {
 		c.Inputs(referencedStateKeys(template)...)
 	}

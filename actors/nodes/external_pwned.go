@@ -30,6 +30,7 @@ func pwnedPasswordType() node.Type {
 		Name:     "HaveIBeenPwnedPasswordNode",
 		Title:    "Have I Been Pwned Password",
 		Help:     describePwnedPassword(),
+		Inert:    true,
 		Refusals: node.Refusals{node.True: {Reason: node.PasswordRejected, Text: "the password appears in known data breaches"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := pwnedPassword{

@@ -13,6 +13,7 @@ func authLevelDecisionType() node.Type {
 		Name:  "AuthLevelDecisionNode",
 		Title: "Auth Level Decision",
 		Help:  describeAuthLevelDecision(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyAuthLevel)
@@ -47,6 +48,7 @@ func modifyAuthLevelType() node.Type {
 		Name:  "ModifyAuthLevelNode",
 		Title: "Modify Auth Level",
 		Help:  describeModifyAuthLevel(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyAuthLevel)

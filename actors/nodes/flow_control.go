@@ -25,6 +25,7 @@ func flowControlType() node.Type {
 		Name:  "FlowControlNode",
 		Title: "Flow Control",
 		Help:  describeFlowControl(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(flowA, flowB)
 			n := flowControl{c.Int("percentageA", "Percentage A", node.Default(50))}

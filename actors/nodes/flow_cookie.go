@@ -16,6 +16,7 @@ func cookiePresenceDecisionType() node.Type {
 			Attributes: map[string]string{"cookieName": "The name of the cookie, ignoring case."},
 			Example:    []string{"cookieName: returning-visitor"},
 		},
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return cookiePresenceDecision{c.String("cookieName", "Name of Cookie", node.Required)}, nil

@@ -18,6 +18,7 @@ func meterType() node.Type {
 		Name:  "MeterNode",
 		Title: "Meter",
 		Help:  describeMeter(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			return meter{c.String("metricKey", "Metric Key", node.Required)}, nil
 		},
@@ -54,6 +55,7 @@ func timerStartType() node.Type {
 		Name:  "TimerStartNode",
 		Title: "Timer Start",
 		Help:  describeTimerStart(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			key := readStartTimeKey(c)
 			return node.Func(func(c *node.Context) { c.State.PutShared(key, float64(c.Now.UnixMilli())) }), nil
@@ -82,6 +84,7 @@ func timerStopType() node.Type {
 		Name:  "TimerStopNode",
 		Title: "Timer Stop",
 		Help:  describeTimerStop(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := timerStop{startTimeKey: readStartTimeKey(c), metric: c.String("metricKey", "Metric Key", node.Required)}
 			c.Inputs(n.startTimeKey)

@@ -1,6 +1,12 @@
 package nodes
 
-import "sojourn/actors/node"
+import (
+	"maps"
+	"slices"
+
+	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
+)
 
 // setStateType returns the node type that stores configured strings in shared state.
 func setStateType() node.Type {
@@ -11,6 +17,7 @@ func setStateType() node.Type {
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			attributes := c.StringMap("attributes", "Attributes")
+			declareFreeValues(c, slices.Sorted(maps.Keys(attributes)))
 			return node.Func(func(c *node.Context) {
 				for key, value := range attributes {
 					c.State.PutShared(key, value)
@@ -43,6 +50,12 @@ func sessionDataType() node.Type {
 			c.Inputs(node.KeyUsername)
 			property := c.String("sessionDataKey", "Session Data Key", node.Required)
 			key := c.String("sharedStateKey", "Shared State Key", node.Required)
+			if property == node.PropertyUser {
+				c.Always(fact.SessionUser, fact.Sets(key))
+			} else { // the session may lack the property
+				c.Always(fact.Maybe, fact.SessionUser, fact.Sets(key))
+			}
+			c.Always(fact.AdoptsSessionUser)
 			return node.Func(func(c *node.Context) {
 				if value, ok := c.Request.Session[property]; ok {
 					c.State.PutShared(key, value)
@@ -66,5 +79,14 @@ func describeSessionData() node.Help {
 			"sharedStateKey": "The shared state key that receives the value.",
 		},
 		Example: []string{"sessionDataKey: UserToken", "sharedStateKey: userName"},
+	}
+}
+
+// declareFreeValues declares that a node fills the given state keys or attributes with values that may belong to
+// any account.
+func declareFreeValues(c *node.Config, keys []string) {
+	c.Always()
+	for _, key := range keys {
+		c.Always(fact.AnyUser, fact.Sets(key))
 	}
 }

@@ -20,6 +20,7 @@ func updateJourneyTimeoutType() node.Type {
 		Name:  "UpdateJourneyTimeoutNode",
 		Title: "Update Journey Timeout",
 		Help:  describeUpdateJourneyTimeout(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := updateJourneyTimeout{

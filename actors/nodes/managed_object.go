@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"sojourn/actors/account"
 	"sojourn/actors/node"
-	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
@@ -106,7 +106,7 @@ func isSecurityAnswersAttribute(attribute string) bool {
 // security questions or device secrets. Such attributes are never displayed, and never stored as
 // entered.
 func isSecretAttribute(attribute string) bool {
-	return strings.Contains(strings.ToLower(attribute), "password") || isSecurityAnswersAttribute(attribute) || factor.HoldsSharedSecrets(attribute)
+	return strings.Contains(strings.ToLower(attribute), "password") || account.HoldsCredentials(attribute)
 }
 
 // parseAccountStatus converts the value of the accountStatus attribute. Any non-empty value other

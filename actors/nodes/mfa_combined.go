@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/factor"
 )
 
@@ -27,8 +28,9 @@ func combinedRegistrationType() node.Type {
 			n := combinedRegistration{push: readPushRegistration(c)}
 			n.oath = readOATHRegistration(c, n.push.appRegistrationConfig)
 			n.policies = c.String("policiesJson", "JSON Authenticator Policies")
-			c.Inputs(node.KeyUsername, challengeKey(c.ID), keyPendingOATHDevice)
+			c.Inputs(node.KeyUsername, challengeKey(c.ID), node.KeyPendingOATHDevice)
 			c.Outcomes(mfaSuccess, mfaFailure, pushRegistrationTimedOut)
+			declareEnrollment(c, mfaSuccess, fact.TOTP|fact.Push|fact.RecoveryCode)
 			if n.policies != "" && !json.Valid([]byte(n.policies)) {
 				return nil, errors.New("policiesJson: must be valid JSON")
 			}
@@ -58,7 +60,7 @@ func (n combinedRegistration) Process(c *node.Context) (node.Action, error) {
 	}
 	action, err := n.push.awaitPhone(c, messageID, app)
 	if _, isWaiting := action.(node.Ask); !isWaiting {
-		c.State.Remove(keyPendingOATHDevice)
+		c.State.Remove(node.KeyPendingOATHDevice)
 	}
 	return action, err
 }

@@ -14,6 +14,7 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/factor"
 )
 
@@ -106,8 +107,13 @@ func oathRegistrationType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			n := readOATHRegistration(c, readAppRegistrationConfig(c))
 			n.postponeStorage = c.Bool("postponeDeviceProfileStorage", "Store device data in shared state")
-			c.Inputs(node.KeyUsername, keyPendingOATHDevice)
+			c.Inputs(node.KeyUsername, node.KeyPendingOATHDevice)
 			c.Outcomes(mfaSuccess, mfaFailure)
+			if n.postponeStorage {
+				c.Always(fact.MayIdentify, fact.ShowsAppSecret)
+			} else {
+				declareEnrollment(c, mfaSuccess, fact.TOTP|fact.RecoveryCode)
+			}
 			return n, nil
 		},
 	}
@@ -170,7 +176,7 @@ func (n oathRegistration) Process(c *node.Context) (node.Action, error) {
 	case !ok:
 		return node.Goto(mfaFailure), nil
 	case n.postponeStorage:
-		c.State.PutTransient(keyPendingOATHDevice, c.State.GetString(keyPendingOATHDevice))
+		c.State.PutTransient(node.KeyPendingOATHDevice, c.State.GetString(node.KeyPendingOATHDevice))
 		c.State.PutTransient(keyOATHRecoveryEnabled, n.generateRecoveryCodes)
 		return node.Goto(mfaSuccess), nil
 	}

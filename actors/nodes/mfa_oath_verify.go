@@ -8,17 +8,16 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
-// State keys that the authenticator app nodes share with other nodes. keyPendingOATHDevice holds a
-// device that is not stored yet, as base64-encoded JSON. keyOATHRecoveryEnabled records whether
-// that device gets recovery codes. keyMFAMethod names the kind of second factor that the user
-// lacks.
+// State keys that the authenticator app nodes share with other nodes. keyOATHRecoveryEnabled records
+// whether the pending device gets recovery codes. keyMFAMethod names the kind of second factor that the
+// user lacks.
 const (
-	keyPendingOATHDevice   = "oathDeviceProfile"
 	keyOATHRecoveryEnabled = "oathEnableRecoveryCode"
 	keyMFAMethod           = "mfaMethod"
 )
@@ -64,11 +63,15 @@ func oathVerifierType() node.Type {
 				MaxDrift:    int64(c.Int("maximumAllowedClockDrift", "TOTP Maximum Allowed Clock Drift", node.Default(5), node.AtLeast(1))),
 			}}
 			n.allowRecoveryCode = c.Bool("isRecoveryCodeAllowed", "Allow recovery codes")
-			c.Inputs(node.KeyUsername, keyPendingOATHDevice)
+			c.Inputs(node.KeyUsername, node.KeyPendingOATHDevice)
 			c.Outcomes(mfaSuccess, mfaFailure, oathNotRegistered)
 			if n.allowRecoveryCode {
 				c.Outcomes(oathRecoveryCode)
 			}
+			c.On(mfaSuccess, fact.UnlessNewApp, fact.Has(fact.TOTP), fact.Proves(fact.TOTP), fact.Identifies)
+			c.On(mfaFailure, fact.UnlessNewApp, fact.Has(fact.TOTP))
+			c.On(oathRecoveryCode, fact.UnlessNewApp, fact.Has(fact.TOTP))
+			c.On(oathNotRegistered, fact.Lacks(fact.TOTP))
 			return n, nil
 		},
 	}
@@ -186,23 +189,23 @@ type oathCodeProof struct {
 
 // Verify reports whether the entered code is valid for one of the user's authenticator apps. It
 // also returns the account change that marks the code as used. It implements node.Proof.
-func (p oathCodeProof) Verify(user identity.Identity, attemptID string) (valid bool, change identity.Change, err error) {
+func (p oathCodeProof) Verify(user identity.Identity, attemptID string) (check node.ProofCheck, err error) {
 	for _, device := range factor.Devices(user, factor.OATH) {
 		valid, changed := device.UseCode(string(p.Code), attemptID, p.Policy, p.At)
 		if changed {
-			change, err = device.StoreChange(user, factor.OATH, p.At)
+			check.Change, err = device.StoreChange(user, factor.OATH, p.At)
 		}
 		if valid {
-			return true, change, err
+			return node.ProofCheck{Valid: true, Device: device.Tag(), Change: check.Change}, err
 		}
 	}
-	return false, nil, nil
+	return node.ProofCheck{}, nil
 }
 
 // pendingOATHDevice returns the authenticator app that an earlier node of this login has enrolled
 // but not stored yet. ok is false if there is none.
 func pendingOATHDevice(c *node.Context) (device factor.Device, ok bool) {
-	encoded, err := base64.StdEncoding.DecodeString(c.State.GetString(keyPendingOATHDevice))
+	encoded, err := base64.StdEncoding.DecodeString(c.State.GetString(node.KeyPendingOATHDevice))
 	if err != nil || json.Unmarshal(encoded, &device) != nil {
 		return device, false
 	}
@@ -216,6 +219,6 @@ func putPendingOATHDevice(c *node.Context, device factor.Device) error {
 	if err != nil {
 		return err
 	}
-	c.State.PutTransient(keyPendingOATHDevice, base64.StdEncoding.EncodeToString(encoded))
+	c.State.PutTransient(node.KeyPendingOATHDevice, base64.StdEncoding.EncodeToString(encoded))
 	return nil
 }

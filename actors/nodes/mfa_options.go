@@ -7,6 +7,7 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
@@ -42,6 +43,7 @@ func registrationOptionsType() node.Type {
 		Name:  "MultiFactorRegistrationOptionsNode",
 		Title: "MFA Registration Options",
 		Help:  describeRegistrationOptions(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			mandatory := c.Bool("mandatory", "Remove 'skip' option")
 			offerApp := c.Bool("getApp", "Display Get Authenticator App", node.Default(true))
@@ -133,6 +135,7 @@ func optOutType() node.Type {
 		Help:  describeOptOut(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername, keyMFAMethod)
+			c.Always(fact.MayIdentify, fact.Changes)
 			return optOut{}, nil
 		},
 	}
@@ -181,6 +184,7 @@ func appLinksType() node.Type {
 		Name:  "GetAuthenticatorAppNode",
 		Title: "Get Authenticator App",
 		Help:  describeAppLinks(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			return appLinks{

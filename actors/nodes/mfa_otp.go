@@ -12,6 +12,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
@@ -35,6 +36,7 @@ func oneTimePasswordGeneratorType() node.Type {
 		Help:  describeOneTimePasswordGenerator(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := oneTimePasswordGenerator{c.Int("length", "One Time Password Length", node.Default(8), node.AtLeast(minOTPDigits))}
+			c.Always(fact.GeneratesCode)
 			if n.length > maxOTPDigits {
 				return nil, fmt.Errorf("length: %d is more than %d", n.length, maxOTPDigits)
 			}
@@ -63,7 +65,7 @@ func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) 
 	if err != nil {
 		return nil, fmt.Errorf("generate a one-time password: %w", err)
 	}
-	c.State.Remove(keyOTPDelivery)
+	c.State.Remove(node.KeyOTPDelivery)
 	c.State.Remove(keyOTPFailures)
 	c.State.PutTransient(node.KeyOTP, code)
 	c.State.PutTransient(node.KeyOTPTime, float64(c.Now.Unix()))
@@ -88,8 +90,9 @@ func oneTimePasswordCollectorType() node.Type {
 		Pure:     true,
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "wrong one-time password"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyOTP, node.KeyOTPTime, node.KeyUsername, keyOTPDelivery, keyOTPFailures)
+			c.Inputs(node.KeyOTP, node.KeyOTPTime, node.KeyUsername, node.KeyOTPDelivery, keyOTPFailures)
 			c.Outcomes(node.True, node.False)
+			c.On(node.True, fact.VerifiesCode)
 			return oneTimePasswordCollector{c.Minutes("passwordExpiryTime", "One Time Password Validity Length", node.Default(5))}, nil
 		},
 	}
@@ -124,10 +127,10 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 	valid, err := n.verifyCode(c, code)
 	if valid {
 		collected, _ := c.State.Attribute(identity.AttributeEmail).(string)
-		if to := cmp.Or(c.State.GetString(node.KeyEmail), collected); c.State.GetString(keyOTPDelivery) == otpDeliveryTag(pseudoUsernameForAddress(to), account.EmailCode) {
+		if to := cmp.Or(c.State.GetString(node.KeyEmail), collected); c.State.GetString(node.KeyOTPDelivery) == otpDeliveryTag(pseudoUsernameForAddress(to), account.EmailCode) {
 			c.VerifiedEmail = to
 		}
-		c.State.Remove(keyOTPDelivery)
+		c.State.Remove(node.KeyOTPDelivery)
 		c.State.Remove(keyOTPFailures)
 		c.State.Remove(node.KeyOTP)
 		c.State.Remove(node.KeyOTPTime)
@@ -135,12 +138,37 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 	return node.BoolOutcome(valid), err
 }
 
-// State keys for a one-time password. keyOTPDelivery holds the otpDeliveryTag of the recipient and
-// the delivery method. keyOTPFailures counts wrong entries.
-const (
-	keyOTPDelivery = "oneTimePasswordDelivery"
-	keyOTPFailures = "oneTimePasswordFailures"
-)
+// keyOTPFailures is the state key that counts wrong entries of the one-time password.
+const keyOTPFailures = "oneTimePasswordFailures"
+
+// prepareOTPDelivery records to whom the login's one-time password is about to be sent, and returns it.
+// stored is true if the address is in the account of the login's user. A code that has already gone to
+// someone else is replaced, because it could not prove who has received it.
+func prepareOTPDelivery(c *node.Context, address string, stored bool, method account.Method) (string, error) {
+	recipient := pseudoUsernameForAddress(address)
+	if stored {
+		c.DefaultToSessionUser() // or else the user would change unnoticed with the next request's session
+		recipient = c.User()
+	}
+	code := c.State.GetString(node.KeyOTP)
+	earlier := c.State.GetString(node.KeyOTPDelivery)
+	wentTo := func(name string) bool {
+		return earlier == otpDeliveryTag(name, account.EmailCode) || earlier == otpDeliveryTag(name, account.SMSCode)
+	}
+	switch {
+	case earlier == "", wentTo(pseudoUsernameForAddress("")), wentTo(recipient):
+	case address == "": // nothing is sent, so the earlier delivery stands
+		return code, nil
+	default:
+		var err error
+		if code, err = randomDigits(c.Rand, max(len(code), minOTPDigits)); err != nil {
+			return "", fmt.Errorf("generate a one-time password: %w", err)
+		}
+		c.State.PutTransient(node.KeyOTP, code)
+	}
+	c.State.PutTransient(node.KeyOTPDelivery, otpDeliveryTag(recipient, method))
+	return code, nil
+}
 
 // otpDeliveryTag returns a hash that records to which user and by which method a one-time password
 // was sent. The hash has a fixed length, so the size of a login state stored on the client reveals
@@ -172,7 +200,7 @@ func (n oneTimePasswordCollector) verifyCode(c *node.Context, code string) (vali
 	}
 	prove := node.VerifyProof{User: c.User(), Authenticator: identity.OtherCodeAuthenticator, Proof: otpProof{valid}, Lockout: c.Settings.Lockout}
 	method := account.EmailCode
-	switch c.State.GetString(keyOTPDelivery) {
+	switch c.State.GetString(node.KeyOTPDelivery) {
 	case otpDeliveryTag(c.User(), account.EmailCode):
 		prove.Authenticator = identity.EmailAuthenticator
 	case otpDeliveryTag(c.User(), account.SMSCode):
@@ -196,8 +224,8 @@ type otpProof struct{ Matched bool }
 
 // Verify returns the stored result of the one-time password comparison, and no account change. It
 // implements node.Proof.
-func (p otpProof) Verify(identity.Identity, string) (bool, identity.Change, error) {
-	return p.Matched, nil, nil
+func (p otpProof) Verify(identity.Identity, string) (node.ProofCheck, error) {
+	return node.ProofCheck{Valid: p.Matched}, nil
 }
 
 // matchesGeneratedCode reports whether code equals the login's one-time password and that password

@@ -7,6 +7,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/mail"
 	"sojourn/internal/users/identity"
 )
@@ -51,6 +52,7 @@ func otpEmailSenderType() node.Type {
 				return node.Localize(otpBodies(), locales, "") + "\n\n" + node.Localize(otpWarnings(), locales, "")
 			}
 			c.Inputs(node.KeyEmail)
+			c.Always(fact.IdentifiedOrFoundBy(attributeUserName), fact.AddressIn(attribute), fact.AddressIn(node.KeyEmail), fact.SendsCode)
 			return n, nil
 		},
 	}
@@ -89,6 +91,7 @@ func otpSMSSenderType() node.Type {
 			viaEmailGateway := n.webhook == ""
 			n.method, n.findRecipient = account.SMSCode, func(c *node.Context) (string, bool) { return findSMSRecipient(c, number, carrier, viaEmailGateway) }
 			n.defaultBody = func(locales []string) string { return node.Localize(otpBodies(), locales, "") }
+			c.Always(fact.IdentifiedOrFoundBy(attributeUserName), fact.SendsCode)
 			return n, nil
 		},
 	}
@@ -115,7 +118,7 @@ func describeOTPSMSSender() node.Help {
 // newOTPSender reads the attributes that the OTP Email Sender and OTP SMS Sender nodes share. kind
 // is "mail" or "sms", and is part of the name of the SMTP password secret.
 func newOTPSender(c *node.Config, kind string) otpSender {
-	c.Inputs(node.KeyOTP, node.KeyUsername, node.KeyAttributes, "userName")
+	c.Inputs(node.KeyOTP, node.KeyOTPDelivery, node.KeyUsername, node.KeyAttributes, "userName")
 	n := otpSender{server: mail.Server{
 		Host:     c.String("hostName", "Mail Server Host Name"),
 		Port:     c.Int("hostPort", "Mail Server Host Port"),
@@ -158,16 +161,14 @@ func describeOTPSenderAttributes() map[string]string {
 // Process sends the login's one-time password by email or SMS, and continues. If there is no
 // recipient, it continues as if the code had been sent, which prevents account enumeration.
 func (n otpSender) Process(c *node.Context) (node.Action, error) {
-	code := c.State.GetString(node.KeyOTP)
-	if code == "" {
+	if c.State.GetString(node.KeyOTP) == "" {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, node.KeyOTP)
 	}
 	to, stored := n.findRecipient(c)
-	recipient := pseudoUsernameForAddress(to)
-	if stored {
-		recipient = c.User()
+	code, err := prepareOTPDelivery(c, to, stored, n.method)
+	if err != nil {
+		return nil, err
 	}
-	c.State.PutTransient(keyOTPDelivery, otpDeliveryTag(recipient, n.method))
 	var layout mail.Layout
 	if n.method == account.EmailCode && n.webhook == "" && len(n.body) == 0 { // an operator's own text is sent as it is
 		layout = mail.Layout{Language: node.PickLanguage(otpBodies(), c.Request.Locales), Code: mail.Secret(code)}
@@ -194,7 +195,7 @@ func findEmailRecipient(c *node.Context, attribute string) (to string, stored bo
 		c.State.PutTransient(node.KeyEmail, storedAddress)
 		to = storedAddress
 	}
-	return to, storedAddress != "" && strings.EqualFold(to, storedAddress) && identity.SameName(user.Name, c.User())
+	return to, identity.SameMailbox(to, storedAddress) && identity.SameName(user.Name, c.User())
 }
 
 // findSMSRecipient returns the destination for an SMS code: the phone number in the user's profile,

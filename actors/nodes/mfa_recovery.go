@@ -8,6 +8,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
@@ -23,6 +24,7 @@ func recoveryDisplayType() node.Type {
 		Name:  "RecoveryCodeDisplayNode",
 		Title: "Recovery Code Display Node",
 		Help:  describeRecoveryDisplay(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(keyRecoveryCodes, keyRecoveryDeviceName)
@@ -113,6 +115,7 @@ func recoveryCollectorType() node.Type {
 			c.Inputs(node.KeyUsername)
 			c.Outcomes(node.True, node.False)
 			c.String("recoveryCodeType", "Recovery Code Type", node.Default("OATH"), node.OneOf("OATH", "PUSH", "WEB_AUTHN"))
+			c.On(node.True, fact.Proves(fact.RecoveryCode), fact.Identifies)
 			return recoveryCollector{}, nil
 		},
 	}
@@ -163,10 +166,11 @@ type recoveryCodeProof struct {
 
 // Verify reports whether the entered code is one of the user's recovery codes. It also returns the
 // account change that marks the code as used. It implements node.Proof.
-func (p recoveryCodeProof) Verify(user identity.Identity, attemptID string) (valid bool, change identity.Change, err error) {
+func (p recoveryCodeProof) Verify(user identity.Identity, attemptID string) (node.ProofCheck, error) {
 	valid, changed, err := factor.UseAccountRecoveryCode(user, string(p.Code), attemptID)
+	check := node.ProofCheck{Valid: valid}
 	if len(changed) > 0 {
-		change = identity.CompareAndSet{Fingerprint: user.Fingerprint(p.At), At: p.At, Attributes: changed}
+		check.Change = identity.CompareAndSet{Fingerprint: user.Fingerprint(p.At), At: p.At, Attributes: changed}
 	}
-	return valid, change, err
+	return check, err
 }

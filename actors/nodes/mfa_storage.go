@@ -10,14 +10,11 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
-
-// keyPendingPasskey is the state key for a newly registered passkey that is not stored yet, encoded
-// as JSON.
-const keyPendingPasskey = "webauthnDeviceData"
 
 // passkeyStorage is the node that stores a passkey whose storage the registration node postponed,
 // for example until the user's account exists.
@@ -38,11 +35,12 @@ func passkeyStorageType() node.Type {
 				generateRecoveryCodes: c.Bool("generateRecoveryCodes", "Generate recovery codes", node.Default(true)),
 				maxDevices:            c.Int("maxSavedDevices", "Maximum saved devices"),
 			}
-			c.Inputs(node.KeyUsername, keyPendingPasskey)
+			c.Inputs(node.KeyUsername, node.KeyPendingPasskey)
 			c.Outcomes(outcomeSuccess, outcomeFailure)
 			if n.maxDevices > 0 {
 				c.Outcomes(outcomeDeviceLimit)
 			}
+			declareEnrollment(c, outcomeSuccess, fact.Passkey|fact.UserVerification|fact.RecoveryCode)
 			return n, nil
 		},
 	}
@@ -71,10 +69,10 @@ func describePasskeyStorage() node.Help {
 // it in the user's account. The outcome is "success", "failure" or "exceedDeviceLimit".
 func (n passkeyStorage) Process(c *node.Context) (node.Action, error) {
 	var device factor.Device
-	if json.Unmarshal([]byte(c.State.GetString(keyPendingPasskey)), &device) != nil || device.CredentialID == "" {
+	if json.Unmarshal([]byte(c.State.GetString(node.KeyPendingPasskey)), &device) != nil || device.CredentialID == "" {
 		return node.Goto(outcomeFailure), nil
 	}
-	c.State.Remove(keyPendingPasskey)
+	c.State.Remove(node.KeyPendingPasskey)
 	outcome, err := enrollDevice(c, device, factor.WebAuthn, n.generateRecoveryCodes, n.maxDevices)
 	return node.Goto(outcome), err
 }
@@ -82,7 +80,7 @@ func (n passkeyStorage) Process(c *node.Context) (node.Action, error) {
 // storeOATHDevice stores a newly enrolled authenticator app in the user's account, which also
 // cancels an earlier opt-out. It removes the pending device from the login state.
 func storeOATHDevice(c *node.Context, device factor.Device, withRecoveryCodes bool) (node.Action, error) {
-	c.State.Remove(keyPendingOATHDevice)
+	c.State.Remove(node.KeyPendingOATHDevice)
 	c.State.Remove(keyOATHRecoveryEnabled)
 	outcome, err := enrollDevice(c, device, factor.OATH, withRecoveryCodes, 0)
 	if outcome == outcomeSuccess {
@@ -99,8 +97,9 @@ func oathStorageType() node.Type {
 		Title: "OATH Device Storage Node",
 		Help:  describeOATHStorage(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyUsername, keyPendingOATHDevice, keyOATHRecoveryEnabled)
+			c.Inputs(node.KeyUsername, node.KeyPendingOATHDevice, keyOATHRecoveryEnabled)
 			c.Outcomes(mfaSuccess, mfaFailure)
+			declareEnrollment(c, mfaSuccess, fact.TOTP|fact.RecoveryCode)
 			return oathStorage{}, nil
 		},
 	}
@@ -140,8 +139,9 @@ func deviceBindingStorageType() node.Type {
 		Title: "Device Binding Storage",
 		Help:  describeDeviceBindingStorage(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyUsername, keyPendingBinding)
+			c.Inputs(node.KeyUsername, node.KeyPendingBinding)
 			c.Outcomes(node.True, node.False)
+			declareEnrollment(c, node.True, fact.DeviceKey)
 			return deviceBindingStorage{}, nil
 		},
 	}
@@ -163,7 +163,7 @@ type deviceBindingStorage struct{}
 // be stored.
 func (deviceBindingStorage) Process(c *node.Context) (node.Action, error) {
 	var device factor.Device
-	if json.Unmarshal([]byte(c.State.GetString(keyPendingBinding)), &device) != nil || device.UUID == "" {
+	if json.Unmarshal([]byte(c.State.GetString(node.KeyPendingBinding)), &device) != nil || device.UUID == "" {
 		return node.Goto(node.False), nil
 	}
 	outcome, err := storeDevice(c, node.Do(c, node.Lookup{User: c.User()}), device, factor.Bound, 0)
@@ -244,7 +244,7 @@ func storeDevice(c *node.Context, user node.UserResult, device factor.Device, ki
 	for user.OK {
 		others := factor.Devices(user.Identity, kind)
 		if slices.ContainsFunc(others, device.SameVersion) {
-			c.Verified(user.Identity.Name, enrollmentMethod(kind))
+			c.VerifiedDevice(user.Identity.Name, enrollmentMethod(kind), device.Tag())
 			return outcomeSuccess, nil
 		}
 		others = slices.DeleteFunc(others, device.Replaces)
@@ -289,4 +289,11 @@ func enrollmentMethod(kind factor.Kind) account.Method {
 	default:
 		return account.DeviceKey
 	}
+}
+
+// declareEnrollment declares that a node stores an authenticator when it takes the outcome. The engine records
+// an enrollment as an authentication method, but it does not prove who the user is.
+func declareEnrollment(c *node.Config, outcome tree.Outcome, stored fact.Credentials) {
+	c.Always(fact.MayIdentify)
+	c.On(outcome, fact.Stores(stored))
 }

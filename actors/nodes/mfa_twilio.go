@@ -11,6 +11,7 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 )
@@ -20,9 +21,6 @@ import (
 // error outcome.
 
 const (
-	// keyTwilioVerification is the state key in which the sender node passes the Twilio credentials
-	// and service URL to the collector node, whose configuration has neither.
-	keyTwilioVerification = "twilioVerification"
 	// defaultRecipientKey is the default state key for the phone number or email address to which
 	// Twilio sends the code.
 	defaultRecipientKey = "userIdentifier"
@@ -91,6 +89,7 @@ func twilioSenderType() node.Type {
 		Name:  "VerifyAuthSenderNode",
 		Title: "Twilio Verify Sender",
 		Help:  describeTwilioSender(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			credentials := c.String("accountSID", "Account SID", node.Required) + ":" + c.String("authToken", "Authentication Token", node.Secret("url"))
 			n := twilioSender{
@@ -163,7 +162,7 @@ func (n twilioSender) Process(c *node.Context) (node.Action, error) {
 		return n.handleError(c, err)
 	}
 	c.State.PutShared(n.recipientKey, to)
-	c.State.PutTransient(keyTwilioVerification, n.credentials+" "+n.serviceURL)
+	c.State.PutTransient(node.KeyTwilioVerification, n.credentials+" "+n.serviceURL)
 	if n.hasErrorOutcome {
 		return node.Goto(node.True), nil
 	}
@@ -212,10 +211,11 @@ func twilioCollectorType() node.Type {
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "Twilio rejected the code"}},
 		New: func(c *node.Config) (node.Node, error) {
 			n := twilioCollector{hideCode: c.Bool("hideCode", "Hide Code", node.Default(true)), twilioConfig: readTwilioConfig(c)}
-			c.Inputs(n.recipientKey, keyTwilioVerification)
+			c.Inputs(n.recipientKey, node.KeyTwilioVerification)
 			if c.Outcomes(node.True, node.False); n.hasErrorOutcome {
 				c.Outcomes(twilioError)
 			}
+			c.On(node.True, fact.AsksService) // the recipient may not be the user
 			return n, nil
 		},
 	}
@@ -241,9 +241,9 @@ func describeTwilioCollector() node.Help {
 // and "false" if not. A failed request takes the outcome "error" if the node has one, and otherwise
 // ends the login.
 func (n twilioCollector) Process(c *node.Context) (node.Action, error) {
-	credentials, serviceURL, sent := strings.Cut(c.State.GetString(keyTwilioVerification), " ")
+	credentials, serviceURL, sent := strings.Cut(c.State.GetString(node.KeyTwilioVerification), " ")
 	if !sent {
-		return n.handleError(c, fmt.Errorf("%w: %s", node.ErrMissingInput, keyTwilioVerification))
+		return n.handleError(c, fmt.Errorf("%w: %s", node.ErrMissingInput, node.KeyTwilioVerification))
 	}
 	code := ""
 	if len(c.Answers) > 0 {
@@ -278,6 +278,7 @@ func twilioRecipientType() node.Type {
 		Name:  "VerifyAuthIdentifierNode",
 		Title: "Twilio Verify Identifier",
 		Help:  describeTwilioRecipient(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername)
 			c.Outcomes(node.True, node.False, twilioError)

@@ -6,6 +6,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
@@ -59,6 +60,7 @@ func webAuthnAuthenticationType() node.Type {
 			if n.detectSignCountMismatch {
 				c.Outcomes(outcomeSignCountMismatch)
 			}
+			n.declareFacts(c)
 			return n, nil
 		},
 	}
@@ -174,9 +176,9 @@ func (n webAuthnAuthentication) verifyAssertion(c *node.Context) (node.Action, e
 		return finishCeremony(c, outcomeFailure), nil
 	}
 	if response.UserVerified() {
-		c.Verified(found.Identity.Name, account.Passkey)
+		c.VerifiedDevice(found.Identity.Name, account.Passkey, device.Tag())
 	} else {
-		c.Verified(found.Identity.Name, account.SecurityKey)
+		c.VerifiedDevice(found.Identity.Name, account.SecurityKey, device.Tag())
 	}
 	return n.acceptAssertion(c, found, device, signCount)
 }
@@ -220,4 +222,19 @@ func (n webAuthnAuthentication) acceptAssertion(c *node.Context, user node.UserR
 	}
 	node.Do(c, node.Update{User: user.Identity.Name, Change: change, Optional: true})
 	return finishCeremony(c, outcome), nil
+}
+
+func (n webAuthnAuthentication) declareFacts(c *node.Config) {
+	owner := fact.CurrentUser
+	if n.requireResidentKey {
+		owner = fact.CredentialOwner
+	}
+	proved := fact.Passkey
+	if n.userVerification == "required" {
+		proved |= fact.UserVerification
+	}
+	for _, outcome := range []tree.Outcome{outcomeSuccess, outcomeSignCountMismatch} {
+		c.On(outcome, owner, fact.Has(fact.Passkey), fact.Proves(proved), fact.Identifies, fact.Sets(node.KeyUsername))
+	}
+	c.On(outcomeNoDevice, fact.Lacks(fact.Passkey))
 }

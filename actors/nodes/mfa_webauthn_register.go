@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/passkey"
@@ -96,6 +97,11 @@ func newWebAuthnRegistration(c *node.Config) (node.Node, error) {
 	c.Outcomes(outcomeUnsupported, outcomeSuccess, outcomeFailure, outcomeClientError)
 	if n.maxDevices > 0 && !n.postponeStorage {
 		c.Outcomes(outcomeDeviceLimit)
+	}
+	if n.postponeStorage {
+		c.Always(fact.MayIdentify)
+	} else {
+		declareEnrollment(c, outcomeSuccess, fact.Passkey|fact.UserVerification|fact.RecoveryCode)
 	}
 	if attestation != "NONE" {
 		return nil, fmt.Errorf("attestationPreference: %s is not supported, because attestation is not verified: use NONE", attestation)
@@ -205,7 +211,7 @@ func (n webAuthnRegistration) registerCredential(c *node.Context) (node.Action, 
 	}
 	outcome := outcomeSuccess
 	if n.postponeStorage {
-		c.State.PutTransient(keyPendingPasskey, jsonLiteral(device))
+		c.State.PutTransient(node.KeyPendingPasskey, jsonLiteral(device))
 	} else if outcome, err = storeDevice(c, found, device, factor.WebAuthn, n.maxDevices); err != nil {
 		return nil, err
 	}

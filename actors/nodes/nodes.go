@@ -35,6 +35,7 @@ func Builtin() *node.Registry {
 		displayUserNameType(),
 		emailSuspendType(),
 		emailTemplateType(),
+		externalAuthenticationType(),
 		identifyExistingUserType(),
 		identityStoreDecisionType(),
 		incrementLoginCountType(),

@@ -32,6 +32,7 @@ func attributeCollectorType() node.Type {
 				validate: c.Bool("validateInputs", "Validate Inputs"),
 			}
 			c.String("identityAttribute", "Identity Attribute", node.Default("userName"))
+			declareFreeValues(c, names)
 			for _, name := range names {
 				if !isUserEditable(name) {
 					continue

@@ -22,6 +22,7 @@ func consentCollectorType() node.Type {
 		Name:  "ConsentNode",
 		Title: "Consent Collector",
 		Help:  describeConsentCollector(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			return consentCollector{
 				required: c.Bool("allRequired", "All Required"),

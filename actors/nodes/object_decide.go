@@ -21,6 +21,7 @@ func queryFilterDecisionType() node.Type {
 		Name:  "QueryFilterDecisionNode",
 		Title: "Query Filter Decision",
 		Help:  describeQueryFilterDecision(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			query := c.String("queryFilter", "Query Filter", node.Required)
@@ -68,6 +69,7 @@ func requiredAttributesDecisionType() node.Type {
 		Name:  "RequiredAttributesDecisionNode",
 		Title: "Required Attributes Present",
 		Help:  describeRequiredAttributesDecision(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyAttributes)

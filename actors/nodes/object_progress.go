@@ -32,6 +32,7 @@ func profileCompletenessDecisionType() node.Type {
 			},
 			Example: []string{"threshold: 50"},
 		},
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			n := profileCompletenessDecision{c.Int("threshold", "Profile Completeness Threshold", node.AtLeast(0)), readIdentityAttribute(c, "userName")}
@@ -89,6 +90,7 @@ func timeSinceDecisionType() node.Type {
 			},
 			Example: []string{"elapsedTime: 7 days"},
 		},
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			text := c.String("elapsedTime", "Elapsed Time", node.Required)

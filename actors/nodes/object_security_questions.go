@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/identity"
 )
 
@@ -30,6 +31,7 @@ func defineQuestionsType() node.Type {
 		Name:  "KbaCreateNode",
 		Title: "KBA Definition",
 		Help:  describeDefineQuestions(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			return defineQuestions{
 				message:              c.StringMap("message", "Purpose Message"),
@@ -162,6 +164,7 @@ func questionsDecisionType() node.Type {
 		Name:  "KbaDecisionNode",
 		Title: "KBA Decision",
 		Help:  describeQuestionsDecision(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return questionsDecision{readIdentityAttribute(c, "userName")}, nil
@@ -206,10 +209,12 @@ func verifyQuestionsType() node.Type {
 		Help:  describeVerifyQuestions(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
-			return verifyQuestions{
+			n := verifyQuestions{
 				answersAttribute:  c.String("kbaInfoAttribute", "KBA Attribute", node.Default(identity.AttributeQuestions)),
 				identityAttribute: readIdentityAttribute(c, "userName"),
-			}, nil
+			}
+			c.On(node.True, fact.IdentifiedOrFoundBy(n.identityAttribute), fact.Proves(fact.SecurityQuestions))
+			return n, nil
 		},
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/identity"
 )
@@ -47,6 +48,12 @@ func patchObjectType() node.Type {
 			n := patchObject{ignored: c.StringList("ignoredFields", "Ignored Fields")}
 			declareIdentityResource(c)
 			n.identityAttribute = readIdentityAttribute(c, "userName")
+			var stored fact.Credentials
+			if n.StoresPassword() {
+				stored = fact.Password
+			}
+			c.Always(fact.IdentifiedOrFoundBy(n.identityAttribute), fact.MayIdentify)
+			c.On(outcomePatched, fact.IdentifiedOrFoundBy(n.identityAttribute), fact.Stores(stored))
 			return n, nil
 		},
 	}
@@ -130,6 +137,7 @@ func createObjectType() node.Type {
 			c.Inputs(objectStateKeys()...)
 			c.Outcomes(outcomeCreated, outcomeFailureUpper)
 			declareIdentityResource(c)
+			c.On(outcomeCreated, fact.FoundBy(attributeUserName), fact.Creates)
 			return createObject{}, nil
 		},
 	}
@@ -160,15 +168,22 @@ func (createObject) Process(c *node.Context) (node.Action, error) {
 	return storeOutcome(createAccount(c, object), outcomeCreated), nil
 }
 
-// createAccount stores a new account and records its user as authenticated, either by the password
-// that they just chose or by the identity provider that the account is linked to.
+// createAccount stores a new account and records its user as authenticated: by the password that they
+// just chose, by the identity provider that the account is linked to, or else as its creator.
 func createAccount(c *node.Context, object node.Object) node.UserResult {
+	entered := object.Name
+	object.Name = identity.NameForAddress(entered)
 	created := node.Do(c, node.CreateObject{Object: object, At: c.Now})
+	if created.OK && object.Name != entered {
+		c.State.ReplaceUsername(entered, object.Name)
+	}
 	switch {
 	case created.OK && object.Password != "":
 		c.Verified(created.Identity.Name, account.Password)
 	case created.OK && c.State.GetString(keyPendingLink) != "":
-		c.Verified(created.Identity.Name, account.IdentityProvider)
+		recordProviderLogin(c, created.Identity.Name, c.State.GetString(keyPendingLink))
+	case created.OK:
+		c.Verified(created.Identity.Name, account.Registration)
 	}
 	return created
 }

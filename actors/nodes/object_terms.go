@@ -23,6 +23,7 @@ func acceptTermsType() node.Type {
 		Name:  "AcceptTermsAndConditionsNode",
 		Title: "Accept Terms and Conditions",
 		Help:  describeAcceptTerms(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(keyTermsVersion)
 			return acceptTerms{}, nil
@@ -79,6 +80,7 @@ func termsDecisionType() node.Type {
 		Name:  "TermsAndConditionsDecisionNode",
 		Title: "Terms and Conditions Decision",
 		Help:  describeTermsDecision(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
 			return termsDecision{readIdentityAttribute(c, "userName")}, nil

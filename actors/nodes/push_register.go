@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
@@ -45,6 +46,7 @@ func pushRegistrationType() node.Type {
 			n := readPushRegistration(c)
 			c.Inputs(node.KeyUsername, challengeKey(c.ID))
 			c.Outcomes(mfaSuccess, mfaFailure, pushRegistrationTimedOut)
+			declareEnrollment(c, mfaSuccess, fact.Push|fact.RecoveryCode)
 			return n, nil
 		},
 	}

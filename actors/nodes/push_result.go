@@ -8,6 +8,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
@@ -37,8 +38,9 @@ func pushResultType() node.Type {
 			pushExpired: {Reason: node.NoApproval, Text: "the push notification was not answered in time"},
 		},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyUsername, keyPushMessageID)
+			c.Inputs(node.KeyUsername, node.KeyPushMessageID)
 			c.Outcomes(pushApproved, pushDenied, pushExpired, pushWaiting)
+			c.On(pushApproved, fact.Proves(fact.Push), fact.Identifies)
 			return pushResult{}, nil
 		},
 	}
@@ -62,15 +64,15 @@ func describePushResult() node.Help {
 // if the user's registered phone approved, FALSE for any other response, WAITING if there is no
 // response yet, and EXPIRED if none came in time.
 func (pushResult) Process(c *node.Context) (node.Action, error) {
-	id := c.State.GetString(keyPushMessageID)
+	id := c.State.GetString(node.KeyPushMessageID)
 	if id == "" {
-		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, keyPushMessageID)
+		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, node.KeyPushMessageID)
 	}
 	msg, pending := pollPushResponse(c, id)
 	if pending {
 		return node.Goto(pushWaiting), nil
 	}
-	c.State.Remove(keyPushMessageID)
+	c.State.Remove(node.KeyPushMessageID)
 	c.State.Remove(keyPushNumber)
 	switch {
 	case msg.ResponseHash == "":
@@ -84,7 +86,7 @@ func (pushResult) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(pushDenied), nil
 	}
 	setIdentifiedUser(c, found.Identity, found.UniversalID)
-	c.Verified(found.Identity.Name, account.Push)
+	c.VerifiedDevice(found.Identity.Name, account.Push, msg.Device.Tag())
 	c.State.PutShared(keyPushContent, msg.ResponseClaims)
 	c.Ending.AddNodeType("AuthenticatorPush")
 	return node.Goto(pushApproved), recordDeviceUse(c, found.Identity, factor.Push, msg.Device)
@@ -105,13 +107,14 @@ func pushWaitType() node.Type {
 		Name:  "PushWaitNode",
 		Title: "Push Wait Node",
 		Help:  describePushWait(),
+		Inert: true,
 		New: func(c *node.Config) (node.Node, error) {
 			n := pushWait{pollingWait: pollingWait{exitable: true}}
 			n.seconds = c.Int("secondsToWait", "Seconds To Wait", node.Default(5))
 			n.waitMessage = c.StringMap("waitingMessage", "Waiting Message")
 			n.challengeMessage = c.StringMap("challengeMessage", "Push Challenge Message")
 			n.exitLabel = c.StringMap("exitMessage", "Exit Message")
-			c.Inputs(string(c.ID)+waitEndSuffix, string(c.ID)+earlyCountSuffix, keyPushMessageID, keyPushNumber)
+			c.Inputs(string(c.ID)+waitEndSuffix, string(c.ID)+earlyCountSuffix, node.KeyPushMessageID, keyPushNumber)
 			c.Outcomes(waitDone, waitExited)
 			return n, nil
 		},
@@ -145,7 +148,7 @@ func (n pushWait) Process(c *node.Context) (node.Action, error) {
 	if !isPrompt {
 		return action, err
 	}
-	if id := c.State.GetString(keyPushMessageID); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Linearizable: true}).Message.ResponseHash != "" {
+	if id := c.State.GetString(node.KeyPushMessageID); c.Answers != nil && id != "" && node.Do(c, node.FindPush{ID: id, Linearizable: true}).Message.ResponseHash != "" {
 		return n.finishWait(c, waitDone), nil
 	}
 	if number := c.State.GetString(keyPushNumber); number != "" {

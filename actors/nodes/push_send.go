@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
@@ -16,7 +17,6 @@ import (
 
 // State keys that the push nodes share with each other and with scripts.
 const (
-	keyPushMessageID   = "pushMessageId"
 	keyPushNumber      = "pushNumberChallengeKey"
 	keyPushMechanismID = "pushMechanismUid"
 	keyPushContent     = "pushContent"
@@ -62,13 +62,15 @@ func pushSenderType() node.Type {
 				pushType:       strings.ToLower(c.String("pushType", "Push Type", node.Default("DEFAULT"), node.OneOf("DEFAULT", "CHALLENGE", "BIOMETRIC"))),
 				captureFailure: c.Bool("captureFailure", "Capture failure"),
 			}
-			c.Inputs(append([]string{node.KeyUsername, keyPushMessageID, keyDeviceProfile}, n.payloadKeys...)...)
+			c.Inputs(append([]string{node.KeyUsername, node.KeyPushMessageID, keyDeviceProfile}, n.payloadKeys...)...)
 			if c.Outcomes(pushSent, pushNotRegistered); !n.mandatory {
 				c.Outcomes(pushSkipped)
 			}
 			if n.captureFailure {
 				c.Outcomes(outcomeFailureUpper)
 			}
+			c.On(pushSent, fact.Has(fact.Push))
+			c.On(pushNotRegistered, fact.Lacks(fact.Push))
 			return n, nil
 		},
 	}
@@ -106,7 +108,7 @@ func (n pushSender) Process(c *node.Context) (node.Action, error) {
 	switch {
 	case c.User() == "":
 		return n.handleError(c, "MISSING_USERNAME", errNoUser)
-	case c.State.Has(keyPushMessageID):
+	case c.State.Has(node.KeyPushMessageID):
 		return n.handleError(c, "SENDER_ALREADY_USED", errors.New("an earlier push notification is still pending: add a Push Result Verifier Node before sending another"))
 	}
 	user := node.Do(c, node.Lookup{User: c.User()}).Identity
@@ -128,7 +130,7 @@ func (n pushSender) Process(c *node.Context) (node.Action, error) {
 	if msg = pushed.Message; pushed.ErrorMessage != "" || msg.ID == "" {
 		return n.handleError(c, "TRANSMISSION_FAILURE", errors.New("cannot send the push notification: "+pushed.ErrorMessage))
 	}
-	c.State.PutShared(keyPushMessageID, msg.ID)
+	c.State.PutShared(node.KeyPushMessageID, msg.ID)
 	c.State.PutShared(keyPushMechanismID, msg.Device.ExtraField(factor.FieldMechanismID))
 	if c.State.Remove(keyPushNumber); msg.Number != "" {
 		c.State.PutShared(keyPushNumber, msg.Number)

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/identity"
 )
 
@@ -18,6 +19,7 @@ func setCustomCookieType() node.Type {
 		Name:  "SetCustomCookieNode",
 		Title: "Set Custom Cookie",
 		Help:  describeSetCustomCookie(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			cookie := node.Cookie{
@@ -64,6 +66,7 @@ func setPersistentCookieType() node.Type {
 		Name:  "SetPersistentCookieNode",
 		Title: "Set Persistent Cookie",
 		Help:  describeSetPersistentCookie(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			p := node.PersistentCookieSpec{Idle: readIdleTimeout(c), Max: c.Hours("maxLife", "Max Life (hours)", node.Default(5), node.AtLeast(1))}
@@ -143,6 +146,7 @@ func persistentCookieDecisionType() node.Type {
 		Help:  describePersistentCookieDecision(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Outcomes(node.True, node.False)
+			c.On(node.True, fact.CredentialOwner, fact.Proves(fact.RememberMe), fact.Sets(node.KeyUsername))
 			n := persistentCookieDecision{
 				cookie:    node.PersistentCookieSpec{Idle: readIdleTimeout(c)},
 				enforceIP: c.Bool("enforceClientIp", "Enforce Client IP"),

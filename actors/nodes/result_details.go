@@ -53,6 +53,7 @@ func newDetailsType(kind string, help node.Help, selectFields func(*node.Ending)
 		Name:  "Set" + kind + "DetailsNode",
 		Title: "Set " + kind + " Details",
 		Help:  help,
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			message := c.StringMap(strings.ToLower(kind)+"Message", kind+" Message")
@@ -73,6 +74,7 @@ func setSuccessDetailsType() node.Type {
 		Name:  "SetSuccessDetailsNode",
 		Title: "Set Success Details",
 		Help:  describeSetSuccessDetails(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			details, properties := c.StringMap("successDetails", "Success Details"), c.StringMap("sessionProperties", "Session Properties")
@@ -144,6 +146,7 @@ func newRedirectURLType(name, title, attribute, stateKey string, help node.Help)
 		Name:  name,
 		Title: title,
 		Help:  help,
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			url := c.String(attribute, title, node.Required)
@@ -166,7 +169,8 @@ func setLogoutDetailsType() node.Type {
 			Attributes: map[string]string{"logoutDetails": "The fields to add, with fixed values. You cannot add a field named `result`."},
 			Example:    []string{"logoutDetails: {goto: https://www.example.com/}"},
 		},
-		Pure: true,
+		Inert: true,
+		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			properties := map[string]string{}
 			for name, value := range c.StringMap("logoutDetails", "Logout Details") {

@@ -17,6 +17,7 @@ func setSessionPropertiesType() node.Type {
 		Name:  "SetSessionPropertiesNode",
 		Title: "Set Session Properties",
 		Help:  describeSetSessionProperties(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			properties := c.StringMap("properties", "Properties")
@@ -55,6 +56,7 @@ func removeSessionPropertiesType() node.Type {
 		Name:  "RemoveSessionPropertiesNode",
 		Title: "Remove Session Properties",
 		Help:  describeRemoveSessionProperties(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			names := map[string]string{}
@@ -87,6 +89,7 @@ func registerLogoutWebhookType() node.Type {
 		Name:  "RegisterLogoutWebhookNode",
 		Title: "Register Logout Webhook",
 		Help:  describeRegisterLogoutWebhook(),
+		Inert: true,
 		Pure:  true,
 		New: func(c *node.Config) (node.Node, error) {
 			name := c.String("webhookName", "Webhook Name", node.Required)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/script"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
@@ -41,6 +42,7 @@ func scriptedDecisionType() node.Type {
 			n.outputKeys = explicitKeys(c.StringList("outputs", "Script Outputs", node.Default([]string{allKeys})))
 			c.Inputs(inputs...)
 			c.Outcomes(toOutcomes(n.outcomes)...)
+			c.Always(fact.RunsScript)
 			var err error
 			n.scriptRunner, err = newScriptRunner(c, id)
 			n.inputKeys = inputs

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 )
@@ -60,6 +61,7 @@ func designerNodeType() node.Type {
 			d, err := readDesignerDefinition(c)
 			c.Inputs(explicitKeys(d.Inputs)...)
 			c.Outcomes(toOutcomes(d.Outcomes)...)
+			c.Always(fact.RunsScript)
 			if d.ErrorOutcome {
 				c.Outcomes(outcomeScriptError)
 			}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 )
@@ -36,6 +37,7 @@ func configProviderType(lookupType func(name string) (*node.Type, bool)) node.Ty
 			r, err := newScriptRunner(c, id)
 			r.inputKeys = inputs
 			c.Inputs(append([]string{configKey(c.ID)}, inputs...)...)
+			c.Always(fact.RunsScript)
 			t, ok := lookupType(name)
 			if !ok {
 				c.Outcomes(configurationFailed)
@@ -44,6 +46,7 @@ func configProviderType(lookupType func(name string) (*node.Type, bool)) node.Ty
 			reads, outcomes := t.DefaultInputsAndOutcomes(c.ID)
 			c.Inputs(reads...)
 			c.Outcomes(append(outcomes, configurationFailed)...)
+			declareWrappedChanges(c, t)
 			// This node's script configures a node of type t only during the login. Reject the
 			// types for which that is too late, because their scripts, child nodes or outcomes must
 			// be known before the login starts.
@@ -124,4 +127,18 @@ func (n *configProvider) failConfiguration(c *node.Context, cause error) node.Ac
 	c.State.Remove(configKey(c.ID))
 	c.State.PutShared(node.KeyErrorMessage, cause.Error())
 	return node.Goto(configurationFailed)
+}
+
+// declareWrappedChanges declares the account changes that a node of type t makes by default. What that node proves
+// depends on attributes that only the script knows.
+func declareWrappedChanges(c *node.Config, t *node.Type) {
+	declarations, _ := t.Declarations(tree.Config{ID: c.ID})
+	for _, d := range declarations {
+		if slices.ContainsFunc(d.Facts, func(f fact.Fact) bool {
+			_, stores := f.(fact.Stores)
+			return stores || f == fact.Changes || f == fact.TrustsExternal
+		}) {
+			c.On(d.Outcome, d.Facts...)
+		}
+	}
 }

@@ -21,6 +21,9 @@ type scriptRunner struct {
 	isDeviceMatch bool // the script belongs to a Device Match node, and gets that node's bindings
 }
 
+// RunsScript implements node.ScriptRunner.
+func (scriptRunner) RunsScript() {}
+
 // newScriptRunner returns a runner for the node's script. The script has already been loaded into
 // the node's configuration, so scriptID serves only to identify it.
 func newScriptRunner(c *node.Config, scriptID string) (scriptRunner, error) {

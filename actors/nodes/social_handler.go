@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/internal/realm"
@@ -55,6 +56,7 @@ func providerHandlerType(name, title string, isV2 bool) node.Type {
 				n.subjectClaim = c.String("subjectAttribute", "Subject Attribute")
 				c.Outcomes(outcomeInterrupted)
 			}
+			n.declareFacts(c)
 			var err error
 			if n.scriptRunner, err = newScriptRunner(c, id); id == "" || id == realm.Unset {
 				defaultScript, _ := script.Builtin(script.DefaultAccountScriptID)
@@ -237,7 +239,7 @@ func (n providerHandler) finishSocialLogin(c *node.Context, linked node.UserResu
 		if storedName := firstAttributeValue(linked.Identity, n.usernameAttribute); storedName != "" {
 			c.State.PutSharedAttribute(n.usernameAttribute, storedName)
 		}
-		return acceptLinkedAccount(c, linked)
+		return acceptLinkedAccount(c, linked, link)
 	}
 	if !isExistingUser && name != "" {
 		c.State.PutSharedAttribute(n.usernameAttribute, name)
@@ -246,4 +248,18 @@ func (n providerHandler) finishSocialLogin(c *node.Context, linked node.UserResu
 	c.State.PutTransient(keyPendingLink, link)
 	c.State.PutTransientAttribute(identity.AttributeLinks, []any{link})
 	return node.Goto(noAccount), nil
+}
+
+// declareFacts declares that the profile from the identity provider may hold the name and addresses of any account.
+func (n providerHandler) declareFacts(c *node.Config) {
+	declareProviderLogin(c)
+	c.On(accountExists, fact.Sets(n.usernameAttribute))
+	for _, outcome := range []tree.Outcome{accountExists, noAccount} {
+		c.On(outcome, fact.Maybe, fact.AnyUser, fact.Sets(identity.AttributeEmail))
+		c.On(outcome, fact.Maybe, fact.AnyUser, fact.Sets("telephoneNumber"))
+	}
+	if n.usernameAttribute != attributeUserName {
+		c.On(noAccount, fact.UnlessIdentified, fact.AnyUser, fact.Sets(attributeUserName))
+	}
+	c.On(noAccount, fact.UnlessIdentified, fact.UnlessEmpty, fact.AnyUser, fact.Sets(node.KeyUsername), fact.Sets(n.usernameAttribute))
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -75,6 +76,8 @@ func legacySocialType(name, title, providerType, defaultProvider, defaultScopes 
 			}
 			c.Inputs(oauthSeedKey(c.ID))
 			c.Outcomes(accountExists, noAccount)
+			declareProviderLogin(c)
+			c.On(noAccount, fact.Maybe, fact.AnyUser, fact.Sets(node.KeyEmail))
 			return n, err
 		},
 	}
@@ -222,7 +225,7 @@ func (n legacySocialNode) Process(c *node.Context) (node.Action, error) {
 			return nil, err
 		}
 		if found.OK {
-			return acceptLinkedAccount(c, found)
+			return acceptLinkedAccount(c, found, "")
 		}
 	}
 	if err := filterLegacyGroups(c, n.provider, federated.Subject, attributes); err != nil {
@@ -260,6 +263,7 @@ func provisionAccountType() node.Type {
 		Help:  describeProvisionAccount(),
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(append(objectStateKeys(), keyUserInfo)...)
+			c.Always(fact.AnyUser, fact.Creates, fact.Identifies, fact.Sets(node.KeyUsername))
 			return provisionAccount{}, checkJavaClass("accountProviderClass", c.String("accountProviderClass", "Account Provider"), defaultAccountProviderClass)
 		},
 	}

@@ -7,7 +7,9 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
@@ -43,14 +45,24 @@ func findLinkedAccount(c *node.Context, link string) (node.UserResult, error) {
 // acceptLinkedAccount records that the linked account's user has authenticated at an identity
 // provider, and returns ACCOUNT_EXISTS. It fails if an earlier node has identified a different
 // user.
-func acceptLinkedAccount(c *node.Context, linked node.UserResult) (node.Action, error) {
+func acceptLinkedAccount(c *node.Context, linked node.UserResult, link string) (node.Action, error) {
 	if c.Ending.User != "" && !identity.SameName(c.Ending.User, linked.Identity.Name) {
 		return nil, node.Refusal{Reason: node.LinkedElsewhere, Text: "the account at the identity provider is linked to another user"}
 	}
 	setIdentifiedUser(c, linked.Identity, linked.UniversalID)
-	c.Verified(linked.Identity.Name, account.IdentityProvider)
+	recordProviderLogin(c, linked.Identity.Name, link)
 	c.State.PutShared(node.KeyUsername, linked.Identity.Name)
 	return node.Goto(accountExists), nil
+}
+
+// recordProviderLogin records that a user has authenticated as the external identity link. The provider of a
+// legacy node is not among those of the realm, so its tag matches none of theirs.
+func recordProviderLogin(c *node.Context, user, link string) {
+	tag := factor.TagOf(account.LegacyProvider)
+	if provider := c.Settings.IdentityProviders.FindByLink(link); provider != nil {
+		tag = factor.TagOf(provider.Name)
+	}
+	c.VerifiedDevice(user, account.IdentityProvider, tag)
 }
 
 // addPendingLink links the account being saved (object) to the external identity that this login
@@ -79,4 +91,10 @@ func addPendingLink(c *node.Context, object *node.Object, lookup node.Lookup) bo
 		return false
 	}
 	return true
+}
+
+// declareProviderLogin declares what a login at an identity provider proves.
+func declareProviderLogin(c *node.Config) {
+	c.On(accountExists, fact.CredentialOwner, fact.Proves(fact.IdentityProvider), fact.Identifies, fact.Sets(node.KeyUsername))
+	c.On(noAccount, fact.Stranger, fact.Proves(fact.IdentityProvider))
 }

@@ -34,6 +34,7 @@ func providerChoiceType() node.Type {
 		Name:            "SelectIdPNode",
 		Title:           "Select Identity Provider",
 		Help:            describeProviderChoice(),
+		Inert:           true,
 		Pure:            true,
 		SkipPageOutcome: outcomeSocialLogin,
 		New: func(c *node.Config) (node.Node, error) {

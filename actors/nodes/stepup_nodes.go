@@ -64,7 +64,7 @@ func (n secondFactorChoice) Process(c *node.Context) (node.Action, error) {
 		chosen, _ := offered[i].(string)
 		return node.Goto(chosen), nil
 	}
-	c.State.Remove(keyPushMessageID) // forget any earlier push notification that the user stopped waiting for
+	c.State.Remove(node.KeyPushMessageID) // forget any earlier push notification that the user stopped waiting for
 	offered := usableSecondFactors(node.Do(c, node.Lookup{User: c.User()}).Identity)
 	switch {
 	case len(offered) == 0:

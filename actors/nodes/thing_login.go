@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
 	"sojourn/internal/users/identity"
 )
@@ -57,6 +58,7 @@ func thingLoginType() node.Type {
 			}
 			c.Bool("issueRestrictedToken", "Issue Restricted Token")
 			n.extraAudiences = c.StringList("additionalAudienceValues", "Additional Audience Values")
+			c.On(outcomeSuccess, fact.AnyUser, fact.Proves(fact.DeviceKey), fact.Identifies, fact.Sets(node.KeyUsername))
 			return n, nil
 		},
 	}

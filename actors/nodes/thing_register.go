@@ -8,6 +8,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"sojourn/actors/node"
+	"sojourn/actors/node/fact"
 	"sojourn/internal/users/identity"
 )
 
@@ -46,6 +47,11 @@ func thingRegistrationType() node.Type {
 				defaultValues:      c.StringMap("defaultAttributeValues", "Default Values for Thing Attributes"),
 				claimToAttribute:   c.StringMap("claimToAttributeMapping", "Claim to Attribute Mapping"),
 				allowOverwrite:     c.Bool("allowAttributeOverwrite", "Overwrite Attributes"),
+			}
+			if !n.requireCertificate && (n.allowKeyRotation || !n.createAccount) { // any client can set the key of an existing thing
+				c.On(outcomeSuccess, fact.AnyUser, fact.Stores(fact.DeviceKey), fact.Identifies, fact.Sets(node.KeyUsername))
+			} else {
+				c.On(outcomeSuccess, fact.AnyUser, fact.Creates, fact.Identifies, fact.Sets(node.KeyUsername))
 			}
 			pattern := c.String("nameValidationRegex", "Name Validation Regex")
 			var err error

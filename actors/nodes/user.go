@@ -32,7 +32,7 @@ func buildUserLookup(c *node.Context, attribute string) (node.Lookup, bool) {
 	if byUsername {
 		return node.Lookup{User: value}, true
 	}
-	return node.Lookup{Attribute: attribute, Value: value}, true
+	return node.Lookup{Attribute: attribute, Value: value, IsUsername: identity.SameName(value, c.State.GetString(node.KeyUsername))}, true
 }
 
 // buildIdentifiedUserLookup returns the query that finds the account of the user whom an earlier
@@ -126,7 +126,7 @@ func applyProofResult(c *node.Context, result node.ProofResult, method account.M
 	case identity.Locked:
 		return false, errTooManyAttempts
 	case identity.Match, identity.MatchButLocked:
-		c.Verified(result.Identity.Name, method)
+		c.VerifiedDevice(result.Identity.Name, method, result.Device)
 		return true, nil
 	default:
 		return false, nil

@@ -54,7 +54,7 @@ func LoadBuiltIn() (BuiltIn, error) {
 
 // SampleValues returns the template variables for an example user whose password was changed.
 func (b BuiltIn) SampleValues(language string, now time.Time) map[string]any {
-	sample := notification{realm: realm.Root, user: "bjensen", givenName: "Barbara", changes: account.Changes{Password: true}, origin: byUser, at: now}
+	sample := notification{Realm: realm.Root, User: "bjensen", GivenName: "Barbara", Changes: changeNames(account.Changes{Password: true}), Origin: byUser, At: now}
 	values := templateValues(sample, b.translations[node.PickLanguage(b.translations, []string{language})])
 	values["sn"], values["mail"] = "Jensen", "bjensen@example.com"
 	return values

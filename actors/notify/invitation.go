@@ -2,11 +2,15 @@ package notify
 
 import (
 	"context"
-	"crypto/rand"
+	"encoding/json"
 	"slices"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/node"
+	"sojourn/actors/outbox"
+	"sojourn/cts/job"
+	"sojourn/cts/token"
 	"sojourn/internal/mail"
 	"sojourn/internal/users/identity"
 )
@@ -22,27 +26,58 @@ type invitationText struct {
 	Button  string   `json:"button"`
 }
 
-// SendInvitation queues the email with an invitation's link for the user's first email address. locale,
-// if not empty, takes precedence over the languages of the user and the realm.
-func (n *Notifier) SendInvitation(ctx context.Context, user identity.Identity, link mail.Secret, lifetime time.Duration, locale string) error {
-	to, err := mail.NormalizeAddress(user.FirstValue(identity.AttributeEmail))
+// InvitationEmail describes the email of an invitation.
+type InvitationEmail struct {
+	User identity.Identity
+	// Invitation is the stored invitation. Its Secret, a hash, is also the ID of the job.
+	Invitation account.Invitation
+	Link       mail.Secret
+	Lifetime   time.Duration
+	// Locale, if not empty, takes precedence over the languages of the user and the realm.
+	Locale string
+}
+
+// invitationPayload is the payload of an invitation's job.
+type invitationPayload struct {
+	User      string        `json:"user"`
+	GivenName string        `json:"givenName"`
+	To        string        `json:"to"`
+	Languages []string      `json:"languages"`
+	Link      mail.Secret   `json:"link"`
+	Lifetime  time.Duration `json:"lifetime"`
+}
+
+// PrepareInvitation returns the write that queues an invitation for the user's first email address. It
+// does no I/O.
+func (n *Notifier) PrepareInvitation(e InvitationEmail) (token.Put, error) {
+	to, err := mail.NormalizeAddress(e.User.FirstValue(identity.AttributeEmail))
 	if err != nil {
-		return err
+		return token.Put{}, err
 	}
-	settings, stored, err := n.readRealm(ctx, user.Realm, InvitationTemplateName)
+	j := job.Job{ID: token.ID(e.Invitation.Secret), Kind: outbox.Invitation, Realm: e.User.Realm, Subject: e.User.Name, Expires: e.Invitation.Expires}
+	return n.prepareJob(j, invitationPayload{
+		User: e.User.Name, GivenName: givenNameOf(e.User), To: to, Link: e.Link, Lifetime: e.Lifetime,
+		Languages: slices.Concat([]string{e.Locale}, preferredLanguages(e.User)),
+	})
+}
+
+func (n *Notifier) composeInvitation(ctx context.Context, j job.Job) (mail.Message, error) {
+	var p invitationPayload
+	if json.Unmarshal(j.Payload, &p) != nil {
+		return mail.Message{}, job.Permanent(errMalformed)
+	}
+	settings, stored, err := n.readRealm(ctx, j.Realm, InvitationTemplateName)
 	if err != nil {
-		return err
+		return mail.Message{}, err
 	}
-	template := n.decodeTemplate(user.Realm, InvitationTemplateName, stored)
+	template := n.decodeTemplate(j.Realm, InvitationTemplateName, stored)
 	if template == nil {
 		template = invitationTemplate(n.translations)
 	}
-	languages := slices.Concat([]string{locale}, preferredLanguages(user), []string{settings.Locale, template.DefaultLocale})
-	m := template.Compose(to, mail.Content{
-		Brand: mail.NewBrand(settings, n.config.Site), LinkLifetime: lifetime,
-		Values:   map[string]any{"userName": removeBidiControls(user.Name), "givenName": removeBidiControls(user.FirstValue("givenName")), mail.LinkVariable: link},
+	languages := slices.Concat(p.Languages, []string{settings.Locale, template.DefaultLocale})
+	return template.Compose(p.To, mail.Content{
+		Brand: mail.NewBrand(settings, n.config.Site), LinkLifetime: p.Lifetime,
+		Values:   map[string]any{"userName": removeBidiControls(p.User), "givenName": removeBidiControls(p.GivenName), mail.LinkVariable: p.Link},
 		Localize: func(translations map[string]string) string { return node.Localize(translations, languages, "") },
-	})
-	m.ID = rand.Text()
-	return n.config.Send(m)
+	}), nil
 }

@@ -58,7 +58,7 @@ func loadTranslations() (map[string]translation, error) {
 
 // composeMessage returns a notification's email, without recipient. override is the realm's template, or nil.
 func (n *Notifier) composeMessage(notif notification, settings *realm.Settings, override *mail.Template) mail.Message {
-	languages := append(slices.Clone(notif.languages), settings.Locale)
+	languages := append(slices.Clone(notif.Languages), settings.Locale)
 	if override != nil {
 		// The realm has its own email template, into which built-in sentences are inserted. Prefer
 		// the language in which that template is rendered, so that the email does not mix
@@ -82,17 +82,17 @@ func (n *Notifier) composeMessage(notif notification, settings *realm.Settings, 
 func templateValues(notif notification, t translation) map[string]any {
 	var sentences []string
 	changed := map[string]any{}
-	for _, name := range changeNames(notif.changes) {
+	for _, name := range notif.Changes {
 		sentences, changed[name] = append(sentences, t.Changes[name]), true
 	}
 	values := map[string]any{
-		"userName": removeBidiControls(notif.user), "givenName": removeBidiControls(notif.givenName),
-		"time":    notif.at.UTC().Format("2006-01-02 15:04 UTC"),
+		"userName": removeBidiControls(notif.User), "givenName": removeBidiControls(notif.GivenName),
+		"time":    notif.At.UTC().Format("2006-01-02 15:04 UTC"),
 		"changes": strings.Join(sentences, " "), "changed": changed,
-		"changedBy": t.ChangedBy[notif.origin], "by": map[string]any{string(notif.origin): true},
+		"changedBy": t.ChangedBy[notif.Origin], "by": map[string]any{string(notif.Origin): true},
 	}
-	if notif.realm != realm.Root {
-		values["realm"] = string(notif.realm)
+	if notif.Realm != realm.Root {
+		values["realm"] = string(notif.Realm)
 	}
 	return values
 }

@@ -2,6 +2,7 @@ package notify_test
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -60,6 +61,9 @@ func TestWhoMadeTheChange(t *testing.T) {
 func singleChanges() []account.Changes {
 	var all []account.Changes
 	for i := range reflect.TypeFor[account.Changes]().NumField() {
+		if slices.Contains([]string{"FirstPhone", "Promoted", "Joined"}, reflect.TypeFor[account.Changes]().Field(i).Name) { // these cause no notification
+			continue
+		}
 		var c account.Changes
 		field := reflect.ValueOf(&c).Elem().Field(i)
 		if field.Kind() == reflect.Bool {

@@ -1,16 +1,17 @@
 // Package notify emails users when the security settings of their account change, and when they are
 // invited.
 //
-// notifier.go queues the changes that account.Editor reports and decides who is notified, message.go
-// composes the email, and log.go limits how much is logged about failures. docs/guides/notifications.md
-// describes the feature for operators.
+// notifier.go decides who is notified of the changes that account.Editor reports, invitation.go prepares
+// invitations, and message.go composes the emails. Both are jobs, whose email is composed when package
+// outbox sends it. docs/guides/notifications.md describes the feature for operators.
 package notify
 
 import (
 	"context"
-	"crypto/rand"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -18,29 +19,25 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
+	"sojourn/actors/outbox"
+	"sojourn/cts/job"
+	"sojourn/cts/token"
 	"sojourn/internal/mail"
 	"sojourn/internal/realm"
-	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 )
 
 // TemplateName is the name of the email template with which a realm overrides the built-in text.
 const TemplateName = "securityNotification"
 
-const (
-	// maxQueued limits the number of queued notifications. Further notifications are dropped.
-	maxQueued = 1024
-	// readTimeout limits one attempt to read a realm's settings and email template. retryInterval
-	// is the pause between attempts.
-	readTimeout   = 10 * time.Second
-	retryInterval = time.Second
-)
-
 // Config holds the dependencies of a Notifier. Every field is required.
 type Config struct {
-	// Send queues an email for delivery.
-	Send     func(mail.Message) error
-	Settings func(context.Context, realm.Name) (*realm.Settings, error)
+	// Prepare returns the write that queues a job.
+	Prepare func(job.Job) (token.Put, error)
+	// Destination names the mail server. It is empty if this member cannot send email.
+	Destination string
+	Now         func() time.Time
+	Settings    func(context.Context, realm.Name) (*realm.Settings, error)
 	// Document reads a realm's email template. It returns realm.ErrNoDocument if there is none.
 	Document func(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
 	// Value resolves a placeholder in a template, such as &{esv.mail.from}.
@@ -51,30 +48,26 @@ type Config struct {
 	// UserSuffix is the base DN at the end of every universal ID, the LDAP DN by which PingAM
 	// identifies a user. It is needed to recognize changes that the account's owner made.
 	UserSuffix string
-	// Log receives a line for each failed notification. Pass a logger wrapped with ThrottleLog, so
-	// that an SMTP outage does not flood the log.
-	Log *slog.Logger
+	Log        *slog.Logger
 }
 
-// Notifier sends security notifications in the background. It is safe for concurrent use. Queued
-// notifications are only in memory.
+// Notifier prepares and composes security notifications and invitations. It is safe for concurrent use.
 type Notifier struct {
 	config       Config
 	translations map[string]translation
-	queue        chan notification
-	cancel       context.CancelFunc
-	done         chan struct{}
 }
 
-// notification describes an account change to report to the account owner. It holds no credentials.
+// notification describes an account change to report to the account owner. It holds no credentials. Its
+// JSON is the payload of a job.
 type notification struct {
-	realm           realm.Name
-	user, givenName string
-	recipients      []string
-	languages       []string
-	changes         account.Changes
-	origin          origin
-	at              time.Time
+	Realm     realm.Name `json:"realm"`
+	User      string     `json:"user"`
+	GivenName string     `json:"givenName"`
+	To        string     `json:"to"`
+	Languages []string   `json:"languages"`
+	Changes   []string   `json:"changes"` // from changeNames
+	Origin    origin     `json:"origin"`
+	At        time.Time  `json:"at"`
 }
 
 // origin specifies who made a change.
@@ -88,46 +81,52 @@ const (
 	byJourney origin = "journey"
 )
 
-// New starts a Notifier. Close stops it.
+// New returns a Notifier.
 func New(c Config) (*Notifier, error) {
 	translations, err := loadTranslations()
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	n := &Notifier{config: c, translations: translations, queue: make(chan notification, maxQueued), cancel: cancel, done: make(chan struct{})}
-	go n.run(ctx)
-	return n, nil
+	return &Notifier{config: c, translations: translations}, nil
 }
 
-// Close stops the Notifier and discards its queue.
-func (n *Notifier) Close() {
-	n.cancel()
-	<-n.done
-}
-
-// Notify queues an email that notifies a user of a security-relevant change of their account. It
-// ignores other changes, new accounts and imports. It never blocks, and drops the email if the
-// queue is full.
-func (n *Notifier) Notify(e account.Event) {
-	if e.Actor.Bulk || e.Before.Name == "" || !e.Changes.NeedStrongestLogin() {
-		return
+// Prepare returns the writes that queue the emails about a security-relevant change of an account, so
+// that they can be committed with the change. There are none for other changes, new or deleted accounts, and imports.
+// It does no I/O.
+func (n *Notifier) Prepare(e account.Event) ([]token.Put, error) {
+	if n.config.Destination == "" || e.Actor.Bulk || e.Before.Name == "" || e.After.Name == "" || !e.Changes.NeedStrongestLogin() {
+		return nil, nil
 	}
 	notif := notification{
-		realm: e.After.Realm, user: e.After.Name, givenName: e.Before.FirstValue("givenName"), recipients: recipientsOf(e),
+		Realm: e.After.Realm, User: e.After.Name, GivenName: givenNameOf(e.Before),
 		// Write the notification in the language that the account had before the reported change,
 		// so that an attacker cannot switch the email to a language that the owner cannot read.
-		languages: preferredLanguages(e.Before),
-		changes:   e.Changes, origin: n.originOf(e), at: time.Now(),
+		Languages: preferredLanguages(e.Before),
+		Changes:   changeNames(e.Changes), Origin: n.originOf(e), At: n.config.Now(),
 	}
-	if len(notif.recipients) == 0 {
-		return
+	var puts []token.Put
+	for _, to := range recipientsOf(e) {
+		notif.To = to
+		put, err := n.prepareJob(job.Job{Kind: outbox.Notification, Realm: notif.Realm, Subject: notif.User}, notif)
+		if err != nil {
+			return nil, err
+		}
+		puts = append(puts, put)
 	}
-	select {
-	case n.queue <- notif:
-	default:
-		n.config.Log.Warn("security notification dropped: the queue is full", "realm", notif.realm, "user", notif.user)
+	return puts, nil
+}
+
+// givenNameOf returns a user's given name, shortened so that it cannot make a job too large to store.
+func givenNameOf(user identity.Identity) string {
+	return fmt.Sprintf("%.2000s", user.FirstValue("givenName"))
+}
+
+func (n *Notifier) prepareJob(j job.Job, payload any) (put token.Put, err error) {
+	j.Destination = n.config.Destination
+	if j.Payload, err = json.Marshal(payload); err != nil {
+		return put, err
 	}
+	return n.config.Prepare(j)
 }
 
 // recipientsOf returns the account's valid email address before the change, and the one after it if that differs.
@@ -153,56 +152,40 @@ func (n *Notifier) originOf(e account.Event) origin {
 	return byAdministrator
 }
 
-// run delivers the queued notifications one at a time until ctx ends, and logs those that fail.
-func (n *Notifier) run(ctx context.Context) {
-	defer close(n.done)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case notif := <-n.queue:
-			if err := n.deliver(ctx, notif); err != nil && ctx.Err() == nil {
-				n.config.Log.Warn("security notification not sent", "realm", notif.realm, "user", notif.user, "err", err)
-			}
-		}
+// Compose returns the email of a job that this package has prepared. It returns job.ErrObsolete if the
+// realm sends no notifications.
+func (n *Notifier) Compose(ctx context.Context, j job.Job) (m mail.Message, err error) {
+	if j.Kind == outbox.Invitation {
+		m, err = n.composeInvitation(ctx, j)
+	} else {
+		m, err = n.composeNotification(ctx, j)
 	}
+	m.ID = hex.EncodeToString(j.ID[:])
+	return m, err
 }
 
-// deliver passes a notification's emails to the sender. It waits while the store is unavailable, as it
-// is during a leader election.
-func (n *Notifier) deliver(ctx context.Context, notif notification) error {
-	settings, override, err := n.readRealm(ctx, notif.realm, TemplateName)
-	for isTemporary(err) {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(retryInterval):
-		}
-		settings, override, err = n.readRealm(ctx, notif.realm, TemplateName)
-	}
-	if err != nil || !settings.Account.Notifications {
-		return err
-	}
-	m := n.composeMessage(notif, settings, n.decodeTemplate(notif.realm, TemplateName, override))
-	m.Account = string(notif.realm.Key()) + "\x00" + identity.Key(notif.user)
-	for _, to := range notif.recipients {
-		m.ID, m.To = rand.Text(), to
-		if err := n.config.Send(m); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+var errMalformed = errors.New("the stored email is malformed")
 
-func isTemporary(err error) bool {
-	_, isOutage := errors.AsType[*unavailable.Error](err)
-	return isOutage || errors.Is(err, context.DeadlineExceeded)
+func (n *Notifier) composeNotification(ctx context.Context, j job.Job) (mail.Message, error) {
+	var notif notification
+	if json.Unmarshal(j.Payload, &notif) != nil {
+		return mail.Message{}, job.Permanent(errMalformed)
+	}
+	settings, override, err := n.readRealm(ctx, notif.Realm, TemplateName)
+	if err != nil {
+		return mail.Message{}, err
+	}
+	if !settings.Account.Notifications {
+		return mail.Message{}, job.ErrObsolete
+	}
+	m := n.composeMessage(notif, settings, n.decodeTemplate(notif.Realm, TemplateName, override))
+	m.To = notif.To
+	m.Account = string(notif.Realm.Key()) + "\x00" + identity.Key(notif.User)
+	return m, nil
 }
 
 // readRealm returns a realm's settings and its stored template, which is nil if there is none.
 func (n *Notifier) readRealm(ctx context.Context, r realm.Name, templateName string) (*realm.Settings, json.RawMessage, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
 	settings, err := n.config.Settings(ctx, r)
 	if err != nil {
 		return nil, nil, err

@@ -5,16 +5,18 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"sojourn/actors/account"
 	"sojourn/actors/notify"
+	"sojourn/cts/job"
 	"sojourn/cts/session"
+	"sojourn/cts/token"
 	"sojourn/internal/mail"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
@@ -27,33 +29,21 @@ const suffix = "dc=example"
 type fixture struct {
 	*notify.Notifier
 
-	mu               sync.Mutex
-	settings         realm.Settings
-	template         string
-	readErr, sendErr error
-	sent             []mail.Message
-	log              strings.Builder
+	t        *testing.T
+	settings realm.Settings
+	outage   error // fails each read of the settings
+	template string
+	queued   []job.Job
+	log      strings.Builder
 }
 
-func (f *fixture) Write(line []byte) (int, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.log.Write(line)
-}
-
-func (f *fixture) send(m mail.Message) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.sendErr == nil {
-		f.sent = append(f.sent, m)
-	}
-	return f.sendErr
+func (f *fixture) prepare(j job.Job) (token.Put, error) {
+	f.queued = append(f.queued, j)
+	return token.Put{}, nil
 }
 
 func (f *fixture) readSettings(context.Context, realm.Name) (*realm.Settings, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return &f.settings, f.readErr
+	return &f.settings, f.outage
 }
 
 func (f *fixture) readTemplate(_ context.Context, kind realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
@@ -68,17 +58,16 @@ func runWithNotifier(t *testing.T, name string, test func(*testing.T, *fixture))
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			f := &fixture{settings: realm.DefaultSettings()}
+			f := &fixture{t: t, settings: realm.DefaultSettings()}
 			var err error
 			f.Notifier, err = notify.New(notify.Config{
-				Send: f.send, Settings: f.readSettings, Document: f.readTemplate, Site: "login.example.com", UserSuffix: suffix,
+				Prepare: f.prepare, Destination: "smtp.example.com:587", Now: time.Now, Settings: f.readSettings, Document: f.readTemplate, Site: "login.example.com", UserSuffix: suffix,
 				Value: func(name string) (string, bool) { return "security@example.com", name == "esv.from" },
-				Log:   notify.ThrottleLog(slog.New(slog.NewTextHandler(f, nil))).With("part", "notifications"),
+				Log:   slog.New(slog.NewTextHandler(&f.log, nil)),
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer f.Close()
 			test(t, f)
 		})
 	})
@@ -86,10 +75,20 @@ func runWithNotifier(t *testing.T, name string, test func(*testing.T, *fixture))
 
 // emailsFor reports an event and returns the emails that it causes.
 func (f *fixture) emailsFor(e account.Event) []mail.Message {
-	f.sent = nil
-	f.Notify(e)
-	synctest.Wait()
-	return f.sent
+	f.queued = nil
+	if _, err := f.Prepare(e); err != nil {
+		f.t.Fatal(err)
+	}
+	var sent []mail.Message
+	for i, j := range f.queued {
+		j.ID = token.ID{byte(i)}
+		if m, err := f.Compose(f.t.Context(), j); err == nil {
+			sent = append(sent, m)
+		} else if !errors.Is(err, job.ErrObsolete) {
+			f.t.Fatal(err)
+		}
+	}
+	return sent
 }
 
 // emailFor reports an event that must cause exactly one email.
@@ -151,42 +150,13 @@ func TestRecipients(t *testing.T) {
 	}
 }
 
-func TestUnavailableStore(t *testing.T) {
-	runWithNotifier(t, "queue overflows", func(t *testing.T, f *fixture) {
-		f.readErr = &unavailable.Error{Reason: "no leader"}
-		f.emailsFor(passwordChange()) // the worker now holds this one
-		start := time.Now()
-		for range 3000 {
-			f.Notify(passwordChange())
-		}
-		if waited := time.Since(start); waited > 0 {
-			t.Errorf("Notify blocked for %s", waited)
-		}
-		f.mu.Lock()
-		f.readErr = nil
-		f.mu.Unlock()
-		time.Sleep(time.Minute)
-		synctest.Wait()
-		if len(f.sent) != 1+1024 {
-			t.Errorf("got %d emails after the outage, want all that were queued", len(f.sent))
-		}
-		if lines := strings.Count(f.log.String(), "\n"); lines != 1 || !strings.Contains(f.log.String(), "the queue is full") {
-			t.Errorf("got %d log lines, want one about the full queue", lines)
-		}
-	})
-}
-
-func TestFailuresAreLoggedOnceAMinute(t *testing.T) {
-	runWithNotifier(t, "sender refuses", func(t *testing.T, f *fixture) {
-		f.sendErr = errors.New("too many emails are waiting")
-		for range 50 {
-			f.emailsFor(passwordChange())
-		}
-		time.Sleep(time.Minute)
-		f.emailsFor(passwordChange())
-		lines := strings.Split(strings.TrimSpace(f.log.String()), "\n")
-		if len(lines) != 2 || !strings.Contains(lines[0], "user=Ann") || !strings.Contains(lines[1], "suppressed=49") || strings.Contains(lines[0], "@") {
-			t.Errorf("log: %s", &f.log)
+func TestUnavailableStoreOnlyDelaysAnEmail(t *testing.T) {
+	runWithNotifier(t, "settings", func(t *testing.T, f *fixture) {
+		f.emailFor(t, passwordChange())
+		f.outage = &unavailable.Error{Reason: "no quorum"}
+		_, err := f.Compose(t.Context(), f.queued[0])
+		if !errors.Is(err, f.outage) || reflect.TypeOf(err) == reflect.TypeOf(job.Permanent(err)) {
+			t.Errorf("got %#v, want the outage, after which the queue retries", err)
 		}
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/actors/tree"
+	"sojourn/internal/testenv"
 )
 
 const (
@@ -123,6 +124,7 @@ func listChanges(t rapid.TB, before, after tree.Journey) (changes []string) {
 }
 
 func TestApplyChangesOnlyWhatIsEdited(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	for name, tt := range map[string]struct{ edits, want []string }{
 		"nothing":           {nil, nil},
 		"setting":           {[]string{"    nodes:\n", "    enabled: false\n    nodes:\n"}, []string{"tree/enabled=false"}},

@@ -101,6 +101,7 @@ func TestEncodeRefuses(t *testing.T) {
 }
 
 func TestEncodeBuiltInJourneys(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	count := 0
 	err := filepath.WalkDir("../../cmd/internal/builtin/journeys", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -147,6 +148,7 @@ func TestEncodeCorpus(t *testing.T) {
 }
 
 func TestEncodeRandomJourneys(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	rapid.Check(t, func(t *rapid.T) { roundTrip(t, []tree.Journey{drawJourney(t)}) })
 }
 

@@ -181,6 +181,7 @@ func checkView(t *testing.T, earlier string, j tree.Journey) {
 }
 
 func TestViewOfBuiltInJourneys(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	files, _ := filepath.Glob("../../cmd/internal/builtin/journeys/*.yaml")
 	if len(files) == 0 {
 		t.Fatal("no files")
@@ -218,6 +219,7 @@ func TestViewOfCorpus(t *testing.T) {
 }
 
 func TestViewOfRandomJourneys(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	rapid.Check(t, func(t *rapid.T) {
 		j, other := drawJourney(t), drawJourney(t)
 		text := render(t, "", j)

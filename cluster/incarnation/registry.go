@@ -44,8 +44,8 @@ type Entry struct {
 	Current placement.MemberID `json:"current"`
 	Since   time.Time          `json:"since,omitzero"`
 	// Protocol is the cluster protocol version of the last process that registered for this data
-	// directory, even if it has exited. It is zero for release 0.3.0 and earlier. Rolling a member
-	// back to such a release resets it to zero.
+	// directory, even if it has exited. Members of release 0.4.0 read it to learn what a member that
+	// is down supports.
 	Protocol int `json:"protocol,omitempty"`
 	// Epoch identifies the latest disaster recovery failover (promotion of a standby site to primary)
 	// before this data directory's last process registered. A later failover has a higher value. It is

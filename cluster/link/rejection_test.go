@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"sojourn/cluster/simnet"
+	"sojourn/internal/testenv"
 )
 
 func dialTCP(t *testing.T, addr string) net.Conn {
@@ -335,6 +336,7 @@ func TestSetClusterAfterConnecting(t *testing.T) {
 }
 
 func TestRefusalsAreLoggedOnceAMinute(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "opens many connections")
 	synctest.Test(t, func(t *testing.T) {
 		n := simnet.New(1, simnet.Options{Latency: latency})
 		a, b := startSimulated(t, n, "a", 1), startSimulated(t, n, "b", 2)

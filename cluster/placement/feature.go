@@ -11,4 +11,12 @@ const (
 	FeatureTransactions Feature = 10
 	// FeatureJobs runs follow-up work from the replicated job queue.
 	FeatureJobs Feature = 10
+	// FeatureRealmKeys signs the tokens of each realm with keys of its own.
+	FeatureRealmKeys Feature = 10
+)
+
+// The releases that introduced OldestProtocol and Protocol.
+const (
+	PreviousRelease = "0.4.0"
+	CurrentRelease  = "0.5.0"
 )

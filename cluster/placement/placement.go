@@ -32,6 +32,9 @@ type Member struct {
 	Expect int
 	// Protocol is the newest version of the cluster protocol that the member supports.
 	Protocol int
+	// HeldLevel is the feature level above which the member's configuration keeps the cluster from
+	// rising, or 0 if it sets no limit.
+	HeldLevel int
 	// Draining is true while the member shuts down, and Starting is true until it is ready for
 	// work. In both states the member is the last choice for running a login.
 	Draining, Starting bool

@@ -312,6 +312,7 @@ func TestSeveralKeys(t *testing.T) {
 }
 
 func TestNewRefuses(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	good := newFakeAM(t, realm.HS256, realm.Direct).config
 	rsaKeys := newFakeAM(t, realm.RS256, realm.RSAEncryption).config
 	for name, tc := range map[string]struct {

@@ -12,10 +12,12 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // We assemble tokens by hand, so go-jose serves as the oracle: it must read every token form.
 func TestGoJoseReadsOurs(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	all := allKeys(t)
 	c := codec(t, all)
 	for _, how := range allSettings() {

@@ -125,6 +125,8 @@ type Generation struct {
 	Secret string `json:"secret,omitempty"`
 	// Private holds the generation's encrypted private key for each asymmetric algorithm.
 	Private map[Algorithm][]byte `json:"private,omitempty"`
+	// PerRealm is true if only the top-level realm signs with Private, and the others with their RealmKeys.
+	PerRealm bool `json:"perRealm,omitempty"`
 }
 
 // InitialRing returns the key ring to use while none is stored. It contains only generation 1.
@@ -228,14 +230,23 @@ func (r Ring) Activate(now time.Time, retention time.Duration) Ring {
 	if !announced {
 		return r
 	}
+	r.Active = next.Number
+	r, _ = r.Retire(next.Number, now, retention)
+	return r
+}
+
+// Retire limits the acceptance of the generations before number to retention. It reports whether that has
+// shortened any.
+func (r Ring) Retire(number uint32, now time.Time, retention time.Duration) (_ Ring, changed bool) {
 	until := now.Add(max(retention, 0)).UTC()
-	generations := slices.Clone(r.Generations)
-	for i := range generations[:len(generations)-1] {
-		if generations[i].Until.IsZero() || until.Before(generations[i].Until) {
-			generations[i].Until = until
+	r.Generations = slices.Clone(r.Generations)
+	for i, g := range r.Generations {
+		if g.Number < number && (g.Until.IsZero() || until.Before(g.Until)) {
+			r.Generations[i].Until = until
+			changed = true
 		}
 	}
-	return Ring{next.Number, generations}
+	return r, changed
 }
 
 // Accepted returns the key generations that are valid at now: the active generation, an announced

@@ -136,6 +136,10 @@ const grantRSABits = 2048
 // encrypted with a key derived from the cluster secret secretID. Generating an RSA key takes about
 // a second.
 func (r Ring) GeneratePrivateKey(id RingID, a Algorithm, secretID string, derive DeriveFunc, random io.Reader) ([]byte, error) {
+	return Generation{Number: r.NextGeneration(), Secret: secretID}.generatePrivateKey(id, a, derive, random)
+}
+
+func (g Generation) generatePrivateKey(id RingID, a Algorithm, derive DeriveFunc, random io.Reader) ([]byte, error) {
 	var private crypto.Signer
 	var err error
 	bits := rsaBits
@@ -157,7 +161,7 @@ func (r Ring) GeneratePrivateKey(id RingID, a Algorithm, secretID string, derive
 	if err != nil {
 		return nil, fmt.Errorf("generate a key for %s: %w", a, err)
 	}
-	return sealPrivateKey(derive.forSecret(secretID), id.keyID(a, r.NextGeneration()), private, random)
+	return sealPrivateKey(derive.forSecret(g.Secret), id.keyID(a, g.Number), private, random)
 }
 
 // keyID returns the ID of a private key in this ring. The ID is the additional authenticated data

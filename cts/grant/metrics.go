@@ -1,6 +1,10 @@
 package grant
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"sojourn/cts/record"
+)
 
 // Metrics counts the OAuth tokens and grants that this member has issued and revoked since it
 // started.
@@ -35,4 +39,9 @@ func (s *Service) Metrics() Metrics {
 		DeviceCodes: c.deviceCodes.Load(), DeviceCodesRedeemed: c.deviceCodesRedeemed.Load(),
 		Revoked: c.revoked.Load(), RevokedTokens: c.revokedTokens.Load(),
 	}
+}
+
+// CountRevocations adds revocations from PlanLogout to the metrics, once they are stored.
+func (s *Service) CountRevocations(stored []record.RevokeBefore) {
+	s.counters.revoked.Add(uint64(len(stored)))
 }

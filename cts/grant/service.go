@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/internal/codec"
@@ -32,6 +32,8 @@ type Store interface {
 	// identifies. The first time is the cutoff: tokens issued earlier become invalid. The second is
 	// when the revocation may be discarded. It returns once all members have the revocation.
 	RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error
+	// Logout stores several revocations atomically, and returns once all members have them.
+	Logout(ctx context.Context, op record.Logout) ([]bool, []session.Session, error)
 	// RevokedBefore returns the time before which the tokens of the user, grant or session that key
 	// identifies are revoked, or the zero time if there is no revocation. It does not contact other
 	// members.
@@ -295,11 +297,7 @@ func (s *Service) revokeOnReuse(ctx context.Context, g Grant) error {
 	return ErrAlreadyUsed
 }
 
-// maxConcurrentRevocations limits how many grants are revoked in parallel. The store batches
-// concurrent writes into one log entry (group commit).
-const maxConcurrentRevocations = 64
-
-// Revoke revokes the given OAuth grants and all their tokens. The grants must belong to one user.
+// Revoke atomically revokes the given OAuth grants and all their tokens. The grants must belong to one user.
 // When it returns, no member accepts those tokens. If the user has maxGrantsPerScan grants or more,
 // Revoke revokes every grant of the user, not only the given ones.
 func (s *Service) Revoke(ctx context.Context, grants ...Grant) error {
@@ -339,14 +337,14 @@ func (s *Service) revokeEach(ctx context.Context, grants []Grant, stored []token
 	for _, t := range stored {
 		until[t.ID] = t.Expires
 	}
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(maxConcurrentRevocations)
+	op := record.Logout{Reason: session.Destroyed}
 	for _, g := range grants {
-		group.Go(func() error {
-			return s.revokeUntilExpiry(ctx, session.GrantKey(g.ID), maxExpiry, until[g.ID])
-		})
+		op.Grants = append(op.Grants, s.planRevocation(session.GrantKey(g.ID), maxExpiry, until[g.ID])...)
 	}
-	return group.Wait()
+	if _, _, err = s.config.Store.Logout(ctx, op); err == nil {
+		s.CountRevocations(op.Grants)
+	}
+	return err
 }
 
 // revokeAllForUser revokes all grants and client-side sessions of the user who owns grants, as a
@@ -370,13 +368,12 @@ func (s *Service) notifyChange(ctx context.Context, g Grant, revoked bool) {
 	}
 }
 
-// RevokeSession revokes all grants that are linked to the OIDC session ID sid, except offline
-// grants. When it returns, no member accepts their tokens. The realm and username are empty if they
-// are unknown.
-func (s *Service) RevokeSession(ctx context.Context, r realm.Name, username string, sid session.ID) error {
+// PlanLogout returns the revocation, if one is needed, of all grants that are linked to the OIDC
+// session ID sid, except offline grants. The realm and username are empty if they are unknown.
+func (s *Service) PlanLogout(ctx context.Context, r realm.Name, username string, sid session.ID) ([]record.RevokeBefore, error) {
 	maxExpiry, err := s.maxExpiry(ctx, r)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var until time.Time
 	err = s.forEachGrant(ctx, token.Grant, r, username, maxExpiry, func(rec *grantRecord, expires time.Time) error {
@@ -385,10 +382,7 @@ func (s *Service) RevokeSession(ctx context.Context, r realm.Name, username stri
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return s.revokeUntilExpiry(ctx, session.OIDCSessionKey(sid), maxExpiry, until)
+	return s.planRevocation(session.OIDCSessionKey(sid), maxExpiry, until), err
 }
 
 // IssuesTokens reports whether the realm is currently configured to issue OAuth tokens.
@@ -399,7 +393,8 @@ func (s *Service) IssuesTokens(ctx context.Context, r realm.Name) (bool, error) 
 
 // RevokeToken revokes a single access token on all members. The token's grant stays valid.
 func (s *Service) RevokeToken(ctx context.Context, t Token) error {
-	err := s.storeRevocation(ctx, session.AccessTokenKey(t.nonce), t.Expires)
+	until := t.Expires.Add(revocationMargin)
+	err := s.config.Store.RevokeBefore(ctx, session.AccessTokenKey(t.nonce), until, until)
 	if err == nil {
 		s.counters.revokedTokens.Add(1)
 	}
@@ -412,11 +407,10 @@ func (s *Service) maxExpiry(ctx context.Context, r realm.Name) (time.Time, error
 	return s.config.Now().Add(min(lifetime, realm.MaxGrantLifetime)), err
 }
 
-// revokeUntilExpiry revokes the grant, or the session's grants, that key identifies, and retains
-// the revocation until all their tokens have expired. That is the later of currentExpiry, computed
-// from the realm's current settings, and originalExpiry, computed from the settings when the tokens
-// were issued.
-func (s *Service) revokeUntilExpiry(ctx context.Context, key session.RevocationKey, currentExpiry, originalExpiry time.Time) error {
+// planRevocation returns the revocation of the grant, or the session's grants, that key identifies,
+// unless all their tokens have expired. They do so at the later of currentExpiry, computed from the
+// realm's current settings, and originalExpiry, computed from the settings when they were issued.
+func (s *Service) planRevocation(key session.RevocationKey, currentExpiry, originalExpiry time.Time) []record.RevokeBefore {
 	until := currentExpiry
 	if originalExpiry.After(until) {
 		until = originalExpiry
@@ -424,19 +418,12 @@ func (s *Service) revokeUntilExpiry(ctx context.Context, key session.RevocationK
 	if !until.After(s.config.Now()) {
 		return nil
 	}
-	err := s.storeRevocation(ctx, key, until)
-	if err == nil {
-		s.counters.revoked.Add(1)
-	}
-	return err
+	until = until.Add(revocationMargin)
+	return []record.RevokeBefore{{Key: key, Before: until, Until: until}}
 }
 
-// storeRevocation adds key to the revocation list until the given time, plus a margin. The margin
-// covers a token that a member whose clock is ahead issues at the same moment.
-func (s *Service) storeRevocation(ctx context.Context, key session.RevocationKey, until time.Time) error {
-	until = until.Add(2 * maxClockSkew)
-	return s.config.Store.RevokeBefore(ctx, key, until, until)
-}
+// revocationMargin covers a token that a member whose clock is ahead issues during a revocation.
+const revocationMargin = 2 * maxClockSkew
 
 // ListByUser returns a user's grants that have neither expired nor been revoked, newest first.
 func (s *Service) ListByUser(ctx context.Context, r realm.Name, username string) ([]Grant, error) {

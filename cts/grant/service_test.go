@@ -13,6 +13,7 @@ import (
 	"sojourn/cts/clientside"
 	"sojourn/cts/ctstest"
 	"sojourn/cts/grant"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/internal/realm"
@@ -108,7 +109,7 @@ func TestRevocationScope(t *testing.T) {
 		"a token": {func(s *fixture, x grant.Token) error { return s.RevokeToken(t.Context(), x) }, [4]bool{true}},
 		"a grant": {func(s *fixture, x grant.Token) error { return s.Revoke(t.Context(), x.Grant) }, [4]bool{true, true}},
 		"a session": {func(s *fixture, x grant.Token) error {
-			return s.RevokeSession(t.Context(), x.Realm, x.Username, x.Session)
+			return s.logOut(t.Context(), x.Realm, x.Username, x.Session)
 		}, [4]bool{true, true, true}},
 		"all of a user": {func(s *fixture, x grant.Token) error {
 			now := s.clock.Now().Add(2 * time.Second)
@@ -177,7 +178,7 @@ func TestShorterLifetimesReviveNoRevokedToken(t *testing.T) {
 	g := s.createAndRedeem(t, anns(), 30*24*time.Hour)
 	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, 30*24*time.Hour)
 	s.maxLifetime = 0 // the realm no longer issues tokens
-	if err := s.RevokeSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
+	if err := s.logOut(t.Context(), g.Realm, g.Username, g.Session); err != nil {
 		t.Fatal(err)
 	}
 	s.clock.Advance(29 * 24 * time.Hour)
@@ -192,7 +193,7 @@ func TestTokensNeverOutliveRevocations(t *testing.T) {
 	s.maxLifetime = 200 * 366 * 24 * time.Hour
 	g := s.createAndRedeem(t, anns(), s.maxLifetime)
 	text := s.Seal(grant.Token{Grant: g, Kind: grant.Refresh, Seq: 1}, s.maxLifetime)
-	if err := s.RevokeSession(t.Context(), g.Realm, g.Username, g.Session); err != nil {
+	if err := s.logOut(t.Context(), g.Realm, g.Username, g.Session); err != nil {
 		t.Fatal(err)
 	}
 	s.clock.Advance(realm.MaxGrantLifetime - time.Second)
@@ -206,10 +207,10 @@ func TestTokensNeverOutliveRevocations(t *testing.T) {
 	}
 }
 
-// crowded is a store in which every user has more grants than the service lists.
-type crowded struct{ grant.Store }
+// overfullStore is a store in which every user has more grants than the service lists.
+type overfullStore struct{ grant.Store }
 
-func (crowded) ListTokens(_ context.Context, _ token.Kind, _ []byte, limit int) ([]token.Token, error) {
+func (overfullStore) ListTokens(_ context.Context, _ token.Kind, _ []byte, limit int) ([]token.Token, error) {
 	return make([]token.Token, limit), nil
 }
 
@@ -218,7 +219,7 @@ func (crowded) ListTokens(_ context.Context, _ token.Kind, _ []byte, limit int) 
 func TestManyGrantsNeedOneRevocationRecord(t *testing.T) {
 	s := newFixture(t)
 	c := s.config
-	c.Store = crowded{s.store}
+	c.Store = overfullStore{s.store}
 	s.Service = grant.New(c)
 	text := func(g grant.Grant) string { return s.Seal(grant.Token{Grant: g, Kind: grant.Access}, time.Hour) }
 	one, other := s.createAndRedeem(t, anns(), time.Hour), s.createAndRedeem(t, anns(), time.Hour)
@@ -237,7 +238,7 @@ func TestRevokeSessionWithoutTokensWritesNothing(t *testing.T) {
 	s := newFixture(t)
 	s.maxLifetime = 0
 	before := s.store.Applied()
-	if err := s.RevokeSession(t.Context(), "/alpha", "ann", session.ID{1}); err != nil || s.store.Applied() != before {
+	if err := s.logOut(t.Context(), "/alpha", "ann", session.ID{1}); err != nil || s.store.Applied() != before {
 		t.Errorf("RevokeSession wrote %d log entries, %v; want none in a realm that issues no tokens", s.store.Applied()-before, err)
 	}
 }
@@ -375,4 +376,13 @@ func BenchmarkSeal(b *testing.B) {
 	for b.Loop() {
 		s.Seal(t, time.Hour)
 	}
+}
+
+// logOut revokes the grants of a session.
+func (f *fixture) logOut(ctx context.Context, r realm.Name, username string, sid session.ID) error {
+	revocations, err := f.PlanLogout(ctx, r, username, sid)
+	if err == nil {
+		_, _, err = f.store.Logout(ctx, record.Logout{Grants: revocations})
+	}
+	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"sojourn/cts"
 	"sojourn/cts/grant"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/internal/unavailable"
@@ -45,16 +46,16 @@ func (f *faultyStore) PutToken(ctx context.Context, p token.Put) (token.Token, b
 	return now, won, err
 }
 
-func (f *faultyStore) RevokeBefore(ctx context.Context, key session.RevocationKey, before, until time.Time) error {
+func (f *faultyStore) Logout(ctx context.Context, op record.Logout) ([]bool, []session.Session, error) {
 	how := f.next("deny")
 	if how == writeLost {
-		return errLeaderChanged
+		return nil, nil, errLeaderChanged
 	}
-	err := f.Store.RevokeBefore(ctx, key, before, until)
+	_, _, err := f.Store.Logout(ctx, op)
 	if how == writeUnacknowledged {
-		return errLeaderChanged
+		err = errLeaderChanged
 	}
-	return err
+	return nil, nil, err
 }
 
 // Each code and refresh token of a grant can be used once, and a refresh token again within the grace period. Later

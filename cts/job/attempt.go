@@ -23,18 +23,25 @@ func (q *Queue) process(ctx context.Context, s summary) result {
 	if stored := q.summarize(t); stored.seq != s.seq || !stored.isPending { // another attempt has changed the job
 		return result{stored: stored}
 	}
+	j.Index = t.Index
 	err = q.attempt(ctx, j, s.lane.overLimit)
 	if isUnavailable(err) || err != nil && ctx.Err() != nil {
+		if ctx.Err() == nil && q.failureLog.ShouldLog(string(j.Kind)) {
+			q.config.Log.Warn("a job is waiting", "kind", string(j.Kind), "realm", string(j.Realm), "subject", j.Subject, "err", err)
+		}
 		return postpone(ctx, s, err)
 	}
 	j = q.applyOutcome(j, err)
 	q.report(j, err, s.lane.overLimit)
+	if h := q.config.Handlers[j.Kind]; j.State == Failed && h.Limit > 0 && !j.wasKept {
+		j.isExcess = !q.failures.Try(laneKey{kind: j.Kind, destination: j.Destination}, h.Limit, q.config.Now()).Allowed
+	}
 
 	_, throttled := errors.AsType[throttledError](err)
 	r := postpone(ctx, s, nil)
 	r.succeeded = err == nil
 	r.throttled = throttled
-	retryUntilDone(ctx, func() error {
+	RetryUntilDone(ctx, func() error {
 		stored, err := q.save(ctx, t, j)
 		if err == nil {
 			r.stored = q.summarize(stored)
@@ -66,9 +73,9 @@ func (q *Queue) attempt(ctx context.Context, j Job, overLimit bool) error {
 	switch {
 	case overLimit:
 		return notAttemptedError{fmt.Errorf("the queue was full: %d jobs were already pending for this destination", h.Limit)}
-	case j.isExpired(q.config.Now()) && j.Error != "":
+	case j.IsExpired(q.config.Now()) && j.Error != "":
 		return notAttemptedError{fmt.Errorf("expired after this failure: %s", j.Error)}
-	case j.isExpired(q.config.Now()):
+	case j.IsExpired(q.config.Now()):
 		return notAttemptedError{errors.New("expired before its first attempt")}
 	}
 	if h.Format == nil {
@@ -103,7 +110,7 @@ func (q *Queue) applyOutcome(j Job, err error) Job {
 	if h.Urgent {
 		j.Expires = now
 	}
-	if j.isExpired(now) {
+	if j.IsExpired(now) {
 		j.Payload = nil
 	}
 	return j
@@ -149,6 +156,9 @@ func (q *Queue) save(ctx context.Context, old token.Token, j Job) (token.Token, 
 	put := token.Put{Kind: old.Kind, ID: old.ID, Expires: latest(now.Add(doneRetention), j.Expires).UTC()}
 	if j.State != Done {
 		encoded := q.formats[old.Kind].Encode(j, now)
+		if j.isExcess {
+			encoded.Expires = now.Add(doneRetention).UTC()
+		}
 		if encoded.Kind == old.Kind {
 			put = encoded
 		} else if err := q.create(ctx, encoded); err != nil { // first, so that a crash cannot lose the job

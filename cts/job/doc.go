@@ -3,6 +3,7 @@
 //
 //	job.go        Job, and the Handler that runs the jobs of one Kind
 //	queue.go      Queue.Prepare, Enqueue and Await, which work on every member
+//	operator.go   listing and retrying jobs
 //	format.go     how a job is stored as a generic token
 //	run.go        which member runs a job
 //	scheduler.go  when it runs: lanes, workers and bounds

@@ -66,7 +66,7 @@ func (standardFormat) Decode(t token.Token) (Job, bool) {
 
 func (j *Job) serialize(c *codec.Codec) {
 	c.Serialize((*string)(&j.Kind), (*string)(&j.State), (*string)(&j.Realm), &j.Destination, &j.Subject, &j.origin)
-	c.Serialize(&j.Created, &j.Expires, &j.Attempts, &j.Error, &j.NextAttempt, &j.Payload)
+	c.Serialize(&j.Created, &j.Expires, &j.Attempts, &j.Error, &j.NextAttempt, &j.wasKept, &j.Payload)
 }
 
 func latest(a, b time.Time) time.Time {
@@ -97,7 +97,9 @@ func newKeyRing(keys [][]byte) (keyRing, error) {
 	return ring, nil
 }
 
-func (r keyRing) encrypt(j Job) []byte { return r[0].Seal(nil, nil, j.Payload, associatedData(j)) }
+func (r keyRing) encrypt(j Job) []byte {
+	return r[0].Seal(nil, nil, j.Payload, associatedData(j)) //nolint:gosec // the cipher generates a random nonce
+}
 
 func (r keyRing) decrypt(j Job) ([]byte, error) {
 	for _, key := range r {

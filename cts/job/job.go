@@ -42,24 +42,30 @@ type Job struct {
 	// Expires, if not zero, is when the job fails if it has not succeeded. Until then, the store also
 	// remembers that the job is done.
 	Expires time.Time
+	// NextAttempt, if not zero, is when the job is due. It is zero after the job has failed.
+	NextAttempt time.Time
 
 	// The Queue sets the remaining fields.
 
 	State   State
 	Created time.Time
+	// Index is the raft index of the job's last write, which before the first attempt is the entry that
+	// queued it. It is set only for a Handler.
+	Index uint64
 	// Attempts is the number of failed attempts, and Error describes the last failure.
 	Attempts int
 	Error    string
-	// NextAttempt is zero before the first attempt, and after the job has failed.
-	NextAttempt time.Time
 
-	origin string // the member that queued the job; empty in a Handler's own Format
+	origin   string // the member that queued the job; empty in a Handler's own Format
+	wasKept  bool   // an operator has retried the job after it failed
+	isExcess bool   // the job has just failed, and is not kept because too many others have
 }
 
 // MaxPayloadBytes is the maximum size of a job's payload.
 const MaxPayloadBytes = token.MaxBodyBytes - 4<<10
 
-func (j *Job) isExpired(now time.Time) bool { return !j.Expires.IsZero() && !now.Before(j.Expires) }
+// IsExpired reports whether it is too late to run the job.
+func (j *Job) IsExpired(now time.Time) bool { return !j.Expires.IsZero() && !now.Before(j.Expires) }
 
 // Handler runs the jobs of one Kind. With only Run set, a job is retried until it succeeds, and is
 // never over a limit.
@@ -72,8 +78,9 @@ type Handler struct {
 	MaxAttempts int
 	// MaxDelay limits the pause between attempts, which doubles from one second. The default is a minute.
 	MaxDelay time.Duration
-	// Limit is the number of pending jobs in a lane. Further ones are recorded as failed. Zero means no
-	// limit.
+	// Limit is the number of pending jobs in a lane. Further ones are recorded as failed. It is also
+	// the number of a lane's failed jobs that a member keeps for FailureRetention; the rest stay for a minute. Zero
+	// means no limit.
 	Limit int
 	// Workers is the number of a lane's jobs that run at once. The default is 1.
 	Workers int

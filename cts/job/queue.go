@@ -2,16 +2,21 @@ package job
 
 import (
 	"context"
+	"crypto/hkdf"
+	"crypto/hmac"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"sojourn/cts/token"
+	"sojourn/internal/ratelimit"
 	"sojourn/internal/telemetry"
 	"sojourn/internal/unavailable"
 )
@@ -48,8 +53,10 @@ type Config struct {
 type Queue struct {
 	config   Config
 	keys     keyRing
+	idKey    []byte
 	formats  map[token.Kind]Format
 	counters map[Kind]*counters
+	failures *ratelimit.Limiter[laneKey] // the failed jobs that are kept
 
 	reload     chan struct{}
 	reassign   chan struct{}
@@ -60,17 +67,26 @@ type Queue struct {
 	changed chan struct{} // closed at the next change of a job; nil if nobody waits
 }
 
+// maxCountedLanes is the number of lanes whose failed jobs are counted separately.
+const maxCountedLanes = 1024
+
 // New returns a Queue. Call Run to start it, and pass every stored job token to Observe.
 func New(c Config) (*Queue, error) {
 	keys, err := newKeyRing(c.Keys)
 	if err != nil {
 		return nil, err
 	}
+	idKey, err := hkdf.Expand(sha256.New, c.Keys[0], "job ID", sha256.Size)
+	if err != nil {
+		return nil, err
+	}
 	q := &Queue{
 		config:   c,
 		keys:     keys,
+		idKey:    idKey,
 		formats:  map[token.Kind]Format{token.Job: standardFormat{}},
 		counters: map[Kind]*counters{},
+		failures: ratelimit.New[laneKey](maxCountedLanes, ratelimit.Refill{Attempts: math.MaxInt32, Interval: FailureRetention}),
 		reload:   make(chan struct{}, 1),
 		reassign: make(chan struct{}, 1),
 	}
@@ -116,6 +132,14 @@ func (q *Queue) Prepare(j Job) (token.Put, error) {
 	return standardFormat{}.Encode(j, j.Created), nil
 }
 
+// IDOf derives a job's ID from content that holds a secret. It is a keyed hash, because operators see IDs
+// and could otherwise try out every value of a short code.
+func (q *Queue) IDOf(content []byte) token.ID {
+	mac := hmac.New(sha256.New, q.idKey)
+	mac.Write(content)
+	return token.ID(mac.Sum(nil))
+}
+
 // shorten limits a text that is stored with a job, and that may quote another server or a user.
 func shorten(text string) string {
 	const maxBytes = 400
@@ -128,6 +152,19 @@ func (q *Queue) Enqueue(ctx context.Context, j Job) error {
 	if err == nil {
 		_, _, err = q.config.Store.PutToken(ctx, put)
 	}
+	return err
+}
+
+// EnqueueWithRetry is like Enqueue, but waits until ctx is done for a store that is unavailable.
+func (q *Queue) EnqueueWithRetry(ctx context.Context, j Job) error {
+	put, err := q.Prepare(j)
+	if err != nil {
+		return err
+	}
+	RetryUntilDone(ctx, func() error {
+		_, _, err = q.config.Store.PutToken(ctx, put)
+		return err
+	})
 	return err
 }
 

@@ -191,6 +191,52 @@ func TestJobOverLimitFailsWhileLaneHangs(t *testing.T) {
 	})
 }
 
+func TestFailedJobsAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var store jobtest.Store
+		refuse := func(context.Context, job.Job) error { return job.Permanent(errors.New("no such mailbox")) }
+		m := store.Start(t, only(job.Handler{Run: refuse, Limit: 3}))
+		m.SetLeader(true)
+		for i := range byte(10) {
+			expectFailure(t, m, enqueue(t, m, i+1, ""), "no such mailbox")
+			time.Sleep(time.Hour)
+		}
+		all := func(job.Job) bool { return true }
+		if err := m.Retry(t.Context(), token.ID{1}, all); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		if kept, err := m.List(t.Context(), all); len(kept) != 3 || m.Metrics()["test"].Failed != 11 {
+			t.Errorf("%d failed jobs are kept, want 3; metrics %+v, error %v", len(kept), m.Metrics(), err)
+		}
+	})
+}
+
+func TestJobsThatAreAlwaysRefusedDoNotStallOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var store jobtest.Store
+		refuseBad := func(_ context.Context, j job.Job) error {
+			if string(j.Payload) == "bad" {
+				return job.Throttled(errors.New("451 temporary local problem"))
+			}
+			return nil
+		}
+		m := store.Start(t, only(job.Handler{Run: refuseBad, MaxDelay: 10 * time.Minute}))
+		m.SetLeader(true)
+		for range 8 {
+			enqueue(t, m, 0, "bad")
+		}
+		time.Sleep(5 * time.Minute)
+		for range 10 {
+			enqueue(t, m, 0, "good")
+		}
+		time.Sleep(70 * time.Second)
+		if got := m.Metrics()["test"]; got.Done != 10 {
+			t.Errorf("metrics: %+v", got)
+		}
+	})
+}
+
 func TestThrottlingSlowsDestinationExceptUrgentJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var store jobtest.Store

@@ -67,12 +67,13 @@ func (q *Queue) Run(ctx context.Context) {
 	}
 }
 
+//nolint:contextcheck // the scheduler derives the context of each attempt from ctx
 func (q *Queue) runUntilReload(ctx context.Context) {
-	s := newScheduler(q.config.Handlers, q.process)
-	q.scheduler.Store(s) // before the scan, so that no write is missed in between
+	s := newScheduler(context.WithoutCancel(ctx), q.config.Handlers, q.process) // close cancels the attempts
+	q.scheduler.Store(s)                                                        // before the scan, so that no write is missed in between
 	defer q.scheduler.Store(nil)
 	defer s.close()
-	retryUntilDone(ctx, func() error {
+	RetryUntilDone(ctx, func() error {
 		return q.scanAll(ctx, func(t token.Token) { s.load(q.summarize(t)) })
 	})
 	s.finishLoading()
@@ -147,9 +148,9 @@ func (q *Queue) scan(ctx context.Context, kind token.Kind, prefix []byte, visit 
 	return nil
 }
 
-// retryUntilDone calls a store operation until it succeeds or ctx is done. The store itself logs why it
+// RetryUntilDone calls a store operation until it succeeds or ctx is done. The store itself logs why it
 // is unavailable.
-func retryUntilDone(ctx context.Context, operation func() error) {
+func RetryUntilDone(ctx context.Context, operation func() error) {
 	for operation() != nil {
 		select {
 		case <-time.After(storeRetryDelay):

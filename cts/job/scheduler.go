@@ -76,9 +76,10 @@ type result struct {
 // scheduler tracks the cluster's pending jobs, and calls process for those that are assigned to this
 // member when they are due.
 type scheduler struct {
-	handlers map[Kind]Handler
-	process  func(context.Context, summary) result
-	workers  sync.WaitGroup
+	handlers   map[Kind]Handler
+	process    func(context.Context, summary) result
+	newContext func() (context.Context, context.CancelFunc) // for one attempt
+	workers    sync.WaitGroup
 
 	mu           sync.Mutex
 	assignment   *assignment       // nil before the first call of assign, and after close
@@ -88,8 +89,9 @@ type scheduler struct {
 	destinations map[string]*destination
 }
 
-func newScheduler(handlers map[Kind]Handler, process func(context.Context, summary) result) *scheduler {
+func newScheduler(ctx context.Context, handlers map[Kind]Handler, process func(context.Context, summary) result) *scheduler {
 	return &scheduler{
+		newContext:   func() (context.Context, context.CancelFunc) { return context.WithCancel(ctx) },
 		handlers:     handlers,
 		process:      process,
 		observed:     map[tokenKey]bool{},
@@ -148,6 +150,7 @@ func (e *entry) advance(latest summary) {
 	e.seq = latest.seq
 	e.index = latest.index
 	e.isPending = latest.isPending
+	e.isNew = latest.isNew
 	e.due = time.Now().Add(latest.delay)
 }
 
@@ -207,10 +210,9 @@ func (s *scheduler) dispatch(l *lane) {
 		workers = overLimitWorkers
 	}
 	for len(l.waiting) > 0 && l.running < workers {
-		e := l.waiting[0]
 		d := s.destinations[l.key.destination]
 		isPaced := !h.Urgent && !l.key.overLimit
-		start := e.due
+		start := l.waiting[0].due
 		if isPaced {
 			start = latest(start, d.next)
 		}
@@ -225,20 +227,34 @@ func (s *scheduler) dispatch(l *lane) {
 		if isPaced {
 			d.recordStart(time.Now(), h.Interval)
 		}
-		l.waiting[0] = nil
-		l.waiting = l.waiting[1:]
 		l.running++
-		s.startAttempt(e)
+		s.startAttempt(l.takeNext(d.interval >= firstLearnedInterval))
 	}
 }
 
+// takeNext removes the job to start, given that the first one is due. If attempts are scarce, an untried job
+// goes first, because the destination may refuse the others for their own faults.
+func (l *lane) takeNext(areAttemptsScarce bool) *entry {
+	if areAttemptsScarce {
+		if i := slices.IndexFunc(l.waiting, func(e *entry) bool { return e.isNew }); i > 0 && time.Until(l.waiting[i].due) <= 0 {
+			e := l.waiting[i]
+			l.waiting = slices.Delete(l.waiting, i, i+1)
+			return e
+		}
+	}
+	e := l.waiting[0]
+	l.waiting[0] = nil
+	l.waiting = l.waiting[1:]
+	return e
+}
+
 func (s *scheduler) startAttempt(e *entry) {
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := s.newContext()
 	e.cancel = cancel
 	job := e.summary
 	s.workers.Go(func() {
 		defer cancel()
-		s.finishAttempt(e, job.seq, s.process(ctx, job))
+		s.finishAttempt(e, job.seq, s.process(ctx, job)) //nolint:contextcheck // the next attempt gets its own context
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"sojourn/cts/job"
 	"sojourn/cts/session"
 )
 
@@ -16,8 +17,7 @@ const maxEventAge = time.Minute
 // Follow queues the notifications for sessions that the store ends by itself, because of a quota or a
 // timeout. It reads session events by calling the function next, until that returns an error.
 //
-// Every member follows the events, so that a notification survives the failure of any of them. This also
-// covers server-side sessions that a member of release 0.3.0 ends.
+// Every member follows the events, so that a notification survives the failure of any of them.
 func (s *Service) Follow(ctx context.Context, next func() (session.Event, error)) {
 	var group errgroup.Group
 	group.SetLimit(maxConcurrentWrites)
@@ -28,25 +28,9 @@ func (s *Service) Follow(ctx context.Context, next func() (session.Event, error)
 		}
 		user := e.Session.Principal
 		group.Go(func() error {
-			retryUntilDone(ctx, func() error { return s.NotifySession(ctx, user.Realm, user.Username, sid, e.Reason) })
+			job.RetryUntilDone(ctx, func() error { return s.NotifySession(ctx, user.Realm, user.Username, sid, e.Reason) })
 			return nil
 		})
 	}
 	_ = group.Wait() // the goroutines return no errors
-}
-
-// storeRetryDelay is the pause before a failed store operation is repeated.
-const storeRetryDelay = 100 * time.Millisecond
-
-// retryUntilDone calls a store operation until it succeeds, and returns false if ctx is done first. The
-// store itself logs why it is unavailable.
-func retryUntilDone(ctx context.Context, operation func() error) bool {
-	for operation() != nil {
-		select {
-		case <-time.After(storeRetryDelay):
-		case <-ctx.Done():
-			return false
-		}
-	}
-	return true
 }

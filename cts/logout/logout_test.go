@@ -113,7 +113,9 @@ func TestEachApplicationSessionIsNotifiedOnce(t *testing.T) {
 		f.end("ann", 2, session.IdleTimeout)
 		f.expect("")
 		time.Sleep(minRetention)
-		f.must(f.NotifyUser(f.t.Context(), "/alpha", "ann"))
+		f.must(f.NotifyUser(f.t.Context(), "/alpha", "ann", func(uint64) bool { return true }))
+		f.expect("")
+		f.must(f.NotifyUser(f.t.Context(), "/alpha", "ann", nil))
 		f.expect("wiki/delivered:1")
 	})
 }
@@ -140,7 +142,7 @@ func TestOnlyCurrentClientsAreNotified(t *testing.T) {
 		clear(f.clients)
 		before := f.store.Writes()
 		f.end("ann", 2, session.Logout)
-		f.must(f.NotifyUser(f.t.Context(), "/alpha", "ann"))
+		f.must(f.NotifyUser(f.t.Context(), "/alpha", "ann", nil))
 		f.must(f.RememberOwner(f.t.Context(), session.Session{ClientSide: true}))
 		if f.store.Writes() != before {
 			f.t.Errorf("%d writes in a realm without back-channel logout", f.store.Writes()-before)
@@ -188,6 +190,31 @@ func TestRetriesAreBoundedAndListed(t *testing.T) {
 		}
 		if m := f.queue.Metrics()[JobKind]; m != (job.Metrics{Retried: 19, Failed: 2}) {
 			f.t.Errorf("metrics: %+v", m)
+		}
+	})
+}
+
+func TestAbandonedNotificationsCanBeRetried(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.respond = func(context.Context, string) (int, error) { return 400, nil }
+		for sid := range byte(2) {
+			f.track("ann", sid, "wiki")
+			f.end("ann", sid, session.Logout)
+		}
+		all := func(job.Job) bool { return true }
+		for _, status := range []int{400, 400, 200} {
+			time.Sleep(20 * time.Second)
+			f.expect("wiki/abandoned:2 wiki/retrying:8")
+			f.respond = func(context.Context, string) (int, error) { return status, nil }
+			failed, err := f.queue.List(f.t.Context(), all)
+			f.must(err)
+			for _, j := range failed {
+				f.must(f.queue.Retry(f.t.Context(), j.ID, all))
+			}
+		}
+		f.expect("wiki/delivered:2")
+		if s := f.status("wiki"); s.Pending+len(s.Failures) > 0 {
+			f.t.Errorf("status after the retry: %+v", s)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package logout
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -136,5 +137,8 @@ func pendingID(app *AppSession, appID token.ID) token.ID {
 // client's abandoned notifications sort from newest to oldest.
 func failedID(n *Notification, pending token.ID) token.ID {
 	age := binary.BigEndian.AppendUint32(nil, ^uint32(n.EndedAt.Unix())) //nolint:gosec // overflows in 2106, and only affects the order
+	if bytes.Equal(pending[8:12], age) {                                 // an operator has retried the notification under this ID
+		return pending
+	}
 	return token.ID(slices.Concat(pending[:8], age, pending[8:12]))
 }

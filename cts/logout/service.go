@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -136,38 +137,48 @@ func (s *Service) SessionIDs(ctx context.Context, r realm.Name, username string)
 // the OIDC session ID sid. For a timeout, it notifies only the clients that have opted in. It returns
 // once the notifications are replicated, and a repeated call queues nothing.
 func (s *Service) NotifySession(ctx context.Context, r realm.Name, username string, sid session.ID, reason session.EndReason) error {
+	return s.notify(ctx, r, username, sessionPrefix(r, username, sid), reason, endsWith(sid, reason))
+}
+
+// PlanLogout returns the writes that NotifySession would make now, so that they can be committed with
+// the end of the session.
+func (s *Service) PlanLogout(ctx context.Context, r realm.Name, username string, sid session.ID, reason session.EndReason) ([]token.Put, error) {
+	p, err := s.plan(ctx, r, username, sessionPrefix(r, username, sid), reason, endsWith(sid, reason))
+	return slices.Concat(p.notifications, p.deletions), err
+}
+
+// selector reports whether an application session ends. The client is nil if it no longer gets logout
+// notifications.
+type selector func(*storedSession, *realm.Client) bool
+
+func endsWith(sid session.ID, reason session.EndReason) selector {
 	isTimeout := reason == session.IdleTimeout || reason == session.MaxTimeout
-	return s.notify(ctx, r, username, sessionPrefix(r, username, sid), reason, func(app *AppSession, c *realm.Client) bool {
+	return func(app *storedSession, c *realm.Client) bool {
 		return app.Session == sid && (!isTimeout || c != nil && c.BackchannelLogout.OnTimeout)
-	})
+	}
 }
 
 // NotifyUser is like NotifySession for all of a user's sessions, including those that have timed out.
-func (s *Service) NotifyUser(ctx context.Context, r realm.Name, username string) error {
-	return s.notify(ctx, r, username, userPrefix(r, username), session.Destroyed, func(*AppSession, *realm.Client) bool { return true })
+// It skips an application session if isNew, which may be nil, returns true for the raft index of its
+// last write.
+func (s *Service) NotifyUser(ctx context.Context, r realm.Name, username string, isNew func(index uint64) bool) error {
+	return s.notify(ctx, r, username, userPrefix(r, username), session.Destroyed, func(app *storedSession, _ *realm.Client) bool {
+		return isNew == nil || !isNew(app.token.Index)
+	})
 }
 
-// notify ends the user's application sessions whose IDs start with prefix and for which isAffected
-// returns true. isAffected receives a nil client if that client no longer gets logout notifications.
-func (s *Service) notify(
-	ctx context.Context, r realm.Name, username string, prefix []byte, reason session.EndReason, isAffected func(*AppSession, *realm.Client) bool,
-) error {
-	clients, err := s.config.Clients(ctx, r)
-	if err != nil || len(clients) == 0 {
-		return err
-	}
+// notify ends the user's application sessions whose IDs start with prefix and that isAffected selects. It
+// writes the notifications first, so that a retry after a failure finds whatever is left to do.
+func (s *Service) notify(ctx context.Context, r realm.Name, username string, prefix []byte, reason session.EndReason, isAffected selector) error {
 	for {
-		found, isFull, err := s.scanSessions(ctx, r, username, prefix)
-		if err != nil {
+		p, err := s.plan(ctx, r, username, prefix, reason, isAffected)
+		if err != nil || len(p.deletions) == 0 {
 			return err
 		}
-		var affected []storedSession
-		for _, stored := range found {
-			if isAffected(&stored.AppSession, stored.findClient(clients)) {
-				affected = append(affected, stored)
-			}
+		if err := s.putAll(ctx, p.notifications); err != nil {
+			return err
 		}
-		if err := s.endSessions(ctx, affected, clients, reason); err != nil || !isFull || len(affected) == 0 {
+		if err := s.putAll(ctx, p.deletions); err != nil || !p.mayHaveMore {
 			return err
 		}
 		if err := s.config.Store.CatchUp(ctx); err != nil {
@@ -176,24 +187,35 @@ func (s *Service) notify(
 	}
 }
 
-// endSessions replaces application sessions with notifications. It writes the notifications first, so
-// that a retry after a failure finds whatever is left to do.
-func (s *Service) endSessions(ctx context.Context, list []storedSession, clients map[string]*realm.Client, reason session.EndReason) error {
+// plannedWrites replace application sessions with notifications.
+type plannedWrites struct {
+	notifications, deletions []token.Put
+	mayHaveMore              bool
+}
+
+// plan returns the writes of notify for the sessions that one scan finds.
+func (s *Service) plan(ctx context.Context, r realm.Name, username string, prefix []byte, reason session.EndReason, isAffected selector) (plannedWrites, error) {
+	clients, err := s.config.Clients(ctx, r)
+	if err != nil || len(clients) == 0 {
+		return plannedWrites{}, err
+	}
+	found, isFull, err := s.scanSessions(ctx, r, username, prefix)
+	p := plannedWrites{mayHaveMore: isFull}
 	now := s.config.Now().UTC()
-	var notifications, deletions []token.Put
 	seen := map[string]bool{} // concurrent token requests can store an application session twice
-	for _, stored := range list {
-		if body := string(stored.token.Body); !seen[body] && stored.findClient(clients) != nil {
+	for _, stored := range found {
+		c := stored.findClient(clients)
+		if !isAffected(&stored, c) {
+			continue
+		}
+		if body := string(stored.token.Body); !seen[body] && c != nil {
 			seen[body] = true
 			n := Notification{AppSession: stored.AppSession, Reason: reason, EndedAt: now}
-			notifications = append(notifications, pendingPut(pendingID(&stored.AppSession, stored.token.ID), &n, now))
+			p.notifications = append(p.notifications, pendingPut(pendingID(&stored.AppSession, stored.token.ID), &n, now))
 		}
-		deletions = append(deletions, token.Put{Kind: token.AppSession, ID: stored.token.ID, Seq: stored.token.Seq, Expires: now})
+		p.deletions = append(p.deletions, token.Put{Kind: token.AppSession, ID: stored.token.ID, Seq: stored.token.Seq, Expires: now})
 	}
-	if err := s.putAll(ctx, notifications); err != nil {
-		return err
-	}
-	return s.putAll(ctx, deletions)
+	return p, err
 }
 
 // putAll makes the writes concurrently. Losing a compare-and-set to another member is no error.

@@ -284,7 +284,12 @@ func genCommand(rt *rapid.T) record.Command {
 	case 18:
 		return record.RevokeSessions{Reason: session.Logout, At: start, Revocations: []session.Revocation{{ID: id(), Until: at}, {ID: id(), Until: at}}}
 	case 19:
-		return record.RevokeBefore{Key: session.UserKey(realm.Root, name.Draw(rt, "name")), Before: at, Until: at}
+		cutoff := record.RevokeBefore{Key: session.UserKey(realm.Root, name.Draw(rt, "name")), Before: start, Until: at}
+		if rapid.Bool().Draw(rt, "shorten") {
+			return record.ShortenCutoff(cutoff)
+		}
+		cutoff.Before = rapid.SampledFrom([]time.Time{start, at}).Draw(rt, "before")
+		return cutoff
 	default:
 		return record.Wipe{RestoreID: id()}
 	}

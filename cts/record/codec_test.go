@@ -23,7 +23,12 @@ var golden = map[string]struct {
 	command record.Command
 	bytes   string
 }{
-	"noop":       {record.Noop{}, "0101"},
+	"noop":        {record.Noop{}, "0101"},
+	"raise level": {record.RaiseLevel{Level: 10}, "1401000000000000000a"},
+	"apply staged": {
+		record.ApplyStaged{Staged: record.Staged{ID: token.ID{1}, Parts: 2}},
+		"1901" + "01000000000000000000000000000000" + "0000000000000002",
+	},
 	"cluster id": {record.SetClusterID{ID: [16]byte{1, 2}}, "020101020000000000000000000000000000"},
 	"put session": {
 		record.PutSession{Session: session.Session{

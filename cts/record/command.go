@@ -28,6 +28,9 @@ const (
 	OpPutToken       Op = 17
 	OpRevokeSessions Op = 18
 	OpRevokeBefore   Op = 19
+	OpRaiseLevel     Op = 20
+	OpShortenCutoff  Op = 24
+	OpApplyStaged    Op = 25
 )
 
 // Limits for one command. They are checked when a command is created, and again when it is decoded.
@@ -80,6 +83,9 @@ func zeroCommand(op Op) Command {
 		OpPutToken:       PutToken{},
 		OpRevokeSessions: RevokeSessions{},
 		OpRevokeBefore:   RevokeBefore{},
+		OpRaiseLevel:     RaiseLevel{},
+		OpShortenCutoff:  ShortenCutoff{},
+		OpApplyStaged:    ApplyStaged{},
 	}
 	if int(op) >= len(commands) {
 		return nil

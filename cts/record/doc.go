@@ -18,6 +18,7 @@
 //
 //	Noop             does nothing; once it is applied, all earlier entries have been applied
 //	SetClusterID     stores the cluster's ID, once
+//	RaiseLevel       raises the cluster's feature level
 //	PutSession       stores a session, once for each login, and optionally replaces another
 //	CreateSession    is a PutSession that also evicts sessions to enforce a quota
 //	DeleteSessions   ends sessions
@@ -27,11 +28,13 @@
 //	PutToken         creates or replaces a generic token by compare-and-set
 //	RevokeSessions   revokes client-side sessions
 //	RevokeBefore     revokes what was issued under a revocation key before a cutoff time
+//	ShortenCutoff    lets such a cutoff expire sooner
 //	PutIdentity      stores a user
 //	ChangeIdentity   stores a user, at most once for each idempotency key
 //	DeleteIdentity   deletes a user
 //	PutDocument      stores a configuration document
 //	DeleteDocument   deletes a configuration document
+//	ApplyStaged      applies commands that were too large for one entry
 //	Wipe             empties the store to start a restore from a backup
 //	RestoreChunk     writes one part of the backup
 //	RestoreDone      finishes the restore if the key count and checksum match the backup

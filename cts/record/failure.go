@@ -110,8 +110,10 @@ const (
 	CodeRefused     Code = 11 // decoded as ErrRefused
 	CodeNoToken     Code = 12 // decoded as token.ErrNotFound
 	CodeQuota       Code = 13 // decoded as session.ErrQuotaExceeded
-	CodeEmailTaken  Code = 14 // decoded as identity.ErrEmailTaken; needs protocol 9
-	CodeNameTaken   Code = 15 // decoded as identity.ErrNameTaken; needs protocol 9
+	CodeEmailTaken  Code = 14 // decoded as identity.ErrEmailTaken
+	CodeNameTaken   Code = 15 // decoded as identity.ErrNameTaken
+	CodeTaken       Code = 18 // decoded as realm.ErrTaken
+	CodeRealmGone   Code = 19 // decoded as realm.ErrGone
 )
 
 // sentinelsByCode maps wire codes to sentinel errors, so that errors.Is still matches an error
@@ -130,6 +132,8 @@ func sentinelsByCode() map[Code]error {
 		CodeQuota:      session.ErrQuotaExceeded,
 		CodeEmailTaken: identity.ErrEmailTaken,
 		CodeNameTaken:  identity.ErrNameTaken,
+		CodeTaken:      realm.ErrTaken,
+		CodeRealmGone:  realm.ErrGone,
 	}
 }
 

@@ -59,7 +59,7 @@ func IsCredentialKey(key []byte) bool {
 	case tagSession, tagAccess, tagUser, tagExpiry, tagJourney, tagToken, tagRevocation, tagCutoff:
 		return true
 	default:
-		return bytes.HasPrefix(key, DocumentsPrefix(realm.KindKeys, realm.Root))
+		return bytes.HasPrefix(key, kindPrefix(realm.KindKeys)) || bytes.HasPrefix(key, kindPrefix(realm.KindRealmKeys))
 	}
 }
 
@@ -94,7 +94,10 @@ func taggedKey(tag byte, id [16]byte) []byte {
 
 // MayHaveLargeValue reports whether the value of key can be 1 MiB or larger. Only configuration
 // documents can be that large.
-func MayHaveLargeValue(key []byte) bool { return len(key) > 0 && key[0] == tagDocument }
+func MayHaveLargeValue(key []byte) bool { return IsDocumentKey(key) }
+
+// IsDocumentKey reports whether key is a DocumentKey or a DocumentsPrefix.
+func IsDocumentKey(key []byte) bool { return len(key) > 0 && key[0] == tagDocument }
 
 // SessionIDFromKey returns the session ID at the end of a SessionKey or of a key under
 // UserSessionsPrefix. It returns false if the key is too short.
@@ -207,9 +210,10 @@ func SplitAttributeKey(rest []byte) (value, name []byte) {
 // DocumentsPrefix returns the common prefix of the database keys of a realm's configuration
 // documents of one kind.
 func DocumentsPrefix(kind realm.DocumentKind, r realm.Name) []byte {
-	b := appendName([]byte{tagDocument}, string(kind))
-	return appendName(b, string(r))
+	return appendName(kindPrefix(kind), string(r))
 }
+
+func kindPrefix(kind realm.DocumentKind) []byte { return appendName([]byte{tagDocument}, string(kind)) }
 
 // DocumentKey returns the database key of a configuration document.
 func DocumentKey(kind realm.DocumentKind, r realm.Name, id string) []byte {

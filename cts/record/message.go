@@ -1,6 +1,9 @@
 package record
 
-import "fmt"
+import (
+	"fmt"
+	"math"
+)
 
 const messageVersion = 1
 
@@ -47,7 +50,7 @@ const (
 const (
 	MaxTombstones = 4096
 	MaxStores     = 1024
-	MaxWrites     = 4096
+	maxWrites     = math.MaxInt32 // in effect, only the size of the data limits a transaction
 )
 
 // Message is a request or response between the stores of two members. The types are defined in

@@ -10,7 +10,8 @@ import (
 
 // Operation is a write as a caller of the store requests it. The leader evaluates the operation and
 // turns it into raft commands. Some commands also serve as operations: DeleteSessions, Touch,
-// PutToken, RevokeSessions, RevokeBefore and DeleteIdentity. The leader sets their timestamps.
+// PutToken, RevokeSessions, RevokeBefore, ShortenCutoff and DeleteIdentity. The leader sets their
+// timestamps.
 type Operation interface {
 	operationCode() byte
 	// serializeOperation encodes or decodes the operation, depending on the direction of c, and
@@ -37,10 +38,14 @@ const (
 	opRevokeBefore       = 15
 	opCreateWithQuota    = 16 // a Create operation that enforces a session quota
 	opWriteDocuments     = 17
-	opCreateWithRelease  = 18 // a Create that also releases a reserved password attempt; needs protocol 9
-	opRestoreIdentity    = 19 // a StoreIdentity that allows duplicate email addresses; needs protocol 9
-	opPutDocumentWith    = 20 // a StoreDocument with attached writes; needs protocol 9
-	opDeleteDocumentWith = 21 // a RemoveDocument with attached writes; needs protocol 9
+	opCreateWithRelease  = 18 // a Create that also releases a reserved password attempt
+	opRestoreIdentity    = 19 // a StoreIdentity that allows duplicate email addresses
+	opPutDocumentWith    = 20 // a StoreDocument with attached writes
+	opDeleteDocumentWith = 21 // a RemoveDocument with attached writes
+	opTransaction        = 25 // needs placement.FeatureTransactions
+	opShortenCutoff      = 26 // needs placement.FeatureTransactions
+	opStagedWrite        = 27 // needs placement.FeatureTransactions
+	opLogout             = 28 // needs placement.FeatureTransactions
 )
 
 // zeroOperation returns the zero value of the operation type for code, or nil if code is unknown.
@@ -62,6 +67,10 @@ func zeroOperation(code byte) Operation {
 		opPutToken:       PutToken{},
 		opRevokeSessions: RevokeSessions{},
 		opRevokeBefore:   RevokeBefore{},
+		opTransaction:    Transaction{},
+		opShortenCutoff:  ShortenCutoff{},
+		opStagedWrite:    StagedWrite{},
+		opLogout:         Logout{},
 	}
 	if int(code) >= len(operations) {
 		return nil
@@ -74,6 +83,7 @@ func (Touch) operationCode() byte          { return opTouch }
 func (PutToken) operationCode() byte       { return opPutToken }
 func (RevokeSessions) operationCode() byte { return opRevokeSessions }
 func (RevokeBefore) operationCode() byte   { return opRevokeBefore }
+func (ShortenCutoff) operationCode() byte  { return opShortenCutoff }
 func (DeleteIdentity) operationCode() byte { return opDeleteIdentity }
 
 func (cmd DeleteSessions) serializeOperation(c *recordCodec) Operation {
@@ -93,6 +103,10 @@ func (cmd RevokeSessions) serializeOperation(c *recordCodec) Operation {
 }
 
 func (cmd RevokeBefore) serializeOperation(c *recordCodec) Operation {
+	return serializeTrailingCommand(c, cmd)
+}
+
+func (cmd ShortenCutoff) serializeOperation(c *recordCodec) Operation {
 	return serializeTrailingCommand(c, cmd)
 }
 
@@ -320,8 +334,7 @@ func (o RemoveDocument) serializeOperation(c *recordCodec) Operation {
 	return o
 }
 
-// WriteDocuments is the operation that atomically stores or deletes up to MaxWrites configuration
-// documents.
+// WriteDocuments is the operation that atomically stores or deletes configuration documents.
 type WriteDocuments struct{ Writes []realm.DocumentWrite }
 
 func (WriteDocuments) operationCode() byte { return opWriteDocuments }
@@ -331,25 +344,27 @@ func (o WriteDocuments) serializeOperation(c *recordCodec) Operation {
 	return o
 }
 
-// serializeWrites encodes or decodes each write as a PutDocument or DeleteDocument command.
 func (c *recordCodec) serializeWrites(writes *[]realm.DocumentWrite) {
-	serializeList(c, writes, MaxWrites, 3, func(w *realm.DocumentWrite) {
-		var cmd Command = putWithoutRevision(w.Document)
-		if w.Delete {
-			cmd = DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
-		}
-		if serializePrefixedCommand(c, &cmd); c.IsEncoding() {
-			return
-		}
-		switch cmd := cmd.(type) {
-		case PutDocument:
-			w.Document = cmd.Document
-		case DeleteDocument:
-			*w = realm.DocumentWrite{Document: realm.Document{Kind: cmd.Kind, Realm: cmd.Realm, ID: cmd.ID}, Delete: true}
-		default:
-			c.Fail("unexpected command type %T in a write", cmd)
-		}
-	})
+	serializeList(c, writes, maxWrites, 3, c.serializeWrite)
+}
+
+// serializeWrite encodes or decodes a write as a PutDocument or DeleteDocument command.
+func (c *recordCodec) serializeWrite(w *realm.DocumentWrite) {
+	var cmd Command = putWithoutRevision(w.Document)
+	if w.Delete {
+		cmd = DeleteDocument{Kind: w.Kind, Realm: w.Realm, ID: w.ID}
+	}
+	if serializePrefixedCommand(c, &cmd); c.IsEncoding() {
+		return
+	}
+	switch cmd := cmd.(type) {
+	case PutDocument:
+		w.Document = cmd.Document
+	case DeleteDocument:
+		*w = realm.DocumentWrite{Document: realm.Document{Kind: cmd.Kind, Realm: cmd.Realm, ID: cmd.ID}, Delete: true}
+	default:
+		c.Fail("unexpected command type %T in a write", cmd)
+	}
 }
 
 // RemoveMember is the operation that removes a member from the raft cluster. PromoteMember is the
@@ -381,7 +396,9 @@ func IsIdempotent(o Operation) bool {
 	case UpdateIdentity:
 		_, once := o.Change.(identity.Once)
 		return once
-	case DeleteSessions, Touch, RemoveMember, PromoteMember, PutToken, RevokeSessions, RevokeBefore:
+	case Transaction:
+		return o.Cutoff != nil && o.Cutoff.IsExtension
+	case DeleteSessions, Touch, RemoveMember, PromoteMember, PutToken, RevokeSessions, RevokeBefore, ShortenCutoff, Logout:
 		return true
 	default:
 		return false

@@ -205,8 +205,7 @@ func (req LeaseReleaseRequest) serialize(c *recordCodec) Message {
 }
 
 // DepartureRequest notifies the leader that the sending process is shutting down, and asks whether
-// it may exit. The response is a DepartureResponse, or a refusal if its exit costs the quorum. It
-// requires protocol 9 on the leader.
+// it may exit. The response is a DepartureResponse, or a refusal if its exit costs the quorum.
 type DepartureRequest struct{ From string }
 
 func (DepartureRequest) kind() byte { return kindDepartureRequest }

@@ -69,7 +69,7 @@ func (resp OperationResult) serialize(c *recordCodec) Message {
 	}
 	c.SerializeUint64(&resp.Index)
 	c.Serialize(&resp.Existed)
-	serializeList(c, &resp.Found, MaxWrites, 1, func(found *bool) { c.Serialize(found) })
+	serializeList(c, &resp.Found, maxWrites, 1, func(found *bool) { c.Serialize(found) })
 	serializeOptional(c, &resp.Session, c.serializeSessionCommand)
 	serializeOptional(c, &resp.Document, c.serializeDocumentCommand)
 	serializeOptional(c, &resp.Identity, c.serializeIdentityCommand)

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"strings"
 
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
@@ -11,8 +12,11 @@ import (
 )
 
 // A session.RevocationKey is encoded as two strings. A user's key is the realm and the username.
+// The key of a user's server-side sessions is the same with serverSidePrefix before the realm.
 // Any other key is the label of its kind and its ID in hexadecimal. A label cannot be mistaken for
 // a realm, whose name starts with a slash.
+
+const serverSidePrefix = "sessions"
 
 // revocationKinds holds the label and the ID length, in bytes, of each kind of key that has an ID.
 var revocationKinds = [...]struct { //nolint:gochecknoglobals // never modified
@@ -31,6 +35,9 @@ func encodeRevocationKey(key session.RevocationKey) (scope, name string) {
 	if key.Kind == session.RevokedUser {
 		return string(key.Realm), key.Username
 	}
+	if key.Kind == session.RevokedServerSide {
+		return serverSidePrefix + string(key.Realm), key.Username
+	}
 	kind := revocationKinds[key.Kind]
 	return kind.label, hex.EncodeToString(key.ID[:kind.idSize])
 }
@@ -39,6 +46,9 @@ func encodeRevocationKey(key session.RevocationKey) (scope, name string) {
 // with a hex ID identifies a grant, token or session. Any other pair is read as a realm and a
 // username, so decoding never fails and every release applies the same commands.
 func decodeRevocationKey(scope, name string) session.RevocationKey {
+	if r, ok := strings.CutPrefix(scope, serverSidePrefix); ok {
+		return session.ServerSideKey(realm.Name(r), name)
+	}
 	id, _ := hex.DecodeString(name) // an invalid ID fails the comparison below
 	for kind := session.RevokedGrant; int(kind) < len(revocationKinds); kind++ {
 		key := session.RevocationKey{Kind: kind}
@@ -59,9 +69,12 @@ type CutoffID [16]byte
 func HashRevocationKey(key session.RevocationKey) CutoffID {
 	var buf [128]byte // avoids an allocation for all but very long names
 	b := append(buf[:0], tagUser)
-	if key.Kind == session.RevokedUser {
+	switch key.Kind { //nolint:exhaustive // the other kinds have an ID
+	case session.RevokedUser:
 		b = appendName(appendName(b, string(key.Realm)), identity.Key(key.Username))
-	} else {
+	case session.RevokedServerSide:
+		b = appendName(appendName(b, serverSidePrefix+string(key.Realm)), identity.Key(key.Username))
+	default:
 		kind := revocationKinds[key.Kind]
 		b = binary.BigEndian.AppendUint16(appendName(b, kind.label), uint16(2*kind.idSize)) //nolint:gosec // at most 48
 		b = hex.AppendEncode(b, key.ID[:kind.idSize])

@@ -132,11 +132,15 @@ func (RevokeSessions) op() Op { return OpRevokeSessions }
 func (cmd RevokeSessions) serialize(c *recordCodec) Command {
 	c.serializeReason(&cmd.Reason)
 	c.serializeTime(&cmd.At)
-	serializeList(c, &cmd.Revocations, MaxRevocations, 24, func(rev *session.Revocation) {
+	c.serializeRevocations(&cmd.Revocations)
+	return cmd
+}
+
+func (c *recordCodec) serializeRevocations(list *[]session.Revocation) {
+	serializeList(c, list, MaxRevocations, 24, func(rev *session.Revocation) {
 		c.SerializeBytes(rev.ID[:])
 		c.serializeTime(&rev.Until)
 	})
-	return cmd
 }
 
 func (RevokeBefore) op() Op { return OpRevokeBefore }
@@ -207,6 +211,34 @@ func (cmd RevokeBefore) apply(a *applier) Result {
 		a.Insert(expiryKey(ExpiryEntry{Minute: next.minute, Kind: ExpiryCutoff, ID: id}), []byte{presenceMarker})
 	}
 	a.report(CutoffStored{ID: id, Before: next.before, Replaced: replaced})
+	return Result{}
+}
+
+// ShortenCutoff is the command that lets the cutoff of Key expire at Until, provided that its time is
+// still Before.
+type ShortenCutoff RevokeBefore
+
+func (ShortenCutoff) op() Op { return OpShortenCutoff }
+
+func (cmd ShortenCutoff) serialize(c *recordCodec) Command {
+	fields, _ := RevokeBefore(cmd).serialize(c).(RevokeBefore)
+	return ShortenCutoff(fields)
+}
+
+func (cmd ShortenCutoff) apply(a *applier) Result {
+	id := HashRevocationKey(cmd.Key)
+	old, exists := a.Get(CutoffKey(id))
+	if !exists {
+		return Result{}
+	}
+	prev, err := decodeStoredCutoff(old)
+	next := storedCutoff{minute: revocationExpiryMinute(cmd.Until), before: cmd.Before}
+	if a.failed(err) || !prev.before.Equal(next.before) || prev.minute <= next.minute {
+		return Result{}
+	}
+	a.Remove(expiryKey(ExpiryEntry{Minute: prev.minute, Kind: ExpiryCutoff, ID: id}), []byte{presenceMarker})
+	a.Insert(expiryKey(ExpiryEntry{Minute: next.minute, Kind: ExpiryCutoff, ID: id}), []byte{presenceMarker})
+	a.Replace(CutoffKey(id), old, next.encode())
 	return Result{}
 }
 

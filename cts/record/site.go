@@ -63,8 +63,7 @@ const (
 )
 
 // SiteRequest asks a member for its SiteResponse. If PauseFor is positive, a standby member first
-// stops receiving the raft log for that long, so that its response stays true. The request requires
-// protocol 9.
+// stops receiving the raft log for that long, so that its response stays true.
 type SiteRequest struct{ PauseFor time.Duration }
 
 func (SiteRequest) kind() byte { return kindSiteRequest }
@@ -75,8 +74,7 @@ func (req SiteRequest) serialize(c *recordCodec) Message {
 }
 
 // TakeOverRequest makes a standby member the first voter of a new epoch, unless it has left Epoch.
-// The other fields are copied to the Promotion. The response is a SiteResponse. The request
-// requires protocol 9.
+// The other fields are copied to the Promotion. The response is a SiteResponse.
 type TakeOverRequest struct {
 	Epoch    uint64
 	SyncedAt time.Time

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"sojourn/internal/realm"
 )
 
 // Names of the session properties that the server sets. Not every session has all of them.
@@ -28,8 +30,8 @@ const (
 	// has used, such as a password or a security key, and when each was last used.
 	// account.ParseMethods decodes it.
 	PropertyMethods = "am.protected.methods"
-	// PropertyAccount is the session property that holds the stable ID of the user's LDAP entry at
-	// login. It detects that the entry has since been replaced by another user with the same name.
+	// PropertyAccount is the session property that holds the stable ID of the user's account at
+	// login. It detects that the account has since been replaced by another user with the same name.
 	PropertyAccount = "am.protected.account"
 	// PropertyPasswordChange holds the last password change in the LDAP directory that the login
 	// knew of, in Unix microseconds. It detects that the password has been changed there since.
@@ -61,10 +63,16 @@ func derivedPropertyNames() []string {
 func IsProtectedProperty(name string) bool {
 	switch name {
 	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyAuthTime, PropertyMethods, PropertyAccount, PropertyPasswordChange, PropertyAgent, PropertyOIDCSessionID, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
-		"Locale", "loginURL", "successURL", PropertyReference:
+		"Locale", "loginURL", "successURL", PropertyReference, PropertyCutoff:
 		return true
 	}
 	return slices.Contains(derivedPropertyNames(), name)
+}
+
+// IsWritableProperty reports whether the holder of a session can set the named property through the
+// REST API, in a realm with the given settings.
+func IsWritableProperty(name string, settings *realm.Settings) bool {
+	return slices.Contains(settings.SessionProperties, name) && !IsProtectedProperty(name)
 }
 
 // AuthTime returns the time at which the user last presented a credential, such as a password,

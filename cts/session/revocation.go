@@ -24,18 +24,19 @@ const (
 	RevokedGrant                             // all tokens of one OAuth grant
 	RevokedAccessToken                       // one OAuth access token
 	RevokedOIDCSession                       // all OAuth grants that one session authorized
+	RevokedServerSide                        // a user's server-side sessions; see Session.IsCutOff
 )
 
 // RevocationKey identifies a revocation cutoff: everything under the key that was issued before the
-// cutoff time is revoked. Create keys with the functions UserKey, GrantKey, AccessTokenKey and
-// OIDCSessionKey.
+// cutoff time is revoked. Create keys with the functions UserKey, ServerSideKey, GrantKey,
+// AccessTokenKey and OIDCSessionKey.
 type RevocationKey struct {
 	Kind RevocationKind
 	// ID identifies the OAuth grant or access token to revoke, or the session whose grants to
 	// revoke, depending on the key's kind. An ID shorter than 24 bytes is padded with zeros.
 	ID [24]byte
 	// Realm and Username identify the user whose sessions and tokens are revoked. They are set only
-	// if the key's kind is RevokedUser.
+	// if the key's kind is RevokedUser or RevokedServerSide.
 	Realm    realm.Name
 	Username string
 }
@@ -43,6 +44,11 @@ type RevocationKey struct {
 // UserKey returns the revocation key of a user. The store compares usernames by identity.Key.
 func UserKey(r realm.Name, username string) RevocationKey {
 	return RevocationKey{Kind: RevokedUser, Realm: r, Username: username}
+}
+
+// ServerSideKey returns the revocation key of a user's server-side sessions.
+func ServerSideKey(r realm.Name, username string) RevocationKey {
+	return RevocationKey{Kind: RevokedServerSide, Realm: r, Username: username}
 }
 
 // GrantKey returns the revocation key of the OAuth grant with the given ID.
@@ -62,4 +68,14 @@ func OIDCSessionKey(sid ID) RevocationKey {
 	key := RevocationKey{Kind: RevokedOIDCSession}
 	copy(key.ID[:], sid[:])
 	return key
+}
+
+// Credentials holds everything that a client presents at logout.
+type Credentials struct {
+	Sessions []Session
+	// InvalidTokens have no valid session on this member. Another member may know of a later access,
+	// and still accept them.
+	InvalidTokens []TokenID
+	// PersistentCookies are remember-me cookies. Invalid values are ignored.
+	PersistentCookies []string
 }

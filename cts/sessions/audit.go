@@ -5,7 +5,6 @@ import (
 	"log/slog"
 
 	"sojourn/cts/session"
-	"sojourn/internal/realm"
 )
 
 // The names of PingAM's audit events for sessions.
@@ -77,14 +76,10 @@ func (s *Service) reportCreated(ctx context.Context, sess session.Session) {
 	s.writeAudit(ctx, eventCreated, "CREATE", session.Cause{By: sess.Principal.UniversalID}, sess)
 }
 
-// reportEnded records an ended session in the metrics and the audit log. For a client-side session,
-// it also calls Config.OnClientSideEnded.
+// reportEnded records an ended session in the metrics and the audit log.
 func (s *Service) reportEnded(ctx context.Context, cause session.Cause, sess session.Session) {
 	s.countersFor(sess).recordEnd(sess, cause.Reason, s.config.Now())
 	s.writeAudit(ctx, auditEventName(cause.Reason), "DELETE", cause, sess)
-	if sess.ClientSide {
-		s.config.OnClientSideEnded(sess, cause.Reason)
-	}
 }
 
 func (s *Service) reportChanged(ctx context.Context, by string, sess session.Session) {
@@ -93,8 +88,8 @@ func (s *Service) reportChanged(ctx context.Context, by string, sess session.Ses
 
 // reportUserLogout writes the audit event for revoking all of a user's client-side sessions. It
 // writes a single event, because the server cannot list those sessions.
-func (s *Service) reportUserLogout(ctx context.Context, cause session.Cause, r realm.Name, username string) {
-	s.writeAudit(ctx, eventUserLogout, "DELETE", cause, session.Session{Principal: session.Principal{Realm: r, UniversalID: username}})
+func (s *Service) reportUserLogout(ctx context.Context, cutoff session.Cutoff) {
+	s.writeAudit(ctx, eventUserLogout, "DELETE", cutoff.Cause, session.Session{Principal: session.Principal{Realm: cutoff.Realm, UniversalID: cutoff.Username}})
 }
 
 // HandleEvent receives session events from the store, and records session timeouts in the audit log

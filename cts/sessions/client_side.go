@@ -30,13 +30,25 @@ type sessionClaims struct {
 	Props    map[string]string `json:"props,omitempty"`
 }
 
-// createClientSide creates a client-side session by encoding sess into a token. It returns
-// session.ErrNotFound if the session has already been revoked.
-func (s *Service) createClientSide(ctx context.Context, sess session.Session) (session.CreateResult, error) {
-	var err error
+// createClientSide creates the client-side session of a login. replaced is the caller's session, or nil.
+func (s *Service) createClientSide(ctx context.Context, sess session.Session, replaced *session.Session) (_ session.CreateResult, err error) {
 	if sess.Created, err = s.adjustCreationTime(ctx, sess); err != nil {
 		return session.CreateResult{}, err
 	}
+	result, err := s.issueToken(ctx, sess)
+	if !errors.Is(err, session.ErrNotFound) || replaced == nil || !replaced.ClientSide {
+		return result, err
+	}
+	// The login may have changed the password, under a leader whose clock is ahead.
+	if sess.Created, err = s.renewalTime(ctx, *replaced, replaced.IssueID()); err != nil {
+		return session.CreateResult{}, err
+	}
+	return s.issueToken(ctx, sess)
+}
+
+// issueToken encodes sess into a token. It returns session.ErrNotFound if the session has already been
+// revoked.
+func (s *Service) issueToken(ctx context.Context, sess session.Session) (session.CreateResult, error) {
 	sess = sess.AsClientSide()
 	if revoked, err := s.config.Store.IsRevoked(ctx, sess); err != nil {
 		return session.CreateResult{}, err
@@ -81,12 +93,12 @@ func (s *Service) createClientSide(ctx context.Context, sess session.Session) (s
 }
 
 // adjustCreationTime returns the creation time to put into a new client-side token. Revoking all of
-// a user's sessions rejects tokens created before a cutoff time, which is set up to maxClockSkew in
-// the future. A session that is created within maxClockSkew before the cutoff is therefore dated at
+// a user's sessions rejects tokens created before a cutoff time, which is set up to session.CutoffSkew in
+// the future. A session that is created within session.CutoffSkew before the cutoff is therefore dated at
 // the cutoff, so that it is not revoked immediately.
 func (s *Service) adjustCreationTime(ctx context.Context, sess session.Session) (time.Time, error) {
 	cutoff, err := s.config.Store.RevokedBefore(ctx, session.UserKey(sess.Principal.Realm, sess.Principal.Username))
-	if err == nil && sess.Created.Before(cutoff) && !sess.Created.Before(cutoff.Add(-maxClockSkew)) {
+	if err == nil && sess.Created.Before(cutoff) && !sess.Created.Before(cutoff.Add(-session.CutoffSkew)) {
 		return cutoff.Add(time.Microsecond - 1), nil
 	}
 	return sess.Created, err

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/cts/token"
@@ -17,13 +18,13 @@ import (
 func TestEndSessionThatLooksIdle(t *testing.T) {
 	for name, end := range map[string]func(context.Context, *sessions.Service, session.TokenID) error{
 		"all of a user": func(ctx context.Context, s *sessions.Service, _ session.TokenID) error {
-			return s.EndAllForUser(ctx, logoutCause(), "/alpha", "demo", session.ID{})
+			return s.Revoke(ctx, session.Cutoff{Realm: "/alpha", Username: "demo", Cause: logoutCause()})
 		},
 		"expelled": func(ctx context.Context, s *sessions.Service, _ session.TokenID) error {
-			return s.EndForDeletedAccounts(ctx, logoutCause(), "/alpha", "demo")
+			return s.Revoke(ctx, session.Cutoff{Realm: "/alpha", Username: "demo", Account: session.AccountDeleted, Cause: logoutCause()})
 		},
 		"by its token": func(ctx context.Context, s *sessions.Service, token session.TokenID) error {
-			return errors.Join(s.EndByToken(ctx, logoutCause(), "nonsense"), s.EndByToken(ctx, logoutCause(), token))
+			return s.Logout(ctx, session.Credentials{InvalidTokens: []session.TokenID{"nonsense", token}})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -40,22 +41,22 @@ func TestEndSessionThatLooksIdle(t *testing.T) {
 	}
 }
 
-// repeated is a store that deletes sessions but reports that none existed, as a leader may after a retry.
-type repeated struct{ *fakeStore }
+// retriedStore is a store that deletes sessions but reports that none existed, as a leader may after a retry.
+type retriedStore struct{ *fakeStore }
 
-func (s repeated) Delete(ctx context.Context, why session.EndReason, ids ...session.ID) ([]bool, []session.Session, error) {
-	_, _, err := s.fakeStore.Delete(ctx, why, ids...)
-	return make([]bool, len(ids)), nil, err
+func (s retriedStore) Logout(ctx context.Context, op record.Logout) ([]bool, []session.Session, error) {
+	_, _, err := s.fakeStore.Logout(ctx, op)
+	return make([]bool, len(op.ServerSide)), nil, err
 }
 
 func TestEndOfVeryManySessions(t *testing.T) {
-	r := newFixture(t, func(c *sessions.Config) { c.Store = repeated{c.Store.(*fakeStore)} }) //nolint:forcetypeassert // always the fixture's store
+	r := newFixture(t, func(c *sessions.Config) { c.Store = retriedStore{c.Store.(*fakeStore)} }) //nolint:forcetypeassert // always the fixture's store
 	for n := range 2*sessions.MaxEndBatch + 1 {
 		x := createRequest(1, "demo").Session
 		binary.BigEndian.PutUint32(x.ID[:], uint32(n+1)) //nolint:gosec // small
 		r.store.live[x.ID] = x
 	}
-	if err := r.s.EndAllForUser(t.Context(), logoutCause(), "/alpha", "demo", session.ID{}); err != nil || len(r.store.live) > 0 {
+	if err := r.s.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "demo", Cause: logoutCause()}); err != nil || len(r.store.live) > 0 {
 		t.Errorf("%d sessions are left, %v", len(r.store.live), err)
 	}
 }
@@ -63,7 +64,7 @@ func TestEndOfVeryManySessions(t *testing.T) {
 // Ending all sessions of a user allows for clock skew. It includes sessions created on a member whose clock is
 // ahead, but not a login immediately afterward. For a deleted or disabled account, it also includes a login that
 // was in progress.
-func TestEndAllForUserWithClockSkew(t *testing.T) {
+func TestRevokeWithClockSkew(t *testing.T) {
 	at := func(d time.Duration) func(*session.Session) {
 		return func(x *session.Session) { x.Created, x.LastAccess = noon.Add(d), noon.Add(d) }
 	}
@@ -105,13 +106,13 @@ func TestEndByHandleWithClockSkew(t *testing.T) {
 	}
 }
 
-// overtaken is a store in which a competing, short-lived token wins against the first PutToken.
-type overtaken struct {
+// contendedStore is a store in which a competing, short-lived token wins against the first PutToken.
+type contendedStore struct {
 	*fakeStore
 	first *token.Put
 }
 
-func (s overtaken) PutToken(ctx context.Context, p token.Put) (token.Token, bool, error) {
+func (s contendedStore) PutToken(ctx context.Context, p token.Put) (token.Token, bool, error) {
 	if first := *s.first; first.Kind == 0 {
 		first = p
 		first.Expires = noon.Add(time.Minute)
@@ -126,7 +127,7 @@ func (s overtaken) PutToken(ctx context.Context, p token.Put) (token.Token, bool
 // The realm marker lasts long enough even if another member wrote it first, and is written again after a restore
 // has deleted it.
 func TestClientSideRealmMarkerIsRenewed(t *testing.T) {
-	r := newFixture(t, func(c *sessions.Config) { c.Store = overtaken{c.Store.(*fakeStore), &token.Put{}} }) //nolint:forcetypeassert // always the fixture's store
+	r := newFixture(t, func(c *sessions.Config) { c.Store = contendedStore{c.Store.(*fakeStore), &token.Put{}} }) //nolint:forcetypeassert // always the fixture's store
 	noted := func(what string) {
 		t.Helper()
 		for _, note := range r.store.tokens {

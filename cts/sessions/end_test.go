@@ -10,6 +10,7 @@ import (
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
+	"sojourn/cts/token"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
@@ -72,7 +73,7 @@ func TestEndByHandle(t *testing.T) {
 	}
 }
 
-func TestEndAllForUser(t *testing.T) {
+func TestRevoke(t *testing.T) {
 	for name, end := range map[string]func(*sessions.Service) endFunc{"all of a user": endAllOf, "closed": endByDisabling, "expelled": endByDeleting} {
 		t.Run(name, func(t *testing.T) {
 			r := newFixture(t)
@@ -108,23 +109,23 @@ func TestAllEndedSince(t *testing.T) {
 		return ended
 	}
 	if endedSince(noon) {
-		t.Error("AllEndedSince is true before any call of EndAllForUser")
+		t.Error("AllEndedSince is true before any call of Revoke")
 	}
-	if err := r.s.EndAllForUser(t.Context(), logoutCause(), "/alpha", "demo", session.ID{}); err != nil {
+	if err := r.s.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "demo", Cause: logoutCause()}); err != nil {
 		t.Fatal(err)
 	}
 	if !endedSince(noon) || endedSince(noon.Add(time.Millisecond)) {
-		t.Error("AllEndedSince must be true only for times up to the call of EndAllForUser")
+		t.Error("AllEndedSince must be true only for times up to the call of Revoke")
 	}
 }
 
 // When all other sessions of a user end, one session can continue. A client-side session needs a reissued token for
 // that.
-func TestEndAllForUserExceptOneSession(t *testing.T) {
+func TestRevokeExceptOneSession(t *testing.T) {
 	r := newFixture(t)
 	held, mine, other := r.createClientSide(1, "demo"), r.create(createRequest(2, "demo")), r.create(createRequest(3, "demo"))
 	r.now = noon.Add(time.Minute)
-	if err := r.s.EndAllForUser(t.Context(), logoutCause(), "/alpha", "demo", mine.Session.ID); err != nil {
+	if err := r.s.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "demo", Keep: mine.Session.ID, Cause: logoutCause()}); err != nil {
 		t.Fatal(err)
 	}
 	if !r.valid(mine.Token) || r.valid(other.Token) || r.valid(held.Token) {
@@ -136,6 +137,10 @@ func TestEndAllForUserExceptOneSession(t *testing.T) {
 	}
 	if found, err := r.s.Session(t.Context(), renewed); err != nil || !found.AuthTime().Equal(held.Session.AuthTime()) {
 		t.Errorf("the reissued token has the authentication time %s, want the original one: %v", found.AuthTime(), err)
+	}
+	again, _ := r.s.Session(t.Context(), renewed)
+	if _, err := r.s.ReissueToken(t.Context(), again); !errors.Is(err, session.ErrNotFound) {
+		t.Errorf("below feature level 10, a second renewal at once returns %v", err)
 	}
 	if r.now = held.Session.MaxExpires().Add(3 * time.Second); r.valid(renewed) {
 		t.Error("the reissued token outlives the original session")
@@ -170,7 +175,7 @@ func TestPersistentCookieRevocation(t *testing.T) {
 		t.Fatal("a new cookie is invalid")
 	}
 	r.now = noon.Add(time.Minute + 300*time.Millisecond)
-	if err := r.s.EndAllForUser(t.Context(), logoutCause(), "/alpha", "demo", session.ID{}); err != nil {
+	if err := r.s.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "demo", Cause: logoutCause()}); err != nil {
 		t.Fatal(err)
 	}
 	next := given(3, r.now.Add(time.Millisecond))
@@ -185,14 +190,14 @@ func TestPersistentCookieRevocation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := r.s.RevokePersistentCookie(t.Context(), text[:len(text)-1]); err != nil || !good(next) {
+	if err := r.s.Logout(t.Context(), session.Credentials{PersistentCookies: []string{text[:len(text)-1]}}); err != nil || !good(next) {
 		t.Errorf("revoking a malformed cookie = %v, and the real cookie is valid: %t; want nil and true", err, good(next))
 	}
-	if err := r.s.RevokePersistentCookie(t.Context(), text); err != nil || good(next) {
-		t.Errorf("RevokePersistentCookie = %v, and the cookie is valid: %t; want nil and false", err, good(next))
+	if err := r.s.Logout(t.Context(), session.Credentials{PersistentCookies: []string{text}}); err != nil || good(next) {
+		t.Errorf("Logout = %v, and the cookie is valid: %t; want nil and false", err, good(next))
 	}
-	if err := r.s.EndForDisabledAccount(t.Context(), logoutCause(), "/alpha", "another"); err != nil || good(other) {
-		t.Errorf("EndForDisabledAccount = %v, and the cookie is valid: %t; want nil and false", err, good(other))
+	if err := r.s.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "another", Account: session.AccountDisabled, Cause: logoutCause()}); err != nil || good(other) {
+		t.Errorf("Revoke = %v, and the cookie is valid: %t; want nil and false", err, good(other))
 	}
 	last := given(4, r.now.Add(time.Minute))
 	for after, want := range map[time.Duration]bool{3649 * 24 * time.Hour: true, 3651 * 24 * time.Hour: false} {
@@ -247,7 +252,7 @@ func TestUserDeletionRevokesOnlyWithRealmMarker(t *testing.T) {
 	expel := func() int {
 		t.Helper()
 		before := len(r.store.users)
-		if err := r.s.EndForDeletedAccounts(t.Context(), logoutCause(), "/alpha", "demo"); err != nil {
+		if err := r.s.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "demo", Account: session.AccountDeleted, Cause: logoutCause()}); err != nil {
 			t.Fatal(err)
 		}
 		return len(r.store.users) - before
@@ -280,24 +285,27 @@ func TestUserDeletionRevokesOnlyWithRealmMarker(t *testing.T) {
 		t.Error("a revocation was written although all client-side sessions have expired")
 	}
 	r.store.fail = &unavailable.Error{Reason: "no lease"}
-	if err := r.s.EndForDeletedAccounts(t.Context(), logoutCause(), "/alpha", "demo"); !errors.Is(err, r.store.fail) {
-		t.Errorf("EndForDeletedAccounts with a failing store = %v, want the store's error", err)
+	if err := r.s.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "demo", Account: session.AccountDeleted, Cause: logoutCause()}); !errors.Is(err, r.store.fail) {
+		t.Errorf("Revoke with a failing store = %v, want the store's error", err)
 	}
 }
 
 // A session of another system, such as AM, ends like any client-side session, although no realm marker was written
 // for it.
 func TestEndSessionOfAnotherSystem(t *testing.T) {
-	x := createRequest(1, "demo").Session.AsClientSide()
+	x := createRequest(1, "demo").Session.WithProperties(map[string]string{session.PropertyWebhooks: "ended"}).AsClientSide()
 	var reasons []session.EndReason
 	r := newFixture(t, func(c *sessions.Config) {
 		c.Foreign = fakeForeignReader{"a token of AM", x}
-		c.OnClientSideEnded = func(_ session.Session, why session.EndReason) { reasons = append(reasons, why) }
+		c.PrepareWebhooks = func(_ session.Session, why session.EndReason) []token.Put {
+			reasons = append(reasons, why)
+			return nil
+		}
 	})
 	if !r.valid("a token of AM") || r.valid("another") {
 		t.Fatal("the foreign token is invalid, or an unknown token is valid")
 	}
-	if err := r.s.EndForDeletedAccounts(t.Context(), logoutCause(), "/alpha", "demo"); err != nil || r.valid("a token of AM") {
+	if err := r.s.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "demo", Account: session.AccountDeleted, Cause: logoutCause()}); err != nil || r.valid("a token of AM") {
 		t.Errorf("deleting the user did not end the foreign session: error %v", err)
 	}
 	r.store.users = nil

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"sojourn/cts/clientside"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/cts/token"
@@ -147,28 +148,28 @@ func (m realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*
 // endFunc is a function that ends all sessions of a user.
 type endFunc func(context.Context, session.Cause, realm.Name, string) error
 
-func endAllOf(s *sessions.Service) endFunc {
+func endAllOf(s *sessions.Service) endFunc { return endWith(s, session.AccountStaysOpen) }
+
+func endByDisabling(s *sessions.Service) endFunc { return endWith(s, session.AccountDisabled) }
+
+func endByDeleting(s *sessions.Service) endFunc { return endWith(s, session.AccountDeleted) }
+
+func endWith(s *sessions.Service, change session.AccountChange) endFunc {
 	return func(ctx context.Context, why session.Cause, in realm.Name, username string) error {
-		return s.EndAllForUser(ctx, why, in, username, session.ID{})
+		return s.Revoke(ctx, session.Cutoff{Realm: in, Username: username, Account: change, Cause: why})
 	}
 }
 
-func endByDisabling(s *sessions.Service) endFunc { return s.EndForDisabledAccount }
-
-// endByDeleting returns an ending that deletes the user's account together with two others.
-func endByDeleting(s *sessions.Service) endFunc {
-	return func(ctx context.Context, why session.Cause, in realm.Name, username string) error {
-		return s.EndForDeletedAccounts(ctx, why, in, "nobody", username, "nobody else")
-	}
-}
-
-// fakeStore is a simple in-memory token store.
+// fakeStore is a simple in-memory token store. It has no transactions, which are tested on a real store.
 type fakeStore struct {
+	sessions.Store
+
 	mu      sync.Mutex
 	now     func() time.Time
 	live    map[session.ID]session.Session
 	denied  []session.Revocation
 	users   []denial
+	logouts []record.Logout
 	writes  int
 	touched int
 	fail    error
@@ -243,6 +244,19 @@ func (s *fakeStore) Session(_ context.Context, id session.ID, _ uint64) (session
 }
 
 func (s *fakeStore) Touch(session.ID, time.Time) { s.touched++ }
+
+func (s *fakeStore) Logout(ctx context.Context, op record.Logout) (were []bool, gave []session.Session, err error) {
+	s.mu.Lock()
+	s.logouts = append(s.logouts, op)
+	s.mu.Unlock()
+	if len(op.ServerSide) > 0 {
+		were, gave, err = s.Delete(ctx, op.Reason, op.ServerSide...)
+	}
+	if len(op.ClientSide) > 0 {
+		err = s.Revoke(ctx, op.Reason, op.ClientSide...)
+	}
+	return were, gave, err
+}
 
 func (s *fakeStore) Delete(_ context.Context, _ session.EndReason, ids ...session.ID) (were []bool, gave []session.Session, err error) {
 	s.mu.Lock()

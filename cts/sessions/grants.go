@@ -4,54 +4,69 @@ import (
 	"context"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
+	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/cts/token"
 	"sojourn/internal/realm"
 )
 
-// maxConcurrentRevocations limits how many sessions have their OAuth grants revoked in parallel.
-// The store batches concurrent writes into one log entry (group commit).
-const maxConcurrentRevocations = 64
+// oidcSession identifies the OAuth grants and application sessions that one session has authorized.
+type oidcSession struct {
+	realm    realm.Name
+	username string
+	id       session.ID
+}
 
-// revokeGrants calls EndOIDCSession for the sessions that may have authorized OAuth grants. It does
-// nothing for a session upgrade, because the new session inherits the grants.
-func (s *Service) revokeGrants(ctx context.Context, cause session.Cause, list ...session.Session) error {
-	if cause.Reason == session.Upgraded {
-		return nil
-	}
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(maxConcurrentRevocations)
+// addGrantsOf makes e revoke the OAuth grants of the given sessions. It does nothing for a session
+// upgrade, because the new session inherits the grants.
+func (e *ending) addGrantsOf(list ...session.Session) {
 	for _, sess := range list {
-		if sid, mayHaveGrants := sess.OIDCSessionID(); mayHaveGrants {
-			group.Go(func() error {
-				return s.EndOIDCSession(ctx, cause, sess.Principal.Realm, sess.Principal.Username, sid)
-			})
+		if sid, mayHaveGrants := sess.OIDCSessionID(); mayHaveGrants && e.reason != session.Upgraded {
+			e.oidcSessions = append(e.oidcSessions, oidcSession{realm: sess.Principal.Realm, username: sess.Principal.Username, id: sid})
 		}
 	}
-	return group.Wait()
 }
 
-// EndOIDCSession revokes the OAuth grants with the OIDC session ID sid, and then notifies the
-// applications that got ID tokens under it. In that order, no application can get an ID token that the
-// notifications miss. Ending a session includes this call, so call it directly only for a session that
-// has expired or is not at hand.
+// EndOIDCSession revokes the OAuth grants with the OIDC session ID sid, and notifies the applications
+// that got ID tokens under it. Ending a session includes this, so call it only for a session that has
+// expired or is not at hand.
 func (s *Service) EndOIDCSession(ctx context.Context, cause session.Cause, r realm.Name, username string, sid session.ID) error {
-	if err := s.config.Grants.RevokeSession(ctx, r, username, sid); err != nil {
+	_, err := s.commitEnding(ctx, ending{reason: cause.Reason, oidcSessions: []oidcSession{{realm: r, username: username, id: sid}}})
+	return err
+}
+
+// planOIDCLogout adds the revocations and the notifications for o to op.
+func (s *Service) planOIDCLogout(ctx context.Context, op *record.Logout, o oidcSession) error {
+	revocations, err := s.config.Grants.PlanLogout(ctx, o.realm, o.username, o.id)
+	if err != nil {
 		return err
 	}
-	return s.config.Applications.NotifySession(ctx, r, username, sid, cause.Reason)
+	notifications, err := s.config.Applications.PlanLogout(ctx, o.realm, o.username, o.id, op.Reason)
+	op.Grants = append(op.Grants, revocations...)
+	op.Notifications = append(op.Notifications, notifications...)
+	return err
 }
 
-// revokeGrantsByHandle is revokeGrants for client-side sessions that are known only by their handles.
-func (s *Service) revokeGrantsByHandle(ctx context.Context, cause session.Cause, list []session.Session) (err error) {
-	resolved := make([]session.Session, len(list))
-	for i := range list {
-		if resolved[i], err = s.config.Applications.ResolveOwner(ctx, list[i]); err != nil {
+// endLateGrants covers the grants and ID tokens that were issued between the planning and the commit
+// of e. deleted holds the final state of its sessions with grants. Without such a race, it writes nothing.
+func (s *Service) endLateGrants(ctx context.Context, e ending, deleted []session.Session) error {
+	late := ending{reason: e.reason}
+	if late.addGrantsOf(withNewGrants(e.sessions, deleted)...); len(late.oidcSessions)+len(e.oidcSessions) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revocationTimeout)
+	defer cancel()
+	if len(late.oidcSessions) > 0 {
+		if _, err := s.commitEnding(ctx, late); err != nil {
 			return err
 		}
 	}
-	return s.revokeGrants(ctx, cause, resolved...)
+	for _, o := range e.oidcSessions {
+		if err := s.config.Applications.NotifySession(ctx, o.realm, o.username, o.id, e.reason); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // withNewGrants finds the sessions that authorized an OAuth grant while they were being ended, so
@@ -71,8 +86,11 @@ func withNewGrants(before, deleted []session.Session) []session.Session {
 // noGrants implements Grants for a service without OAuth. It has nothing to revoke.
 type noGrants struct{}
 
-func (noGrants) RevokeSession(context.Context, realm.Name, string, session.ID) error { return nil }
-func (noGrants) IssuesTokens(context.Context, realm.Name) (bool, error)              { return false, nil }
+func (noGrants) PlanLogout(context.Context, realm.Name, string, session.ID) ([]record.RevokeBefore, error) {
+	return nil, nil
+}
+func (noGrants) CountRevocations([]record.RevokeBefore)                 {}
+func (noGrants) IssuesTokens(context.Context, realm.Name) (bool, error) { return false, nil }
 
 // noApplications implements Applications for a service without OAuth.
 type noApplications struct{}
@@ -80,7 +98,14 @@ type noApplications struct{}
 func (noApplications) NotifySession(context.Context, realm.Name, string, session.ID, session.EndReason) error {
 	return nil
 }
-func (noApplications) NotifyUser(context.Context, realm.Name, string) error { return nil }
+
+func (noApplications) PlanLogout(context.Context, realm.Name, string, session.ID, session.EndReason) ([]token.Put, error) {
+	return nil, nil
+}
+
+func (noApplications) NotifyUser(context.Context, realm.Name, string, func(uint64) bool) error {
+	return nil
+}
 func (noApplications) RememberOwner(context.Context, session.Session) error { return nil }
 func (noApplications) ResolveOwner(_ context.Context, sess session.Session) (session.Session, error) {
 	return sess, nil

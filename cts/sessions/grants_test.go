@@ -8,28 +8,31 @@ import (
 	"sync"
 	"testing"
 
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
 
-// given is a fake grant service that records revocations.
-type given struct {
+// fakeGrants is a fake grant service that records revocations.
+type fakeGrants struct {
 	mu    sync.Mutex
 	ended []string
 	gives bool
 	fail  error
 }
 
-func (g *given) RevokeSession(_ context.Context, r realm.Name, username string, root session.ID) error {
+func (g *fakeGrants) PlanLogout(_ context.Context, r realm.Name, username string, root session.ID) ([]record.RevokeBefore, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.ended = append(g.ended, string(r)+" "+username+" "+root.String()[:4])
-	return g.fail
+	return []record.RevokeBefore{{Key: session.OIDCSessionKey(root)}}, g.fail
 }
 
-func (g *given) IssuesTokens(context.Context, realm.Name) (bool, error) { return g.gives, nil }
+func (*fakeGrants) CountRevocations([]record.RevokeBefore) {}
+
+func (g *fakeGrants) IssuesTokens(context.Context, realm.Name) (bool, error) { return g.gives, nil }
 
 // Explicitly ending a session revokes its OAuth grants, however the session is identified. Replacing or evicting a
 // session does not.
@@ -47,7 +50,7 @@ func TestEndingSessionRevokesGrants(t *testing.T) {
 			return err
 		}, "/alpha demo 0700"},
 		"all of its user": {func(r *fixture, _ session.CreateResult) error {
-			return r.s.EndAllForUser(t.Context(), logoutCause(), "/alpha", "demo", session.ID{})
+			return r.s.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "demo", Cause: logoutCause()})
 		}, "/alpha demo 0700"},
 		"upgrade": {func(r *fixture, x session.CreateResult) error {
 			next := createRequest(2, "demo")
@@ -62,7 +65,7 @@ func TestEndingSessionRevokesGrants(t *testing.T) {
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := &given{}
+			g := &fakeGrants{}
 			r := newFixture(t, func(c *sessions.Config) { c.Grants = g })
 			r.create(createRequest(1, "demo")) // a session without grants
 			x := r.create(createRequest(3, "demo", func(x *session.Session) {
@@ -80,7 +83,7 @@ func TestEndingSessionRevokesGrants(t *testing.T) {
 
 // If a logout cannot revoke the grants, it fails and leaves the session valid, so that it can be retried.
 func TestLogoutFailsIfGrantRevocationFails(t *testing.T) {
-	g := &given{fail: &unavailable.Error{Reason: "no quorum"}}
+	g := &fakeGrants{fail: &unavailable.Error{Reason: "no quorum"}}
 	r := newFixture(t, func(c *sessions.Config) { c.Grants = g })
 	x := r.create(createRequest(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = x.ID.String() }))
 	if _, err := r.s.End(t.Context(), logoutCause(), x.Session); !errors.Is(err, g.fail) || !r.valid(x.Token) {
@@ -91,7 +94,7 @@ func TestLogoutFailsIfGrantRevocationFails(t *testing.T) {
 // A client-side session does not record whether it has grants, so its logout always revokes them. A deleted user's
 // revocation lasts as long as any grant can.
 func TestClientSideLogoutAlwaysRevokesGrants(t *testing.T) {
-	g := &given{gives: true}
+	g := &fakeGrants{gives: true}
 	r := newFixture(t, func(c *sessions.Config) { c.Grants = g })
 	held := r.createClientSide(1, "demo").Session
 	if _, err := r.s.End(t.Context(), logoutCause(), held); err != nil {
@@ -104,7 +107,7 @@ func TestClientSideLogoutAlwaysRevokesGrants(t *testing.T) {
 	if !slices.Equal(g.ended, []string{"/alpha demo " + id, "  " + id}) {
 		t.Errorf("revoked %q, want the client-side session twice", g.ended)
 	}
-	if err := r.s.EndForDeletedAccounts(t.Context(), logoutCause(), "/beta", "ann"); err != nil {
+	if err := r.s.Revoke(t.Context(), session.Cutoff{Realm: "/beta", Username: "ann", Account: session.AccountDeleted, Cause: logoutCause()}); err != nil {
 		t.Fatal(err)
 	}
 	if all := r.store.users; len(all) != 1 || all[0].until.Before(noon.Add(realm.MaxGrantLifetime)) {
@@ -120,7 +123,7 @@ func TestLogoutRevokesConcurrentlyIssuedGrants(t *testing.T) {
 		session.ID{6}.String(): {"/alpha demo 0600", "/alpha demo 0700"},
 		session.ID{7}.String(): {"/alpha demo 0700"},
 	} {
-		g := &given{}
+		g := &fakeGrants{}
 		r := newFixture(t, func(c *sessions.Config) { c.Grants = g })
 		seen := r.create(createRequest(1, "demo", func(x *session.Session) { x.Properties[session.PropertyOIDCSessionID] = was })).Session
 		if _, err := r.s.SetProperties(t.Context(), seen, map[string]string{session.PropertyOIDCSessionID: session.ID{7}.String()}, "demo"); err != nil {

@@ -22,6 +22,7 @@ import (
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // entry is a session in the reference model.
@@ -319,6 +320,7 @@ func (m *model) check(t *rapid.T) {
 // TestSessionsMatchModel applies random operations to server-side and client-side sessions, and compares the results with the
 // reference model.
 func TestSessionsMatchModel(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	keys := clientSideKeys(t, 1, 1)
 	clock := ctstest.NewClock(noon)
 	store := ctstest.Open(t, cts.Config{Now: clock.Now})

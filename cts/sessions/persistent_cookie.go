@@ -48,9 +48,8 @@ func (s *Service) IsPersistentCookieValid(ctx context.Context, content clientsid
 	return !revoked, err
 }
 
-// RevokePersistentCookie adds a persistent (remember-me) cookie to the revocation list. It does
-// nothing if the cookie value is invalid.
-func (s *Service) RevokePersistentCookie(ctx context.Context, cookie string) error {
+// addPersistentCookie makes e revoke a persistent (remember-me) cookie, unless its value is invalid.
+func (s *Service) addPersistentCookie(ctx context.Context, e *ending, cookie string) error {
 	content, err := s.codec.Open(clientside.PersistentCookie, cookie)
 	if err != nil {
 		if err := s.config.CheckKeysCurrent(ctx); err != nil {
@@ -61,5 +60,6 @@ func (s *Service) RevokePersistentCookie(ctx context.Context, cookie string) err
 		}
 	}
 	until := earlier(content.Expires, content.Issued.Add(maxPersistentCookieLifetime))
-	return s.config.Store.Revoke(ctx, session.Logout, session.Revocation{ID: content.ID, Until: until})
+	e.revocations = append(e.revocations, session.Revocation{ID: content.ID, Until: until})
+	return nil
 }

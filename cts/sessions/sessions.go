@@ -10,7 +10,9 @@ import (
 	"log/slog"
 	"time"
 
+	"sojourn/cluster/placement"
 	"sojourn/cts/clientside"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/internal/realm"
@@ -30,10 +32,10 @@ type Store interface {
 	// Touch records that a session was used at now, which resets its idle timeout. It does not
 	// block.
 	Touch(id session.ID, now time.Time)
-	// Delete ends sessions and reports for each one whether it existed. withGrants holds the final
-	// state of the deleted sessions that had OAuth grants. When it returns, no member accepts the
-	// sessions.
-	Delete(ctx context.Context, reason session.EndReason, ids ...session.ID) (existed []bool, withGrants []session.Session, err error)
+	// Logout applies op atomically, and reports for each server-side session whether it existed.
+	// withGrants holds the final state of the deleted sessions that had OAuth grants. When it returns,
+	// no member accepts what op revokes.
+	Logout(ctx context.Context, op record.Logout) (existed []bool, withGrants []session.Session, err error)
 	// SetProperties sets the given session properties and returns the updated session. An empty
 	// value removes a property.
 	SetProperties(ctx context.Context, id session.ID, changes map[string]string) (session.Session, error)
@@ -50,6 +52,16 @@ type Store interface {
 	// order, starting after the given session ID. Unlike ListUserSessions, it includes sessions
 	// that look expired on this member, because another member may know of a later access.
 	ListAllUserSessions(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
+	// ListCutOffSessions is like ListAllUserSessions for the sessions that the user's cutoff revokes.
+	ListCutOffSessions(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
+	// SettleCutoff lets the cutoff of a user's server-side sessions expire, unless there is a newer one.
+	SettleCutoff(ctx context.Context, r realm.Name, username string, cutoff time.Time) error
+	// Commit applies a transaction, which may have a cutoff once Supports reports
+	// placement.FeatureTransactions.
+	Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error)
+	Supports(placement.Feature) bool
+	// Applied returns the index of the last raft entry that this member has applied.
+	Applied() uint64
 
 	// Token reads a stored record with an expiry time (a token.Token). The Service uses such
 	// records to mark the realms that have client-side sessions.
@@ -57,8 +69,6 @@ type Store interface {
 	// PutToken creates or replaces a stored record with an expiry time (a token.Token) by
 	// compare-and-set, and returns the record as now stored.
 	PutToken(ctx context.Context, put token.Put) (current token.Token, swapped bool, err error)
-	// Revoke revokes client-side sessions. When it returns, no member accepts the sessions.
-	Revoke(ctx context.Context, reason session.EndReason, revocations ...session.Revocation) error
 	// RevokeBefore revokes all client-side sessions of the user in key that were created earlier
 	// than the first time argument. The store may discard the revocation after the second time
 	// argument. When the call returns, no member accepts the sessions.
@@ -79,10 +89,11 @@ type Realms interface {
 
 // Grants revokes the OAuth grants that sessions have authorized.
 type Grants interface {
-	// RevokeSession revokes all OAuth grants that are linked to the OIDC session ID sid. When it
-	// returns, no member accepts their tokens. The realm and username are empty if they are
-	// unknown.
-	RevokeSession(ctx context.Context, r realm.Name, username string, sid session.ID) error
+	// PlanLogout returns the revocations of all OAuth grants that are linked to the OIDC session ID sid.
+	// The realm and username are empty if they are unknown.
+	PlanLogout(ctx context.Context, r realm.Name, username string, sid session.ID) ([]record.RevokeBefore, error)
+	// CountRevocations is called with those revocations once they are stored.
+	CountRevocations([]record.RevokeBefore)
 	// IssuesTokens reports whether the realm is configured to issue OAuth tokens.
 	IssuesTokens(ctx context.Context, r realm.Name) (bool, error)
 }
@@ -92,8 +103,11 @@ type Grants interface {
 type Applications interface {
 	// NotifySession sends a back-channel logout to each application that used the session with the OIDC session ID sid.
 	NotifySession(ctx context.Context, r realm.Name, username string, sid session.ID, reason session.EndReason) error
-	// NotifyUser sends a back-channel logout to each application that used any of a user's sessions, even expired ones.
-	NotifyUser(ctx context.Context, r realm.Name, username string) error
+	// PlanLogout returns the writes that NotifySession would make.
+	PlanLogout(ctx context.Context, r realm.Name, username string, sid session.ID, reason session.EndReason) ([]token.Put, error)
+	// NotifyUser sends a back-channel logout to each application that used any of a user's sessions, even
+	// expired ones. isNew, if not nil, exempts applications by the raft index at which they were recorded.
+	NotifyUser(ctx context.Context, r realm.Name, username string, isNew func(index uint64) bool) error
 	// RememberOwner records the user of a new client-side session, if ResolveOwner may need it.
 	RememberOwner(ctx context.Context, sess session.Session) error
 	// ResolveOwner adds the user and the OIDC session ID, if they were recorded, to a client-side
@@ -108,7 +122,7 @@ type ForeignTokenReader interface {
 }
 
 // Config holds the dependencies of a Service. Grants, Applications, CheckKeysCurrent, Foreign and
-// OnClientSideEnded are optional.
+// PrepareWebhooks are optional.
 type Config struct {
 	Store  Store
 	Realms Realms
@@ -117,6 +131,9 @@ type Config struct {
 	Grants Grants
 	// Applications may be nil if no application is ever notified of a logout.
 	Applications Applications
+	// PrepareCleanup returns the write that queues a job, which calls Service.CleanUp for cutoff. Only
+	// Service.Commit needs it.
+	PrepareCleanup func(ctx context.Context, cutoff session.Cutoff) (token.Put, error)
 	// Keys returns the keys that create and verify server-side session tokens. It is called for
 	// each token, because the MAC keys rotate.
 	Keys func() session.TokenKeys
@@ -133,10 +150,9 @@ type Config struct {
 	// ServerID is included in session tokens in the position of PingAM's server ID, for example
 	// "01".
 	ServerID string
-	// OnClientSideEnded, if not nil, is called for each client-side session that this member has
-	// ended, after the revocation has reached all members. It must not block. It is not called for
-	// server-side sessions, for which the store publishes its own events.
-	OnClientSideEnded func(session.Session, session.EndReason)
+	// PrepareWebhooks, if not nil, returns the jobs that call a session's logout webhooks.
+	// It is not called for timeouts and evictions, which only the store's events report.
+	PrepareWebhooks func(session.Session, session.EndReason) []token.Put
 	// Audit receives one log record for each session that is created, ended or changed.
 	Audit *slog.Logger
 	Now   func() time.Time
@@ -162,8 +178,8 @@ func New(config Config) (*Service, error) {
 	if config.CheckKeysCurrent == nil {
 		config.CheckKeysCurrent = func(context.Context) error { return nil }
 	}
-	if config.OnClientSideEnded == nil {
-		config.OnClientSideEnded = func(session.Session, session.EndReason) {}
+	if config.PrepareWebhooks == nil {
+		config.PrepareWebhooks = func(session.Session, session.EndReason) []token.Put { return nil }
 	}
 	if config.Grants == nil {
 		config.Grants = noGrants{}
@@ -185,7 +201,7 @@ func New(config Config) (*Service, error) {
 // session that it replaces.
 func (s *Service) Create(ctx context.Context, req session.CreateRequest) (session.CreateResult, error) {
 	if req.ClientSide {
-		return s.createClientSide(ctx, req.Session)
+		return s.createClientSide(ctx, req.Session, req.Replaces)
 	}
 	var replacedClientSide *session.Session // a replaced client-side session, which must be revoked separately
 	if req.Replaces != nil && req.Replaces.ClientSide {

@@ -43,6 +43,12 @@ const (
 // Job is the kind of the tokens that hold the jobs of the replicated queue.
 const Job Kind = 24
 
+// Staged is the kind of the tokens that hold the parts of a large transaction until it is committed.
+const Staged Kind = 25
+
+// Renewal is the kind of the tokens that let a client-side session outlive a cutoff that it has requested.
+const Renewal Kind = 26
+
 // IsJob reports whether tokens of the kind k hold jobs. The store reports each write of such a token,
 // and accepts it on a nearly full disk.
 func (k Kind) IsJob() bool { return k == Job || k == PendingLogout || k == FailedLogout }

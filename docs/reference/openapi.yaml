@@ -415,16 +415,20 @@ paths:
       summary: Create, import or export users, or identify the caller
       description: |
         - `create`: Creates a user. Requires the administrator role.
+        - `invite`: Creates a user together with an invitation. Requires the administrator role.
         - `import`: Creates users from a body with one JSON object per line. Requires the administrator role.
         - `export`: Returns all users, one JSON object per line. Requires the administrator role.
         - `idFromSession`: Returns the user of the session.
         - `duplicateEmails`: Lists up to 1,000 email addresses that several users have, as an address or as a name.
         - `validateGoto`: Returns `goto` if the realm allows that URL, and otherwise the default success URL.
       parameters:
+        - {name: createGroups, in: query, description: 'For `create` and `invite`: also create the groups in `isMemberOf` that do not exist.', schema: {type: boolean}}
         - name: _action
           in: query
           required: true
-          schema: {type: string, enum: [create, import, export, duplicateEmails, idFromSession, validateGoto]}
+          schema: {type: string, enum: [create, invite, import, export, duplicateEmails, idFromSession, validateGoto]}
+        - {name: allowDifferentId, in: query, description: 'For `import` with `overwrite`: accept a line whose ID differs from that of the existing user.', schema: {type: boolean}}
+        - {name: allowAdministrators, in: query, description: 'For `import` with `overwrite`: accept new credentials or contact details for a user who has a role.', schema: {type: boolean}}
         - {name: overwrite, in: query, description: 'For `import`: replace existing users. If an import fails with 503, `detail.newLines` lists the comma-separated numbers of the lines whose users it may have created.', schema: {type: boolean}}
         - name: secrets
           in: query
@@ -436,6 +440,12 @@ paths:
             schema:
               anyOf:
                 - {title: create, $ref: '#/components/schemas/UserInput'}
+                - title: invite
+                  type: object
+                  required: [user]
+                  properties:
+                    user: {$ref: '#/components/schemas/UserInput'}
+                    invitation: {type: object, description: The same options as for inviting an existing user.}
                 - {title: validateGoto, type: object, required: [goto], properties: {goto: {type: string}}}
           application/x-ndjson: {schema: {type: string}}
       responses:
@@ -446,6 +456,7 @@ paths:
               schema:
                 anyOf:
                   - {title: import, $ref: '#/components/schemas/ImportReport'}
+                  - {title: invite, $ref: '#/components/schemas/Invitation'}
                   - title: duplicateEmails
                     type: object
                     required: [result, truncated]
@@ -500,6 +511,7 @@ paths:
         - {$ref: '#/components/parameters/IfMatch'}
         - {$ref: '#/components/parameters/IfNoneMatch'}
         - {$ref: '#/components/parameters/KeepSessions'}
+        - {$ref: '#/components/parameters/RevokeSessions'}
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/UserInput'}}}}
       responses:
         '200': {description: The changed user., content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}
@@ -514,7 +526,7 @@ paths:
       tags: [Users]
       operationId: patchUser
       summary: Change attributes of a user
-      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/KeepSessions'}]
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/KeepSessions'}, {$ref: '#/components/parameters/RevokeSessions'}]
       requestBody: {content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/PatchOperation'}}}}}
       responses:
         '200': {description: The changed user., content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}
@@ -560,6 +572,7 @@ paths:
       parameters:
         - {name: _action, in: query, required: true, schema: {type: string, enum: [changePassword, logoutOthers, invite, rename]}}
         - {$ref: '#/components/parameters/KeepSessions'}
+        - {$ref: '#/components/parameters/RevokeSessions'}
       requestBody:
         content:
           application/json:
@@ -852,13 +865,23 @@ paths:
     post:
       tags: [Groups]
       operationId: updateMemberships
-      summary: Replace the groups of a user
-      description: The groups must exist. Requires the administrator role.
+      summary: Replace or change the groups of a user
+      description: |
+        Requires the administrator role.
+
+        - `updateMemberships`: Replaces the user's groups. The groups must exist.
+        - `changeMemberships`: Removes the user from the groups in `leave`, and adds the user to those in `join`, which are created if necessary.
       parameters:
-        - {name: _action, in: query, required: true, schema: {type: string, enum: [updateMemberships]}}
-      requestBody: {content: {application/json: {schema: {type: object, required: [groups], properties: {groups: {type: array, maxItems: 1000, items: {type: string}}}}}}}
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [updateMemberships, changeMemberships]}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              anyOf:
+                - {title: updateMemberships, type: object, required: [groups], properties: {groups: {type: array, maxItems: 1000, items: {type: string}}}}
+                - {title: changeMemberships, type: object, properties: {join: {type: array, items: {type: string}}, leave: {type: array, items: {type: string}}}}
       responses:
-        '200': {description: The groups were replaced., content: {application/json: {schema: {$ref: '#/components/schemas/Success'}}}}
+        '200': {description: The groups were changed., content: {application/json: {schema: {$ref: '#/components/schemas/Success'}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1042,6 +1065,7 @@ paths:
       tags: [Users]
       operationId: deleteAuthenticator
       summary: Remove a second factor
+      parameters: [{$ref: '#/components/parameters/RevokeSessions'}]
       responses:
         '200':
           description: The removed second factor.
@@ -1127,6 +1151,7 @@ paths:
       tags: [Users]
       operationId: deleteDeviceProfile
       summary: Remove a remembered device
+      parameters: [{$ref: '#/components/parameters/RevokeSessions'}]
       responses:
         '200':
           description: The removed remembered device.
@@ -1695,7 +1720,9 @@ paths:
       tags: [Realms]
       operationId: createRealm
       summary: Create a realm
-      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create]}}]
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [create]}}
+        - {name: defaultJourney, in: query, description: Adds the built-in journey Login in the same transaction., schema: {type: boolean}}
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Realm'}}}}
       responses:
         '201':
@@ -1770,6 +1797,9 @@ paths:
       tags: [Realms]
       operationId: deleteRealm
       summary: Delete a realm with its users and configuration
+      description: >-
+        The realm stops admitting logins at once, and the cluster finishes the deletion in the background. If that outlasts the
+        request, the response is 503 with the detail `"state": "deleting"`. Repeat the request until it returns 200 or 404.
       parameters: [{$ref: '#/components/parameters/IfMatch'}]
       responses:
         '200': {description: The deleted realm., content: {application/json: {schema: {$ref: '#/components/schemas/Realm'}}}}
@@ -2525,12 +2555,29 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Journeys and nodes]
+      operationId: deleteJourneyWithNodes
+      summary: Delete a journey with the nodes that no other journey uses
+      description: Deletes everything in one step. Scripts, versions and stored tests remain.
+      parameters:
+        - {name: discardDraft, in: query, description: Also delete the journey's draft if it has this revision., schema: {type: string}}
+        - {$ref: '#/components/parameters/IfMatch'}
+      responses:
+        '200': {description: The journey was deleted., content: {application/json: {schema: {$ref: '#/components/schemas/Success'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
     put:
       tags: [Journeys and nodes]
       operationId: importJourney
       summary: Import a journey with its nodes, scripts and email templates
       description: Stores everything in one step. Import inner journeys first.
       parameters:
+        - {name: discardDraft, in: query, description: Also delete the journey's draft if it has this revision., schema: {type: string}}
         - {name: force, in: query, description: Store the journey even if it cannot run., schema: {type: boolean}}
         - {name: prune, in: query, description: 'Delete the nodes that the journey stops using, unless another journey uses them.', schema: {type: boolean}}
         - {name: keepAccess, in: query, description: Refuse a change that would lock administrators out., schema: {type: boolean}}
@@ -3283,6 +3330,44 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NotFound'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/jobs:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Operations]
+      operationId: listJobs
+      summary: List failed and pending background jobs
+      description: Requires the administrator role in the realm. The list of the top-level realm has the jobs of all realms.
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: Up to 1,000 failed and pending jobs, in that order and newest first.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/Job'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/sojourn/jobs/{jobId}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: jobId, in: path, required: true, schema: {type: string}}]
+    post:
+      tags: [Operations]
+      operationId: retryJob
+      summary: Retry a background job now
+      description: Requires the administrator role in the realm. The response does not wait for the attempt.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [retry]}}]
+      responses:
+        '200': {description: The job is pending., content: {application/json: {schema: {type: object}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
 
   /json/realms/{realm}/realm-config/sojourn/backchannel-logout:
@@ -4097,7 +4182,7 @@ components:
     operatorToken:
       type: http
       scheme: bearer
-      description: The token that the `sojourn` command derives from the cluster secret. It has all roles in all realms.
+      description: The token that the `sojourn` command derives from the cluster secret. It has all roles in all realms. Administrative endpoints also accept the access token of a service client that has a role, with the scope `sojourn:admin`.
     clientSecret: {type: http, scheme: basic, description: The ID and secret of an OAuth client.}
     accessToken: {type: http, scheme: bearer, description: An OAuth 2.0 access token.}
     metricsPassword:
@@ -4147,6 +4232,11 @@ components:
       name: keepAccess
       in: query
       description: If `true`, a change that could lock administrators out is refused with status 422 and the reason.
+      schema: {type: boolean}
+    RevokeSessions:
+      name: revokeSessions
+      in: query
+      description: Revoke the user's sessions together with a password change or the removal of a device, whatever the realm's settings are.
       schema: {type: boolean}
     KeepSessions:
       name: keepSessions
@@ -4478,6 +4568,8 @@ components:
       properties:
         expires: {type: string, format: date-time}
         emailedTo: {type: string, description: The address to which the link was sent.}
+        emailState: {type: string, enum: [queued, sent, failed], description: '`sent` means that the mail server has accepted the email. Absent if the link was not emailed, or was emailed by release 0.4.0.'}
+        emailError: {type: string, description: The last failure to send the email.}
         link: {type: string, description: 'The link, only in the response to `invite` and only if no email was sent.'}
     Application:
       type: object
@@ -4576,6 +4668,21 @@ components:
                 after: {type: [string, number, boolean, array]}
                 secret: {type: boolean, description: The values are withheld.}
                 excerpt: {type: boolean, description: 'The values were too long, so `before` and `after` list only the removed and added lines.'}
+    Job:
+      type: object
+      required: [_id, kind, realm, state, subject, destination, created, attempts, retryable]
+      properties:
+        _id: {type: string}
+        kind: {type: string}
+        realm: {type: string}
+        state: {type: string, enum: [pending, failed]}
+        subject: {type: string, description: 'Whom or what the job is about, such as a username. It may be empty.'}
+        destination: {type: string, description: 'The mail server, webhook or OAuth client that the job calls.'}
+        created: {type: string, format: date-time}
+        attempts: {type: integer, description: The number of failed attempts.}
+        error: {type: string, description: The last failure.}
+        nextAttempt: {type: string, format: date-time}
+        retryable: {type: boolean, description: False once the job has expired.}
     LogoutStatus:
       type: object
       required: [_id, uri, pending, failures]
@@ -5031,6 +5138,8 @@ components:
         flush: {type: number, description: Median disk flush time in seconds.}
         roundTrip: {type: number, description: 'Round trip to the leader in seconds. For the leader, round trip to the nearest quorum.'}
         readIndex: {type: boolean, description: Whether the member is too slow for a read lease and confirms its reads with the leader.}
+        featureLevel: {type: integer, description: Feature level of the cluster. Only the responding member has it.}
+        blocksFeatureLevel: {type: string, description: Why the member keeps the feature level from rising. Absent if it does not.}
         clockSkewed: {type: boolean, description: Whether the member serves no clients because its clock is wrong.}
         mail: {type: boolean, description: Whether the member can send email.}
     Promotion:

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/actors/access"
 	"sojourn/actors/callback"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
@@ -83,14 +84,14 @@ func CallerIDFromContext(ctx context.Context) string { return CallerFromContext(
 // Authorize checks the caller against an access policy and sets r.CallerID. An unknown or expired
 // session results in 401 and a missing role in 403. If the session store is unavailable, Authorize
 // returns the store's error instead of either status.
-func (r *Request) Authorize(access Access) error {
-	if access == Anyone || access == TokenHolder {
+func (r *Request) Authorize(policy Access) error {
+	if policy == Anyone || policy == TokenHolder {
 		return nil
 	}
 	isOperator, err := r.IsOperator()
 	switch {
-	case err != nil:
-		return err
+	case err != nil: // another bearer token
+		return r.authorizeService(policy)
 	case isOperator:
 		r.CallerID = OperatorID
 		return nil
@@ -100,7 +101,7 @@ func (r *Request) Authorize(access Access) error {
 		return err
 	}
 	r.CallerID = caller.Principal.UniversalID
-	if err := r.requireRole(caller, access.requiredRole(), r.Realm); err != nil {
+	if err := r.requireRole(caller, policy.requiredRole(), r.Realm); err != nil {
 		return err
 	}
 	r.Touch(caller)
@@ -125,68 +126,61 @@ func isAllowed(err error) (bool, error) {
 // AdministrativeRole returns the role that a session has in its own realm and all its subrealms. If
 // it has none, AdministrativeRole returns a 403 error that explains what is missing.
 func (r *Request) AdministrativeRole(sess session.Session) (realm.Role, error) {
-	if err := r.requireRole(sess, realm.Reader, sess.Principal.Realm); err != nil {
-		return realm.User, err
-	}
-	if sess.Admin {
-		return realm.Administrator, nil
-	}
-	return r.handler.cfg.Role(r.Context(), sess.Principal)
+	return r.useRole(sess, realm.Reader, sess.Principal.Realm)
 }
 
 // requireRole returns nil if a session has at least the given role in a realm, or else a 403 error
-// that explains what is missing: the role itself, a specific journey, an authentication level or a
-// second factor. A session that a change in the LDAP directory has invalidated has no role.
+// that explains what is missing.
 func (r *Request) requireRole(sess session.Session, role realm.Role, realmName realm.Name) error {
 	if role == realm.User {
 		return nil
 	}
-	homeRealm := sess.Principal.Realm
-	if !realmName.IsWithin(homeRealm) {
-		return MissingRole(role, realmName)
+	_, err := r.useRole(sess, role, realmName)
+	return err
+}
+
+// useRole is requireRole for an administrative role, and also returns the role that the session has.
+func (r *Request) useRole(sess session.Session, role realm.Role, realmName realm.Name) (realm.Role, error) {
+	if !realmName.IsWithin(sess.Principal.Realm) {
+		return realm.User, MissingRole(role, realmName)
 	}
-	userRole, err := realm.Administrator, error(nil)
-	if !sess.Admin {
-		userRole, err = r.handler.cfg.Role(r.Context(), sess.Principal)
-	}
-	switch {
-	case err != nil:
-		return err
-	case userRole < role:
-		return MissingRole(role, realmName)
-	}
-	if err := r.checkDirectorySession(sess); err != nil {
-		return err
-	}
-	settings, err := r.RealmSettings(homeRealm)
+	settings, err := r.RealmSettings(sess.Principal.Realm)
 	if err != nil {
-		return err
+		return realm.User, err
 	}
-	return r.requireLoginPolicy(sess, settings)
+	d, err := r.decideRole(sess, role, settings)
+	if err != nil {
+		return realm.User, err
+	}
+	refusal := Error{Status: http.StatusForbidden}
+	switch d.Outcome {
+	case access.Allowed:
+		return d.Role, nil
+	case access.NeedsJourney:
+		refusal.Message = "This operation requires a login with the journey " + d.Journey + ": log in again with that journey"
+	case access.NeedsLevel:
+		refusal.Message = fmt.Sprintf("This operation requires authentication level %d: log in again with a journey that reaches that level", settings.Administrators.Level)
+	case access.NeedsMFA:
+		refusal.Message = "Using your role requires a login with a second factor: log in again with requireMfa=enrolled"
+		refusal.Detail = []callback.Entry{{Name: "secondFactor", Value: true}}
+	case access.Revoked, access.Replaced:
+		refusal.Message = "Your password or account has changed: log in again"
+	default:
+		refusal = MissingRole(role, realmName)
+	}
+	return realm.User, refusal
+}
+
+func (r *Request) decideRole(sess session.Session, role realm.Role, homeSettings *realm.Settings) (access.Decision, error) {
+	d, _, err := access.Check(r.Context(), r.handler.cfg.User, &access.Request{Session: &sess, Settings: homeSettings, Rule: access.RoleRule(homeSettings, role), Now: r.Now})
+	return d, err
 }
 
 // KeepsAdministratorRole reports whether an administrator's session would still have that role if its
 // realm had the given settings.
 func (r *Request) KeepsAdministratorRole(sess session.Session, homeSettings *realm.Settings) (bool, error) {
-	if !sess.Admin {
-		user, err := r.handler.cfg.User(r.Context(), sess.Principal.Realm, sess.Principal.Username)
-		if err != nil || user.Role(homeSettings.Roles) < realm.Administrator {
-			return false, err
-		}
-	}
-	return isAllowed(r.requireLoginPolicy(sess, homeSettings))
-}
-
-// requireLoginPolicy returns a 403 error unless a session meets the requirements that its realm's
-// settings have for logins of users with a role.
-func (r *Request) requireLoginPolicy(sess session.Session, settings *realm.Settings) error {
-	switch policy := settings.Administrators; {
-	case policy.Journey != "" && !slices.Contains(sess.Trees, policy.Journey):
-		return Error{Status: http.StatusForbidden, Message: "This operation requires a login with the journey " + policy.Journey + ": log in again with that journey"}
-	case sess.AuthLevel < policy.Level:
-		return Error{Status: http.StatusForbidden, Message: fmt.Sprintf("This operation requires authentication level %d: log in again with a journey that reaches that level", policy.Level)}
-	}
-	return r.requirePolicyMFA(sess, settings)
+	d, err := r.decideRole(sess, realm.Administrator, homeSettings)
+	return d.Outcome == access.Allowed, err
 }
 
 // AuthorizeOnUser checks that the caller may act on a user's account, and returns the role in which
@@ -199,6 +193,9 @@ func (r *Request) requireLoginPolicy(sess session.Session, settings *realm.Setti
 // All other callers get an error. To prevent privilege escalation, support staff may act only on
 // users who have no role. A user with an empty name means all users of the realm.
 func (r *Request) AuthorizeOnUser(user session.Principal, required realm.Role) (realm.Role, error) {
+	if r.service != nil {
+		return r.authorizeServiceOnUser(user, required)
+	}
 	isOperator, err := r.IsOperator()
 	if isOperator || err != nil {
 		return realm.Administrator, err
@@ -216,11 +213,20 @@ func (r *Request) AuthorizeOnUser(user session.Principal, required realm.Role) (
 	if err := r.requireRole(caller, required, user.Realm); err != nil || required != realm.Support {
 		return required, err
 	}
-	userRole, err := r.handler.cfg.Role(r.Context(), user)
-	if err == nil && userRole > realm.User {
-		err = SupportNotAllowed(user.Realm)
+	return required, r.checkSupportTarget(user)
+}
+
+// checkSupportTarget returns a 403 error if the user has a role.
+func (r *Request) checkSupportTarget(target session.Principal) error {
+	user, err := r.handler.cfg.User.Find(r.Context(), target.Realm, target.Username)
+	if err != nil || user.Name == "" {
+		return err
 	}
-	return required, err
+	settings, err := r.handler.cfg.Realms.SettingsIncludingInactive(r.Context(), target.Realm)
+	if err == nil && user.Role(settings.Roles) > realm.User {
+		return SupportNotAllowed(target.Realm)
+	}
+	return err
 }
 
 // IsSessionOf reports whether a session belongs to the given user, comparing realm and username.
@@ -252,7 +258,17 @@ func MissingRole(role realm.Role, realmName realm.Name) Error {
 // the login did not meet the realm's requirements for administrators.
 func IsWeakLogin(err error) bool {
 	refusal, ok := errors.AsType[Error](err)
-	return ok && refusal.Status == http.StatusForbidden && !slices.ContainsFunc(refusal.Detail, func(entry callback.Entry) bool { return entry.Name == "role" })
+	return ok && refusal.Status == http.StatusForbidden && !refusal.hasDetail("role")
+}
+
+// LacksSecondFactor reports whether err refuses a session until its user adds a second factor to it.
+func LacksSecondFactor(err error) bool {
+	refusal, ok := errors.AsType[Error](err)
+	return ok && refusal.hasDetail("secondFactor")
+}
+
+func (e Error) hasDetail(name string) bool {
+	return slices.ContainsFunc(e.Detail, func(entry callback.Entry) bool { return entry.Name == name })
 }
 
 // IsOperator reports whether the request carries the operator token, the bearer token that

@@ -77,12 +77,15 @@ admin	PATCH realm-config/services/sojourn
 admin	DELETE realm-config/services/sojourn
 admin	POST realm-config/services/sojourn?nextdescendents
 admin	GET realm-config/sojourn/settings
+admin	GET realm-config/sojourn/jobs
+admin	POST realm-config/sojourn/jobs/{id}?retry
 admin	GET realm-config/sojourn/backchannel-logout
 admin	GET realm-config/sojourn/backchannel-logout/{id}
 admin	GET realm-config/sojourn/changes
 reader	GET realm-config/sojourn/source
 admin	GET realm-config/sojourn/journeys/{name}
 admin	PUT realm-config/sojourn/journeys/{name}
+admin	DELETE realm-config/sojourn/journeys/{name}
 admin	POST realm-config/sojourn/journeys/{name}?rollback
 admin	POST realm-config/sojourn/journeys/{name}/preview?import
 admin	GET realm-config/sojourn/journeys/{name}/preview/deletion
@@ -249,6 +252,7 @@ token	POST sessions/{tokenId}?updateSessionProperties
 token	POST sessions/{tokenId}?validate
 reader	GET users
 admin	POST users?create
+admin	POST users?invite
 reader	POST users?duplicateEmails
 admin	POST users?export
 admin	POST users?import
@@ -269,6 +273,7 @@ caller	DELETE users/{id}/oauth2/applications/{client}
 caller	GET users/{id}/groups
 reader	GET users/{id}/groups/usage
 admin	POST users/{id}/groups?updateMemberships
+admin	POST users/{id}/groups?changeMemberships
 reader	GET groups
 admin	POST groups?create
 reader	GET groups/{name}

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sojourn/actors/access"
 	"sojourn/cts/clientside"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
@@ -52,13 +53,12 @@ type Config struct {
 	// Alias resolves a realm alias, which is a name or a host with an optional port, to its realm.
 	// An error means that the lookup failed. If Alias is nil, there are no aliases.
 	Alias func(ctx context.Context, value string) (r realm.Name, ok bool, err error)
-	// Role returns the administrative role that a user has in the realm that the user belongs to.
-	// If Role is nil, only administrators of the top-level realm have administrative rights.
-	Role func(ctx context.Context, user session.Principal) (realm.Role, error)
 	// User looks up an account, or returns identity.ErrNotFound. If User is nil, no accounts exist.
-	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
+	User access.Lookup
+	// Service, if not nil, returns the service client whose bearer token a request has, or ErrUnauthorized.
+	Service func(r *Request) (Service, error)
 	// OperatorToken authorizes every operation when it is presented as a bearer token. If it is
-	// empty, no bearer token is accepted.
+	// empty, there is no operator.
 	OperatorToken OperatorToken
 	// OtherOperatorToken is a second operator token, accepted during a rotation of the cluster
 	// secret.
@@ -157,9 +157,6 @@ func New(cfg Config, modules ...Module) (*Handler, error) {
 	cfg.MaxAdminBody = cmp.Or(cfg.MaxAdminBody, defaultMaxAdminBody)
 	if cfg.OnRoute == nil {
 		cfg.OnRoute = func(context.Context, string) {}
-	}
-	if cfg.Role == nil {
-		cfg.Role = func(context.Context, session.Principal) (realm.Role, error) { return realm.User, nil }
 	}
 	if cfg.User == nil {
 		cfg.User = func(context.Context, realm.Name, string) (identity.Identity, error) {

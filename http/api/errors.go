@@ -177,7 +177,8 @@ func (r *Request) Logger() *slog.Logger {
 // most once per second and slog.LevelDebug otherwise, because the cause may be a full disk that
 // also holds the log.
 func (r *Request) WarnLevel() slog.Level {
-	if second := r.Now.Unix(); r.handler.lastWarnSecond.Swap(second) != second {
+	// r.Now would be wrong, because requests that wait do not end in the order in which they began.
+	if second := r.handler.cfg.Now().Unix(); r.handler.lastWarnSecond.Swap(second) != second {
 		return slog.LevelWarn
 	}
 	return slog.LevelDebug

@@ -94,6 +94,12 @@ func (q Query) All(exclude func(name string) bool) map[string][]string {
 	return values
 }
 
+// ParseParameter returns the decoded name and value of "name=value", a part of a Query.
+func ParseParameter(pair string) (name, value string) {
+	name, value, _ = strings.Cut(pair, "=")
+	return unescape(name), unescape(value)
+}
+
 // unescape decodes a query key or value and replaces invalid UTF-8 with U+FFFD.
 func unescape(s string) string {
 	if strings.IndexByte(s, '%') < 0 && strings.IndexByte(s, '+') < 0 { // much faster than ContainsAny for a long token

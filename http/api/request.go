@@ -46,8 +46,8 @@ type Request struct {
 	// Major is the major number of the negotiated API version.
 	Major uint16
 	Now   time.Time
-	// CallerID identifies the authenticated caller in audit records. It is a user's universal ID or
-	// OperatorID.
+	// CallerID identifies the authenticated caller in audit records. It is the universal ID of a user
+	// or service client, or OperatorID.
 	CallerID string
 	// Journey is the ID of the login that this request starts or continues, or zero for other
 	// requests.
@@ -57,6 +57,7 @@ type Request struct {
 
 	handler       *Handler
 	endpoint      *endpoint
+	service       *Service // the authorized caller, if that is a service client
 	realmPrefix   string   // the path segments that name the realm; empty if the path does not name it
 	versionHeader []string // value of the Content-API-Version response header
 	status        int      // HTTP status of the response; zero until it is written

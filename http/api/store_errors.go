@@ -25,6 +25,10 @@ func MapStoreError(err error) (Error, bool) {
 		return Error{Status: http.StatusNotFound}, true
 	case errors.Is(err, realm.ErrConflict):
 		return Error{Status: http.StatusPreconditionFailed}, true
+	case errors.Is(err, realm.ErrGone):
+		return Error{Status: http.StatusNotFound, Message: "The realm does not exist, or is being deleted"}, true
+	case errors.Is(err, realm.ErrTaken):
+		return Error{Status: http.StatusConflict, Message: capitalize(err.Error())}, true
 	case errors.Is(err, identity.ErrEmailTaken):
 		return Error{Status: http.StatusConflict, Message: err.Error() + "; use another address, or turn off the realm setting account.uniqueEmail"}, true
 	case errors.Is(err, identity.ErrReadOnly):
@@ -49,12 +53,17 @@ const MaxDetailBytes = 500
 // InvalidAttribute returns PingAM's 400 error for an invalid attribute value, with the attribute
 // name capitalized as in PingAM. A non-empty detail is appended to the message.
 func InvalidAttribute(attribute, detail string) Error {
-	if attribute != "" {
-		attribute = strings.ToUpper(attribute[:1]) + attribute[1:]
-	}
-	message := "Data validation failed for the attribute, " + attribute
+	message := "Data validation failed for the attribute, " + capitalize(attribute)
 	if detail != "" {
 		message += ": " + strings.ToValidUTF8(detail[:min(len(detail), MaxDetailBytes)], "")
 	}
 	return BadRequest(message)
+}
+
+// capitalize returns text with an initial ASCII letter in upper case.
+func capitalize(text string) string {
+	if text == "" {
+		return ""
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
 }

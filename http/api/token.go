@@ -118,10 +118,10 @@ func (r *Request) Session(token session.TokenID) (session.Session, error) {
 }
 
 // CallerSession returns the session whose token is in the request's header or cookie. It returns
-// session.ErrNotFound if the request has no valid session.
+// session.ErrNotFound if the request has no valid session, or was authorized as a service client.
 func (r *Request) CallerSession() (session.Session, error) {
 	token, source := r.Token()
-	if source == NoToken {
+	if source == NoToken || r.service != nil {
 		return session.Session{}, session.ErrNotFound
 	}
 	return r.Session(token)

@@ -37,8 +37,8 @@ func (c Change) MainObject() (main Object) {
 
 // Origin identifies who made a change, and how.
 type Origin struct {
-	// Author is a username, "operator" for the holder of the cluster secret, or empty if no
-	// administrator made the change. AuthorRealm is the user's realm.
+	// Author is a username, "client/ID" for a service client, "operator" for the holder of the cluster
+	// secret, or empty if no administrator made the change. AuthorRealm is the user's or client's realm.
 	Author      string `json:"author,omitempty"`
 	AuthorRealm string `json:"authorRealm,omitempty"`
 	Via         Via    `json:"via"`

@@ -16,6 +16,15 @@ func NewID(at time.Time, nonce uint32) string {
 	return fmt.Sprintf("%016x%08x", math.MaxInt64-max(0, at.UnixMicro()), nonce)
 }
 
+// TimeOfID returns the time from which NewID made id, or the zero time if id is malformed.
+func TimeOfID(id string) time.Time {
+	var inverted int64
+	if _, err := fmt.Sscanf(id, "%16x", &inverted); err != nil {
+		return time.Time{}
+	}
+	return time.UnixMicro(math.MaxInt64 - inverted)
+}
+
 // A stored change is one line of search keys, followed by the change as JSON, so that a query decodes
 // only its results. The keys are separated by tabs, in this order.
 const (

@@ -37,7 +37,7 @@ type Config struct {
 	// Leave it empty for a client that only logs users in.
 	Operator OperatorToken
 	// Session is an administrator's session token. If set, it is sent with administrative calls
-	// instead of Operator.
+	// instead of Operator or Service.
 	Session wire.TokenID
 	// Cookie is the name of the session cookie, and of the header that can carry the session token
 	// instead. The default is "iPlanetDirectoryPro".
@@ -57,6 +57,9 @@ type Config struct {
 	// disables retries. It covers reads, writes of a whole document, ImportUsers and ExportUsers.
 	// Backup is repeated only if it has not written data yet. Timeout applies to each attempt.
 	Retry *Retry
+	// Service, if it has an ID, authorizes administrative calls instead of Operator. The client requests
+	// and renews the access tokens.
+	Service Service
 }
 
 // OperatorToken is the secret bearer token of the cluster's operator. It prints as [redacted].
@@ -73,7 +76,8 @@ type Client struct {
 	http *http.Client
 	// responded is true once the server has sent this client any response. Connection failures are
 	// retried only after that, so that a wrong server URL fails immediately.
-	responded atomic.Bool
+	responded    atomic.Bool
+	serviceToken atomic.Pointer[serviceToken]
 }
 
 const (
@@ -134,6 +138,10 @@ func (e *Error) Error() string {
 	return msg
 }
 
+// NeedsNewLogin reports whether the server has refused a session whose login is too old or too weak for
+// the operation.
+func (e *Error) NeedsNewLogin() bool { return wire.AsksForNewLogin(e.Detail) }
+
 // IsStatus reports whether err is or wraps an *Error with the given HTTP status.
 func IsStatus(err error, status int) bool {
 	e, ok := errors.AsType[*Error](err)
@@ -191,8 +199,14 @@ func (c *Client) newHTTPRequest(ctx context.Context, req request) (*http.Request
 	if req.token != "" {
 		h.Set(c.cfg.Cookie, string(req.token))
 	}
-	if req.admin && c.cfg.Session == "" && c.cfg.Operator != "" {
-		h.Set("Authorization", "Bearer "+string(c.cfg.Operator))
+	if req.admin {
+		token, err := c.bearerToken(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if token != "" {
+			h.Set("Authorization", "Bearer "+token)
+		}
 	}
 	for name, value := range req.header {
 		h.Set(name, value)
@@ -222,6 +236,9 @@ func (c *Client) send(ctx context.Context, req request) (*http.Response, error) 
 		return nil, fmt.Errorf("client: %w", err)
 	}
 	c.responded.Store(true)
+	if req.admin && resp.StatusCode == http.StatusUnauthorized { // a key rotation or restore may have voided the token
+		c.serviceToken.Store(nil)
+	}
 	return resp, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -160,17 +161,45 @@ func (c *Client) RealmDocuments(ctx context.Context) ([]json.RawMessage, error) 
 
 // CreateRealm creates a realm under the realm parent. Use "/" for the top-level realm.
 func (c *Client) CreateRealm(ctx context.Context, parent, name string) error {
+	return c.createRealm(ctx, parent, name, url.Values{"_action": {"create"}})
+}
+
+// CreateRealmWithLogin is like CreateRealm, and adds the built-in journey Login in the same transaction.
+// Servers before release 0.5.0 create an empty realm.
+func (c *Client) CreateRealmWithLogin(ctx context.Context, parent, name string) error {
+	return c.createRealm(ctx, parent, name, url.Values{"_action": {"create"}, wire.ParamDefaultJourney: {"true"}})
+}
+
+func (c *Client) createRealm(ctx context.Context, parent, name string, query url.Values) error {
 	body, err := amjson.Marshal(map[string]any{"name": name, "parentPath": parent, "active": true, "aliases": []string{}})
 	if err != nil {
 		return err
 	}
-	_, err = c.doChecked(ctx, request{method: http.MethodPost, path: realmsPath, query: url.Values{"_action": {"create"}}, admin: true, body: body})
+	_, err = c.doChecked(ctx, request{method: http.MethodPost, path: realmsPath, query: query, admin: true, body: body})
 	return err
 }
 
-// DeleteRealm deletes a realm and everything in it.
+// DeleteRealm deletes a realm and everything in it, and returns once its name can be used again. If ctx
+// ends first, the server still finishes a deletion that has started.
 func (c *Client) DeleteRealm(ctx context.Context, realm string) error {
-	return c.deleteDocument(ctx, realmDocumentPath(realm))
+	err := c.deleteDocument(ctx, realmDocumentPath(realm))
+	for isStillDeleting(err) { // the server holds each request for as long as it may
+		if err = c.deleteDocument(ctx, realmDocumentPath(realm)); IsStatus(err, http.StatusNotFound) {
+			return nil
+		}
+	}
+	return err
+}
+
+func isStillDeleting(err error) bool {
+	if failure, ok := errors.AsType[*Error](err); ok {
+		for _, entry := range failure.Detail {
+			if entry.Name == wire.DetailState {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func realmDocumentPath(realm string) string {

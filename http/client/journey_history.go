@@ -44,6 +44,8 @@ type JourneyOptions struct {
 	Prune bool
 	// KeepAccess makes the request fail with status 422 if it would certainly lock administrators out.
 	KeepAccess bool
+	// DiscardDraft is a revision of the journey's draft, which is deleted too unless it has changed.
+	DiscardDraft string
 }
 
 // newRequest returns the request that sends a journey with these options.
@@ -58,6 +60,9 @@ func (o JourneyOptions) newRequest(method, path string, export []byte) request {
 			req.query.Set(parameter, "true")
 		}
 	}
+	if o.DiscardDraft != "" {
+		req.query.Set("discardDraft", o.DiscardDraft)
+	}
 	if o.Note != "" {
 		req.query.Set("note", o.Note)
 	}
@@ -67,6 +72,15 @@ func (o JourneyOptions) newRequest(method, path string, export []byte) request {
 // ImportJourney is like PutJourney, with further options, and returns the effect.
 func (c *Client) ImportJourney(ctx context.Context, realm, name string, export []byte, o JourneyOptions) (changelog.Publication, error) {
 	return doJSON[changelog.Publication](ctx, c, o.newRequest(http.MethodPut, journeyPath(realm, name), export))
+}
+
+// DeleteJourney atomically deletes a journey and the nodes that no other journey uses. Of the options, only
+// IfMatch and DiscardDraft apply. It needs release 0.5.0.
+func (c *Client) DeleteJourney(ctx context.Context, realm, name string, o JourneyOptions) error {
+	req := o.newRequest(http.MethodDelete, journeyPath(realm, name), nil)
+	req.idempotent = false
+	_, err := c.doChecked(ctx, req)
+	return err
 }
 
 // PreviewJourney returns the effect that ImportJourney would have, and stores nothing.

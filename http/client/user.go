@@ -42,12 +42,16 @@ func (c *Client) UserID(ctx context.Context, realm, name string) (string, error)
 
 // CreateUser creates a user. It returns an *Error with status 409 if the user already exists.
 func (c *Client) CreateUser(ctx context.Context, realm string, u wire.User) error {
+	return c.createUser(ctx, realm, u, url.Values{"_action": {"create"}})
+}
+
+func (c *Client) createUser(ctx context.Context, realm string, u wire.User, query url.Values) error {
 	body, err := u.MarshalJSON()
 	if err != nil {
 		return err
 	}
 	_, err = c.doChecked(ctx, request{
-		method: http.MethodPost, path: realmPath(realm) + "/users", query: url.Values{"_action": {"create"}},
+		method: http.MethodPost, path: realmPath(realm) + "/users", query: query,
 		version: usersVersion, admin: true, body: body,
 	})
 	return err
@@ -101,8 +105,12 @@ func (c *Client) Devices(ctx context.Context, realm, name string, kind wire.Devi
 // RemoveDevice deletes one of a user's devices. It returns an *Error with status 404 if the device
 // does not exist.
 func (c *Client) RemoveDevice(ctx context.Context, realm, name string, kind wire.DeviceKind, id string) error {
+	return c.removeDevice(ctx, realm, name, kind, id, nil)
+}
+
+func (c *Client) removeDevice(ctx context.Context, realm, name string, kind wire.DeviceKind, id string, query url.Values) error {
 	_, err := c.doChecked(ctx, request{
-		method: http.MethodDelete, path: userPath(realm, name) + "/" + kind.Path() + "/" + url.PathEscape(id), version: usersVersion, admin: true,
+		method: http.MethodDelete, path: userPath(realm, name) + "/" + kind.Path() + "/" + url.PathEscape(id), query: query, version: usersVersion, admin: true,
 	})
 	return err
 }
@@ -177,6 +185,11 @@ var ErrLine = errors.New("client: a line is too long for a user")
 // After an error, the report covers the batches that completed. The whole import can safely be
 // repeated, because existing users are left unchanged unless overwrite is set.
 func (c *Client) ImportUsers(ctx context.Context, realm string, r io.Reader, overwrite bool, progress func(wire.ImportReport)) (wire.ImportReport, error) {
+	return c.ImportUsersWith(ctx, realm, r, ImportOptions{Overwrite: overwrite}, progress)
+}
+
+// ImportUsersWith is like ImportUsers, with further options.
+func (c *Client) ImportUsersWith(ctx context.Context, realm string, r io.Reader, options ImportOptions, progress func(wire.ImportReport)) (wire.ImportReport, error) {
 	var total wire.ImportReport
 	var batch bytes.Buffer
 	firstLine, batchLines, batchCost := 1, 0, 0
@@ -184,7 +197,7 @@ func (c *Client) ImportUsers(ctx context.Context, realm string, r io.Reader, ove
 		if batchLines == 0 {
 			return nil
 		}
-		report, err := c.importBatch(ctx, realm, batch.Bytes(), overwrite)
+		report, err := c.importBatch(ctx, realm, batch.Bytes(), options)
 		if err != nil {
 			return err
 		}

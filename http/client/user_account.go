@@ -18,7 +18,7 @@ func ifMatchHeader(rev string) map[string]string {
 // UserWithAccount is like User, and also returns the fields Account and StableID. Servers before release
 // 0.4.0 leave Account nil.
 func (c *Client) UserWithAccount(ctx context.Context, realm, name string) (wire.User, error) {
-	query := url.Values{"_fields": {withAccountState + "," + wire.FieldStableID}}
+	query := url.Values{"_fields": {withAccountState}}
 	return doJSON[wire.User](ctx, c, request{method: http.MethodGet, path: userPath(realm, name), query: query, version: usersVersion, admin: true})
 }
 

@@ -13,24 +13,35 @@ import (
 	"sojourn/http/wire"
 )
 
+// ImportOptions specifies which existing users an import may change.
+type ImportOptions struct {
+	// Overwrite updates existing users. The other options have no effect without it.
+	Overwrite bool
+	// AllowDifferentID accepts an entry whose ID differs from that of the user with its name. A
+	// different entryUUID replaces that account.
+	AllowDifferentID bool
+	// AllowAdministrators accepts new credentials and contact details for users who have a role.
+	AllowAdministrators bool
+}
+
 // importBatch imports a batch of users, one JSON object per line, and retries after temporary
 // failures. A retry would report the users that a failed attempt created as already existing. To
 // keep the counts correct, it resends the lines that the server's error lists as new in a separate
 // request, and counts them as created.
-func (c *Client) importBatch(ctx context.Context, realm string, lines []byte, overwrite bool) (wire.ImportReport, error) {
+func (c *Client) importBatch(ctx context.Context, realm string, lines []byte, options ImportOptions) (wire.ImportReport, error) {
 	var report wire.ImportReport
 	isNew, uncertain := map[int]bool{}, false
 	err := c.cfg.Retry.Do(ctx, func() (err error) {
 		var ofNew wire.ImportReport
 		others := lines
 		if len(isNew) > 0 {
-			if ofNew, err = c.postImport(ctx, realm, selectLines(lines, isNew, true), overwrite); err != nil {
+			if ofNew, err = c.postImport(ctx, realm, selectLines(lines, isNew, true), options); err != nil {
 				return err
 			}
 			ofNew.Created, ofNew.Replaced, ofNew.Existing = ofNew.Created+ofNew.Replaced+ofNew.Existing, 0, 0
 			others = selectLines(lines, isNew, false)
 		}
-		if report, err = c.postImport(ctx, realm, others, overwrite); err != nil {
+		if report, err = c.postImport(ctx, realm, others, options); err != nil {
 			uncertain = !recordNewLines(err, isNew) || uncertain
 			return err
 		}
@@ -80,11 +91,17 @@ func recordNewLines(err error, isNew map[int]bool) bool {
 }
 
 // postImport sends one request that imports the users in lines, one JSON object per line, into a
-// realm. It does not retry. Existing users are replaced only if overwrite is true.
-func (c *Client) postImport(ctx context.Context, realm string, lines []byte, overwrite bool) (wire.ImportReport, error) {
+// realm. It does not retry.
+func (c *Client) postImport(ctx context.Context, realm string, lines []byte, options ImportOptions) (wire.ImportReport, error) {
 	query := url.Values{"_action": {"import"}}
-	if overwrite {
+	if options.Overwrite {
 		query.Set("overwrite", "true")
+	}
+	if options.AllowDifferentID {
+		query.Set("allowDifferentId", "true")
+	}
+	if options.AllowAdministrators {
+		query.Set("allowAdministrators", "true")
 	}
 	return doJSON[wire.ImportReport](ctx, c, request{
 		method: http.MethodPost, path: realmPath(realm) + "/users", query: query, version: usersVersion, admin: true,

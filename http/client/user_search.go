@@ -40,8 +40,8 @@ func (q UserQuery) filter() string {
 	return strings.Join(terms, " or ")
 }
 
-// withAccountState is the value of the _fields parameter that adds wire.User.Account to a response.
-const withAccountState = "*," + wire.FieldAccount
+// withAccountState is the value of the _fields parameter that adds wire.User.Account and StableID to a response.
+const withAccountState = "*," + wire.FieldAccount + "," + wire.FieldStableID
 
 // UsersPage returns one page of users with their account states, and the cursor of the next page, which
 // is empty after the last.

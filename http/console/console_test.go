@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"context"
 	"crypto/rand"
 	"net/http"
 	"strings"
@@ -114,8 +115,17 @@ func TestUnavailableHistoryIsNotShownAsEmpty(t *testing.T) {
 }
 
 func TestSearchFindsLoginsWhileUsersAreUnavailable(t *testing.T) {
-	s := newServer(t)
-	token, _ := s.Login("/", "chief", apitest.AsAdmin)
+	s := consoletest.New(t, consoletest.Config{
+		Screens: console.Screens(rand.Reader, consoletest.NoJourneys, consoletest.NewSandbox()),
+		API: func(c *apitest.Config) { // the viewer's own account stays readable
+			c.API.User = func(_ context.Context, r realm.Name, name string) (identity.Identity, error) {
+				return identity.Identity{Realm: r, Name: name}, nil
+			}
+		},
+	})
+	s.AddLockedUser("anna")
+	s.AddSampleData("")
+	token, _ := s.Login("/", "outside-ldap", apitest.AsAdmin)
 	s.Users.Fail = identity.ErrUnavailable
 	consoletest.NewBrowser(t, s.Mux, string(token)).Get("?q=ann").Expect(http.StatusOK, "3 logins for “ann”", "Users could not be searched.")
 }

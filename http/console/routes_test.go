@@ -11,6 +11,7 @@ import (
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/ui"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // viewer is a user with whom the routes are tried.
@@ -61,6 +62,7 @@ func (e endpoint) request(browser *consoletest.Browser, realmName realm.Name) co
 // Every route is refused before it calls the API unless the viewer has its role in the selected
 // realm. A viewer who has the role gets no server error, even without the expected parameters.
 func TestEveryRouteWithEveryRole(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	for _, e := range allEndpoints() {
 		s := newServer(t)
 		for _, v := range viewers {

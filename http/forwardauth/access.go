@@ -1,41 +1,51 @@
 package forwardauth
 
 import (
-	"errors"
+	"context"
 	"net/http"
 	"net/url"
+	"slices"
 
+	"sojourn/actors/access"
+	"sojourn/actors/journey"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
-	"sojourn/internal/users/identity"
 )
 
-// paramGroup is the query parameter that names a group whose users may use the application. It can be
-// repeated.
-const paramGroup = "group"
-
-// withGroups returns the original request orig, restricted to the groups that the reverse proxy allows.
-// If the proxy names no realm, the groups are those of the top-level realm, because any realm can have
-// a group of the same name.
-func (orig originalRequest) withGroups(groups []string) originalRequest {
-	if orig.groups = groups; len(groups) > 0 && orig.realm == "" {
-		orig.realm = string(realm.Root)
+// decide returns the access decision, and the result of listGroups if a custom header needs it.
+func (g *Guard) decide(ctx context.Context, req *access.Request) (d access.Decision, groups string, err error) {
+	if !slices.ContainsFunc(req.Settings.ForwardHeaders, func(m realm.AttributeMapping) bool { return mapsGroups(m, *req.Session, req.Settings) }) {
+		d, err = g.Access.Decide(ctx, req)
+		return d, "", err
 	}
-	return orig
+	d, user, err := g.Access.Check(ctx, req)
+	return d, listGroups(user), err
 }
 
-// isInAllowedGroup reports whether the user is currently in one of the groups that the reverse proxy
-// allows. It loads the user only if the proxy restricts access by group.
-func (g *Guard) isInAllowedGroup(r *api.Request, orig originalRequest, sess session.Session) (bool, error) {
-	if len(orig.groups) == 0 {
-		return true, nil
+// refuse responds to a decision other than access.Allowed. settings are those of the session's realm.
+func (g *Guard) refuse(r *api.Request, orig originalRequest, sess session.Session, settings *realm.Settings, d access.Decision) error {
+	parameters := orig.loginParameters()
+	switch d.Outcome {
+	case access.NotInGroup:
+		g.denyAccess(r, orig, sess, settings)
+		return nil
+	case access.NeedsJourney, access.NeedsLevel:
+	case access.NeedsMFA:
+		root, err := r.RealmSettings(realm.Root)
+		if err != nil {
+			return err
+		}
+		parameters = url.Values{"realm": {string(sess.Principal.Realm)}, journey.ParameterRequireMFA: {journey.RequireMFAValue(d.MFA)}}
+		if root.LoginPage != "" || settings.LoginPage != "" { // a custom page may ignore requireMfa and send the user straight back
+			parameters.Set("ForceAuth", "true")
+		}
+	default: // the session is void, but still exists, so the login page would accept it
+		parameters.Set("realm", string(sess.Principal.Realm))
+		parameters.Set("ForceAuth", "true")
 	}
-	user, err := g.User(r.Context(), sess.Principal.Realm, sess.Principal.Username)
-	if err != nil && !errors.Is(err, identity.ErrNotFound) {
-		return false, err
-	}
-	return orig.groups.Allows(user.GroupsAndDNs()), nil
+	requireLogin(r, orig, parameters)
+	return nil
 }
 
 // denyAccess responds with 403 to a user who is in none of the allowed groups. A browser's page

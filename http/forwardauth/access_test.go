@@ -2,8 +2,12 @@ package forwardauth_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
+	"time"
 
+	"sojourn/actors/account"
+	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -37,4 +41,29 @@ func TestGroupRule(t *testing.T) {
 	if status := s.request("/am/forward-auth?realm=/alpha&group=staff", headers...).Code; status != 503 {
 		t.Errorf("status %d during an outage, want 503", status)
 	}
+}
+
+func TestLDAPStateIsCachedForAMinute(t *testing.T) {
+	s := newFixture(t)
+	ann := identity.Identity{Realm: "/alpha", Name: "ann", InDirectory: true}
+	token, _ := s.Login("/alpha", "ann", func(x *session.Session) { account.BindSession(ann, x.Properties) })
+	check := func(when string, after time.Duration, rule string, want int) {
+		t.Helper()
+		s.Users.All["/alpha"] = map[string]identity.Identity{"ann": ann}
+		s.Now = s.Now.Add(after)
+		out := s.request("/am/forward-auth?realm=/alpha"+rule, "iPlanetDirectoryPro", string(token))
+		if out.Code != want || want == 401 && !strings.Contains(out.Header().Get("Location"), "ForceAuth=true") {
+			t.Errorf("%s: %d %v, want %d", when, out.Code, out.Header(), want)
+		}
+	}
+	check("at first", 0, "", 200)
+	ann = ann.JoinGroup("staff")
+	check("just after joining a group", 0, "&group=staff", 200)
+	s.Users.Fail = identity.ErrUnavailable
+	check("early in an outage", 59*time.Second, "", 200)
+	check("after a minute of the outage", time.Second, "", 503)
+	s.Users.Fail = nil
+	check("after the outage", 0, "", 200)
+	ann.Status = identity.Inactive
+	check("a minute after being disabled", time.Minute, "", 401)
 }

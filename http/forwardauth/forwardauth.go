@@ -1,7 +1,6 @@
 package forwardauth
 
 import (
-	"context"
 	"encoding/xml"
 	"errors"
 	"log/slog"
@@ -14,10 +13,11 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"sojourn/actors/access"
+	"sojourn/actors/journey"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
-	"sojourn/internal/users/identity"
 )
 
 // Constant header values that all responses share. This is safe because net/http only reads them.
@@ -30,8 +30,8 @@ var (
 
 // Guard serves forward auth requests from reverse proxies. Its exported fields are required.
 type Guard struct {
-	// User finds a user by name, and returns identity.ErrNotFound if there is none.
-	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
+	// Access decides whether a session may use the application.
+	Access *access.Cache
 	// OnAccessDenied is called for each request whose user is in none of the allowed groups.
 	OnAccessDenied func(r *api.Request, host, username string, allowed realm.AllowedGroups)
 	// ShowAccessDenied renders the 403 page for such a user, with a link to logoutURL.
@@ -55,44 +55,37 @@ func (g *Guard) Serve(r *api.Request, routeErr error) {
 		r.WriteError(routeErr)
 		return
 	}
+	if orig.invalid != "" {
+		const message = "the forward auth URL has an invalid parameter: use realm, acr, group and requireMfa, and correct the proxy's configuration"
+		r.Logger().LogAttrs(r.Context(), r.WarnLevel(), message, slog.String("parameter", parameterName(orig.invalid)), slog.String("application", orig.host()))
+		r.WriteError(api.BadRequest("The forward auth URL has an invalid parameter: " + parameterName(orig.invalid)))
+		return
+	}
 	sess, err := r.CallerSession()
 	switch {
-	case errors.Is(err, session.ErrNotFound), err == nil && !orig.isSatisfiedBy(sess):
+	case errors.Is(err, session.ErrNotFound), err == nil && !orig.acceptsRealm(sess.Principal.Realm):
 		requireLogin(r, orig, orig.loginParameters())
 	case err != nil:
 		r.WriteError(err)
 	default:
-		if err := g.allowOrStepUp(r, orig, sess); err != nil {
+		if err := g.serveSession(r, orig, sess); err != nil {
 			r.WriteError(err)
 		}
 	}
 }
 
-// allowOrStepUp responds with 200 and the user's identity headers. If the session does not meet its
-// realm's MFA policy, it requires step-up authentication instead. A user who is in none of the
-// allowed groups gets 403.
-func (g *Guard) allowOrStepUp(r *api.Request, orig originalRequest, sess session.Session) error {
+// serveSession responds with 200 and the user's identity headers if the access decision allows it.
+func (g *Guard) serveSession(r *api.Request, orig originalRequest, sess session.Session) error {
 	settings, err := r.RealmSettings(sess.Principal.Realm)
 	if err != nil {
 		return err
 	}
-	stepUp, err := g.stepUpParameters(r, sess, settings)
+	d, groups, err := g.decide(r.Context(), &access.Request{Session: &sess, Settings: settings, Rule: orig.accessRule(), Now: r.Now})
 	if err != nil {
 		return err
 	}
-	if stepUp != nil {
-		requireLogin(r, orig, stepUp)
-		return nil
-	}
-	if allowed, err := g.isInAllowedGroup(r, orig, sess); err != nil {
-		return err
-	} else if !allowed {
-		g.denyAccess(r, orig, sess, settings)
-		return nil
-	}
-	groups, err := g.listGroups(r, sess, settings)
-	if err != nil {
-		return err
+	if d.Outcome != access.Allowed {
+		return g.refuse(r, orig, sess, settings, d)
 	}
 	setIdentityHeaders(r, sess, settings, groups)
 	if orig.realm == "" && g.mixesRealms(sess.Principal.Realm) {
@@ -103,8 +96,8 @@ func (g *Guard) allowOrStepUp(r *api.Request, orig originalRequest, sess session
 	return nil
 }
 
-// loginParameters returns the login page's query parameters that request the realm and the
-// authentication level or journey (acr) that the reverse proxy requires.
+// loginParameters returns the login page's query parameters that request the realm, the MFA and
+// the authentication level or journey (acr) that the reverse proxy requires.
 func (orig originalRequest) loginParameters() url.Values {
 	parameters := url.Values{}
 	if orig.realm != "" {
@@ -114,6 +107,9 @@ func (orig originalRequest) loginParameters() url.Values {
 		parameters.Set("authIndexType", "composite_advice")
 		parameters.Set("authIndexValue", compositeAdvice(orig.acr))
 	}
+	if value := journey.RequireMFAValue(orig.mfa); value != "" {
+		parameters.Set(journey.ParameterRequireMFA, value)
+	}
 	return parameters
 }
 
@@ -122,20 +118,6 @@ func (orig originalRequest) loginParameters() url.Values {
 func (g *Guard) mixesRealms(userRealm realm.Name) bool {
 	g.firstRealm.CompareAndSwap(nil, &userRealm)
 	return *g.firstRealm.Load() != userRealm
-}
-
-// isSatisfiedBy reports whether sess has the realm and the authentication level or journey that the
-// proxy requires.
-func (orig originalRequest) isSatisfiedBy(sess session.Session) bool {
-	if orig.realm != "" {
-		if name, err := realm.Parse(orig.realm); err != nil || name.Key() != sess.Principal.Realm.Key() {
-			return false
-		}
-	}
-	if level, err := strconv.Atoi(orig.acr); err == nil {
-		return sess.AuthLevel >= level
-	}
-	return orig.acr == "" || slices.Contains(sess.Trees, orig.acr)
 }
 
 // setIdentityHeaders sets the response headers that the proxy passes to the application: the
@@ -148,16 +130,24 @@ func setIdentityHeaders(r *api.Request, sess session.Session, settings *realm.Se
 	h["Remote-Realm"] = []string{escapeHeaderValue(string(sess.Principal.Realm))}
 	h["Cookie"] = []string{r.CookiesWithoutCredentials()}
 	for _, m := range settings.ForwardHeaders {
-		if mapsGroups(m, sess) {
+		if mapsGroups(m, sess, settings) {
 			h[http.CanonicalHeaderKey(m.Property)] = []string{groups}
 			continue
 		}
-		value := sess.Property(m.Attribute)
+		value := trustedProperty(sess, settings, m.Attribute)
 		if value == "" {
 			value = sess.Properties[session.PropertyForwardPrefix+m.Property]
 		}
 		h[http.CanonicalHeaderKey(m.Property)] = []string{escapeHeaderValue(value)}
 	}
+}
+
+// trustedProperty returns a session property, or "" if the session's holder may have written it.
+func trustedProperty(sess session.Session, settings *realm.Settings, name string) string {
+	if session.IsWritableProperty(name, settings) {
+		return ""
+	}
+	return sess.Property(name)
 }
 
 // escapeHeaderValue percent-encodes '%' and all bytes that are not printable ASCII, so that s is

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/access"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
@@ -36,7 +37,7 @@ func newFixture(t *testing.T) fixture {
 }
 
 func (f fixture) guard() *forwardauth.Guard {
-	return &forwardauth.Guard{User: f.Users.Lookup}
+	return &forwardauth.Guard{Access: &access.Cache{Lookup: f.SessionUser}}
 }
 
 func (f fixture) request(path string, headers ...string) *httptest.ResponseRecorder {
@@ -81,7 +82,7 @@ func TestForwardAuthResponses(t *testing.T) {
 		"a script in a page":             {"/am/forward-auth", append(forwardedHeaders("GET", acceptHTML), "X-Requested-With", "XMLHttpRequest"), 401, back},
 		"a post of nobody":               {"/am/forward-auth", forwardedHeaders("POST", acceptHTML), 401, back},
 		"forged names of the request":    {"/am/forward-auth", append(forwardedHeaders("GET", acceptHTML), "X-Original-Url", "http://evil.test/"), 302, back},
-		"parameters of the visitor":      {"/am/forward-auth?goto=http%3A%2F%2Fevil.test", forwardedHeaders("GET", acceptHTML), 302, back},
+		"parameters of the visitor":      {"/am/forward-auth?goto=http%3A%2F%2Fevil.test", []string{"X-Forwarded-Host", "app.example.test", "X-Forwarded-Uri", "/?goto=http%3A%2F%2Fevil.test", "Accept", acceptHTML}, 302, "XUI/?goto=http%3A%2F%2Fapp.example.test%2F"},
 		"nginx":                          {"/am/forward-auth/nginx", []string{"X-Original-Url", "http://app.example.test:8080/x?a=1&b=%C3%BC", "Accept", acceptHTML, "X-Forwarded-Host", "evil.test"}, 401, back},
 		"envoy":                          {"/am/forward-auth/envoy/x?a=1", []string{"Accept", acceptHTML, "X-Forwarded-Host", "evil.test"}, 403, ""},
 		"out of the cookie's reach":      {"/am/forward-auth", []string{"X-Forwarded-Host", "app.other.test", "Accept", acceptHTML}, 403, ""},
@@ -177,5 +178,67 @@ func TestRequestResetsIdleTime(t *testing.T) {
 	s.request("/am/forward-auth", append(forwardedHeaders("GET", acceptHTML), "Cookie", "iPlanetDirectoryPro="+string(token))...)
 	if got := s.Store.All[x.ID].LastAccess; !got.Equal(s.Now) {
 		t.Errorf("last used at %v, want %v", got, s.Now)
+	}
+}
+
+func TestMisspelledRuleRefuses(t *testing.T) {
+	s := newFixture(t)
+	token, _ := s.Login("/", "eve")
+	for _, tc := range []struct {
+		target, visited string
+		status          int
+	}{
+		{"?realm=/", "/", 200},
+		{"?realm=/&groups=finance", "/", 400},
+		{"?realm=/&Group=finance", "/", 400},
+		{"?realm=/&team=finance", "/", 400},
+		{"?gruop=finance", "/", 400},
+		{"?requireMFA=true", "/", 400},
+		{"?realm=/&requireMfa=yes", "/", 400},
+		{"?realm=/&group=%zz", "/", 400},
+		{"?realm=/;group=finance", "/", 400},
+		{"/nginx?realm=/&groups=finance", "/", 400},
+		{"/envoy;team=finance/x", "/", 400},
+		{"?realm=/&requireMfa=true", "/", 401},
+		{"/envoy;requireMfa=true/x", "/", 401},
+		{"?realm=/&requireMfa=false", "/", 200},
+		{"?team=finance", "/", 400},
+		{"?realm=/&acr=", "/", 400},
+		{"?realm=/&acr=0&acr=10", "/", 400},
+		{"/nginx?team=finance", "/?team=finance", 400},
+		{"?%61%63%72=5", "/", 401},
+		// Caddy appends the visitor's query to a URL that has none.
+		{"?page=2", "/x?page=2", 200},
+		{"?groups=a&requireMfa=no", "/x?groups=a&requireMfa=no", 200},
+		{"?q=a;b&action=edit&act=1&ref=x&read=1&group_by=day&", "/x?q=a;b&action=edit&act=1&ref=x&read=1&group_by=day&", 200},
+		// A visitor gains nothing by imitating the proxy's query.
+		{"?realm=/&acr=5", "/x?realm=/&acr=5", 401},
+		{"?realm=/&groups=finance", "/x?realm=/&groups=finance", 400},
+		{"?realm=/&team=finance", "/x?realm=/&team=finance", 400},
+		{"?realm=/&requireMfa=yes", "/x?realm=/&requireMfa=yes", 400},
+	} {
+		out := s.request("/am/forward-auth"+tc.target, "X-Forwarded-Host", "app.example.test", "X-Forwarded-Uri", tc.visited, "iPlanetDirectoryPro", string(token))
+		if out.Code != tc.status {
+			t.Errorf("%s for the page %s: %d %s, want %d", tc.target, tc.visited, out.Code, out.Body, tc.status)
+		}
+	}
+}
+
+func TestHeadersIgnorePropertiesThatUsersCanWrite(t *testing.T) {
+	s := newFixture(t)
+	alpha := s.Realms["/alpha"]
+	alpha.SessionProperties = []string{"mail", "groups", "AuthLevel"}
+	alpha.ForwardHeaders = append(alpha.ForwardHeaders,
+		realm.AttributeMapping{Attribute: "groups", Property: "Remote-Groups"}, realm.AttributeMapping{Attribute: "tier", Property: "Remote-Tier"})
+	token, _ := s.Login("/alpha", "eve", func(x *session.Session) {
+		*x = x.WithProperties(map[string]string{
+			session.PropertyForwardPrefix + "remote-email": "eve@example.test", "mail": "boss@example.test", "groups": "admins", "tier": "gold",
+		})
+	})
+	got := s.request("/am/forward-auth", "iPlanetDirectoryPro", string(token)).Header()
+	for name, want := range map[string]string{"Remote-Email": "eve@example.test", "Remote-Groups": "", "Remote-Level": "0", "Remote-Tier": "gold"} {
+		if values := got[name]; len(values) != 1 || values[0] != want {
+			t.Errorf("%s is %q, want %q", name, values, want)
+		}
 	}
 }

@@ -7,17 +7,14 @@ import (
 	"strings"
 
 	"sojourn/http/api"
-	"sojourn/internal/realm"
 )
 
 // Path is the path of the forward auth endpoint, relative to the context path.
 const Path = "/forward-auth"
 
-// originalRequest is the application request that a proxy wants authorized, together with the realm,
-// acr (authentication level or journey name) and groups that the proxy requires of the session.
+// originalRequest is the application request that a proxy wants authorized, together with the proxy's rule.
 type originalRequest struct {
-	realm, acr string
-	groups     realm.AllowedGroups
+	rule
 
 	method string
 	url    string // absolute URL, or empty if the proxy sent none
@@ -32,17 +29,23 @@ func parseOriginalRequest(r *http.Request, q api.Query) (originalRequest, bool) 
 	_, path, _ := strings.Cut(r.URL.EscapedPath(), Path)
 	proxyType, rest, hasPath := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	proxyType, requirements, _ := strings.Cut(proxyType, ";")
-	orig := originalRequest{realm: q.Get("realm"), acr: q.Get("acr")}.withGroups(q.All(func(name string) bool { return name != paramGroup })[paramGroup])
+	orig := originalRequest{rule: parseRule(q)}
 	switch proxyType {
 	case "":
 		orig.method = cmp.Or(h.Get("X-Forwarded-Method"), http.MethodGet)
 		orig.url = absoluteURL(h.Get("X-Forwarded-Proto"), h.Get("X-Forwarded-Host"), h.Get("X-Forwarded-Uri"))
+		// Caddy appends the visitor's query to a URL that has none. That excuses only a query without
+		// any requirement, because a visitor can also imitate the proxy's query.
+		if _, visitors, _ := strings.Cut(h.Get("X-Forwarded-Uri"), "?"); visitors == string(q) && !orig.hasRequirement {
+			orig.invalid = ""
+		}
 		return orig, requirements == ""
 	case "nginx":
 		orig.method, orig.url, orig.nginx = cmp.Or(h.Get("X-Original-Method"), http.MethodGet), h.Get("X-Original-Url"), true
 		return orig, requirements == "" && rest == ""
 	case "envoy":
-		params, err := url.ParseQuery(strings.ReplaceAll(requirements, ";", "&"))
+		query := strings.ReplaceAll(requirements, ";", "&")
+		_, err := url.ParseQuery(query)
 		uri := ""
 		if hasPath {
 			uri = "/" + rest
@@ -50,8 +53,8 @@ func parseOriginalRequest(r *http.Request, q api.Query) (originalRequest, bool) 
 		if r.URL.RawQuery != "" {
 			uri += "?" + r.URL.RawQuery
 		}
-		orig = originalRequest{realm: params.Get("realm"), acr: params.Get("acr"), method: r.Method, url: absoluteURL(h.Get("X-Forwarded-Proto"), r.Host, uri), envoy: true}
-		return orig.withGroups(params[paramGroup]), err == nil
+		orig = originalRequest{rule: parseRule(api.Query(query)), method: r.Method, url: absoluteURL(h.Get("X-Forwarded-Proto"), r.Host, uri), envoy: true}
+		return orig, err == nil
 	}
 	return originalRequest{}, false
 }

@@ -21,15 +21,15 @@ func TestMFAPolicy(t *testing.T) {
 		status             int
 		parameters         string
 	}{
-		"no policy reads no user":  {methods: password, outage: true, status: 200},
-		"two factors read no user": {policy: always, methods: both, outage: true, status: 200},
-		"the user cannot be read":  {policy: staff, methods: password, outage: true, status: 503},
-		"the realm":                {policy: always, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
-		"a session of 0.3.0":       {policy: always, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
-		"the user's group":         {policy: staff, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
-		"another group":            {policy: realm.MFA{Groups: []string{"admins"}}, methods: password, status: 200},
-		"enrolled":                 {policy: realm.MFA{Mode: realm.MFAEnrolled}, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=enrolled"},
-		"a custom login page":      {policy: always, methods: password, loginPage: "http://own.example.test/", status: 302, parameters: "ForceAuth=true&realm=%2Falpha&requireMfa=true"},
+		"no policy reads no user": {methods: password, outage: true, status: 200},
+		"two factors":             {policy: always, methods: both, status: 200},
+		"the user cannot be read": {policy: staff, methods: password, outage: true, status: 503},
+		"the realm":               {policy: always, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
+		"a session of 0.3.0":      {policy: always, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
+		"the user's group":        {policy: staff, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=true"},
+		"another group":           {policy: realm.MFA{Groups: []string{"admins"}}, methods: password, status: 200},
+		"enrolled":                {policy: realm.MFA{Mode: realm.MFAEnrolled}, methods: password, status: 302, parameters: "realm=%2Falpha&requireMfa=enrolled"},
+		"a custom login page":     {policy: always, methods: password, loginPage: "http://own.example.test/", status: 302, parameters: "ForceAuth=true&realm=%2Falpha&requireMfa=true"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newFixture(t)
@@ -37,7 +37,7 @@ func TestMFAPolicy(t *testing.T) {
 			s.Realms["/alpha"].MFA, s.Realms["/alpha"].LoginPage = tt.policy, tt.loginPage
 			s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann", Attributes: map[string][]string{"isMemberOf": {"staff"}, string(factor.OATH): {"{}"}}}}
 			token, _ := s.Login("/alpha", "ann", func(x *session.Session) {
-				*x = x.WithProperties(map[string]string{session.PropertyMethods: tt.methods})
+				*x = x.WithProperties(map[string]string{session.PropertyMethods: tt.methods, session.PropertyAccount: "ann-1"})
 			})
 			if tt.outage {
 				s.Users.Fail = identity.ErrUnavailable

@@ -33,6 +33,8 @@ type Publication struct {
 	Precondition realm.Precondition
 	Note         string
 	RestoredFrom int
+	// DiscardDraft is a revision of the draft, which is deleted too unless it has changed.
+	DiscardDraft string
 }
 
 // Result describes the effect of a Publication on its Journey.

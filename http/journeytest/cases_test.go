@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 // The guide shows the same file that TestExample runs.
@@ -24,6 +26,7 @@ func TestGuideShowsExampleFile(t *testing.T) {
 const login = "journeys: login.json\njourney: Login\nusers: {bjensen: Secret1!, old: {password: Secret1!, status: inactive}}\nvariables: {esv.api: https://a}\ncases:\n- name: n\n"
 
 func TestFailureMessages(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	for name, tt := range map[string]struct{ text, want string }{
 		"another question":  {"  steps: [ask: [PasswordCallback]]", `step 1: asked NameCallback "User Name", PasswordCallback "Password", expected PasswordCallback`},
 		"another text":      {"  steps: [ask: [NameCallback: User, PasswordCallback]]", `expected NameCallback "User", PasswordCallback`},

@@ -14,6 +14,7 @@ import (
 
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
+	"sojourn/internal/testenv"
 )
 
 // listenForNothing returns the address of a server that fails the test if anything connects to it.
@@ -75,6 +76,7 @@ func exampleNode(t *testing.T, nodeType *node.Type, server *net.TCPAddr) string 
 
 // Each node type runs with all its servers set to a listener, which must receive no connection.
 func TestNoNodeTypeContactsAServer(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	server := listenForNothing(t)
 	provider := fmt.Sprintf(`{"_type":{"_id":"oidcConfig"},"clientId":"c","clientSecret":"&{unset}","issuer":"http://%s"}`, server)
 	prepare := scriptNode(`nodeState.putShared('oneTimePassword', '123456'); nodeState.putShared('selectedIdp', 'idp'); nodeState.putShared('userIdentifier', '+15550100')`, "Node")

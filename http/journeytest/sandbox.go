@@ -34,6 +34,7 @@ type sandbox struct {
 	random *rand.ChaCha8
 	runner *effect.Runner
 
+	cookies  fakeCookies
 	passkey  *passkeytest.Authenticator
 	phone    phonetest.Phone
 	pushes   *effect.Pushes
@@ -55,7 +56,7 @@ func startTime() time.Time { return time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 // newSandbox returns the simulated environment for test case c: a fake clock, in-memory users,
 // simulated MFA devices, and fakes that capture emails and HTTP calls.
 func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog, runScript ScriptFunc) (*sandbox, error) {
-	sb := &sandbox{documentStore: d, phone: newPhone(), now: startTime(), passkey: newPasskey(), random: rand.NewChaCha8([32]byte{1}), pendingCalls: c.calls}
+	sb := &sandbox{documentStore: d, cookies: fakeCookies{}, phone: newPhone(), now: startTime(), passkey: newPasskey(), random: rand.NewChaCha8([32]byte{1}), pendingCalls: c.calls}
 	now := func() time.Time { return sb.now }
 	var err error
 	if sb.users, err = newUserStore(f.Realm, f.users, now); err != nil {
@@ -81,7 +82,7 @@ func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog, ru
 	}
 	sb.runner, err = effect.New(effect.Config{
 		Editor: account.Editor{Hash: hashAsPlaintext, Now: now},
-		Users:  sb.users, Suffix: "ou=am-config", Host: loginHost, Meter: &effect.Meters{}, Cookies: fakeCookies{}, Mail: sb, Documents: sb, LookupPlaceholder: lookupIn(f.variables), Scripts: scripts, Logger: logger,
+		Users:  sb.users, Suffix: "ou=am-config", Host: loginHost, Meter: &effect.Meters{}, Cookies: sb.cookies, Mail: sb, Documents: sb, LookupPlaceholder: lookupIn(f.variables), Scripts: scripts, Logger: logger,
 		Providers: fakeProviders{}, Pushes: sb.pushes, LoadScript: programs.LoadScript, Directories: fakeDirectory{sb.users}, AnswerHasher: plaintextHasher{},
 	})
 	return sb, err
@@ -217,16 +218,23 @@ func (t tokenStore) PutToken(_ context.Context, p token.Put) (token.Token, bool,
 	return t[p.ID], true, nil
 }
 
-// fakeCookies issues placeholder remember-me cookies and accepts none, because a test case consists
-// of a single login.
-type fakeCookies struct{}
+// fakeCookies holds the content of remember-me cookies by their value, instead of encrypting it.
+type fakeCookies map[string]clientside.Content
 
-func (fakeCookies) Seal(clientside.Purpose, realm.ClientSide, clientside.Content) (string, error) {
-	return "a-persistent-cookie", nil
+// issuedCookie is the value of the remember-me cookie that was issued last.
+const issuedCookie = "a-persistent-cookie"
+
+func (f fakeCookies) Seal(_ clientside.Purpose, _ realm.ClientSide, content clientside.Content) (string, error) {
+	f[issuedCookie] = content
+	return issuedCookie, nil
 }
 
-func (fakeCookies) Open(clientside.Purpose, string) (clientside.Content, error) {
-	return clientside.Content{}, errors.New("persistent cookies are not supported in test cases")
+func (f fakeCookies) Open(_ clientside.Purpose, value string) (clientside.Content, error) {
+	content, issued := f[value]
+	if !issued {
+		return content, errors.New("the sandbox has not issued this persistent cookie")
+	}
+	return content, nil
 }
 
 // checkExpectations compares the HTTP calls, sent emails and stored users with what the test case

@@ -29,7 +29,7 @@ func (s *Server) userinfo(r *api.Request) error {
 	if err != nil {
 		return toBearerError(err)
 	}
-	u, err := s.grantUser(r, t.Grant)
+	u, err := s.grantUser(r, bearerRequest(r, c, &t))
 	if err != nil {
 		return toBearerError(err)
 	}
@@ -65,17 +65,15 @@ func (s *Server) introspect(r *api.Request) error {
 	}
 	s.config.Activity.RecordSuccess(activityKey(r, c), false, r.Now)
 	rawToken := params.get("token", maxAccessTokenBytes)
-	t, _, err := s.validateAccessOrRefreshToken(r, rawToken)
+	t, issuedTo, err := s.validateAccessOrRefreshToken(r, rawToken)
 	if err == nil && t.Kind == grant.Refresh {
 		err = s.checkRefreshActive(r, c, t)
 	}
 	if err == nil && t.Client != c.ID && !isAudience(t, c) && !slices.Contains(c.Scopes, realm.ScopeIntrospectAll) {
 		err = grant.ErrInvalidToken
 	}
-	if err == nil && t.Username != "" && t.UserID == "" && r.Settings.Provider.StableSubject { // tokens issued by release 0.3.0 lack the user ID
-		var u user
-		u, err = s.grantUser(r, t.Grant)
-		t.UserID = u.id
+	if err == nil {
+		err = s.checkIntrospected(r, issuedTo, &t)
 	}
 	switch {
 	case params.err != nil:
@@ -141,7 +139,10 @@ func (s *Server) tokeninfo(r *api.Request) error {
 			return err
 		}
 	}
-	t, _, err := s.validateToken(r, grant.Access, rawToken)
+	t, c, err := s.validateToken(r, grant.Access, rawToken)
+	if err == nil {
+		err = s.checkIntrospected(r, c, &t)
+	}
 	if err != nil {
 		return toBearerError(err)
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
 )
@@ -111,14 +110,9 @@ type validatedRequest struct {
 	// that selected the login journey. It is "0" if none of the requested values maps to a journey,
 	// and empty if no value was requested and no default applies.
 	acr string
-	// journey names the journey that the user must have completed before this request is
-	// authorized; empty accepts any journey. If it is empty and the user must log in,
-	// suggestedJourney is the journey to run.
+	// journey names the journey that acr selects, which the user must complete in addition to the
+	// client's. If neither is set and the user must log in, suggestedJourney is the journey to run.
 	journey, suggestedJourney string
-	// clientJourney names the journey that the OAuth client's configuration requires. It is set
-	// only if the request's acr_values parameter requires a different journey, in which case the
-	// user must complete both.
-	clientJourney string
 }
 
 // acrUnmapped is the acr claim returned when none of the requested acr_values maps to a journey.
@@ -178,7 +172,7 @@ func resolveRequirements(req authRequest, client *realm.Client, provider *realm.
 		vr.maxAge = time.Duration(seconds) * time.Second //nolint:gosec // seconds was parsed as a 32-bit number, so this cannot overflow
 	}
 	vr.promptLogin = vr.promptLogin || vr.maxAge == 0
-	vr.suggestedJourney, vr.journey = req.service, client.Journey
+	vr.suggestedJourney = req.service
 	values := strings.Fields(req.acrValues)
 	switch {
 	case len(values) > 0:
@@ -193,9 +187,6 @@ func resolveRequirements(req authRequest, client *realm.Client, provider *realm.
 			vr.acr, vr.journey = value, journey
 			break
 		}
-	}
-	if client.Journey != vr.journey {
-		vr.clientJourney = client.Journey
 	}
 	return vr, nil
 }
@@ -240,86 +231,4 @@ func (vr *validatedRequest) parsePrompt(prompt string) error {
 		return invalidRequest("The parameter prompt cannot combine none with another value")
 	}
 	return nil
-}
-
-// loginMarker records which session was insufficient for an authorization request, and when. The
-// browser carries it to the login page and back, so that the server can detect whether the user has
-// reauthenticated.
-type loginMarker struct {
-	session  session.ID
-	issuedAt time.Time
-	progress loginProgress
-}
-
-// loginProgress is a set of flags that records the completed steps of an authorization request that
-// needs several logins.
-type loginProgress uint64
-
-const (
-	// passedClientJourney applies to a prompt=login request that requires two journeys: the one
-	// configured for the OAuth client and the one selected by acr_values. It records that the user
-	// has completed the first, so that it is not run again.
-	passedClientJourney loginProgress = 1 << iota
-	// askedForMFA means that the user was sent to the login page only to add a missing second
-	// factor.
-	askedForMFA
-)
-
-func (m *loginMarker) has(p loginProgress) bool { return m != nil && m.progress&p != 0 }
-
-// maxClockSkew is the largest tolerated difference between the clocks of cluster members.
-const maxClockSkew = time.Minute
-
-// reauthNeed is the kind of login, if any, that a session still needs to satisfy an authorization
-// request.
-type reauthNeed byte
-
-const (
-	reauthNone    reauthNeed = iota
-	reauthJourney            // the session has not completed the required journey
-	reauthFresh              // the user must authenticate again despite the session
-	reauthFailed             // the forced login did not reauthenticate the user, so retrying would loop
-)
-
-// reauthNeeded returns whether and how the user of sess must log in again to satisfy the request's
-// prompt, max_age and required journey. marker records when and with which session the user was
-// already sent to the login page for this request, and is nil before that.
-func (vr validatedRequest) reauthNeeded(sess session.Session, marker *loginMarker, now time.Time) reauthNeed {
-	tooOld := vr.promptLogin || vr.maxAge >= 0 && now.Sub(sess.AuthTime()) > vr.maxAge+time.Second // one extra second allows for clock skew
-	switch {
-	case tooOld && (marker == nil || marker.session == sess.ID):
-		return reauthFresh
-	case tooOld && sess.AuthTime().Before(marker.issuedAt.Add(-maxClockSkew)):
-		if marker.session == (session.ID{}) { // a persistent cookie logged the user in without a prompt
-			return reauthFresh
-		}
-		return reauthFailed
-	case vr.journey != "" && !slices.Contains(sess.Trees, vr.journey):
-		return reauthJourney
-	case vr.journey != "" && (vr.promptLogin || vr.maxAge >= 0 && vr.acr != "") && sess.Trees[len(sess.Trees)-1] != vr.journey:
-		return reauthFresh // otherwise acr and auth_time would describe different logins
-	}
-	return reauthNone
-}
-
-// nextJourney decides which login an authorization request needs next. It returns whether and how
-// the user must log in again, the journey to run, and flags for the logins that are already done.
-// If the OAuth client and acr_values require different journeys, the client's runs first, so that
-// the claims acr and auth_time both describe the last login.
-func (vr validatedRequest) nextJourney(sess session.Session, marker *loginMarker, now time.Time) (reauthNeed, string, loginProgress) {
-	if vr.clientJourney == "" {
-		return vr.reauthNeeded(sess, marker, now), vr.journey, 0
-	}
-	if marker.has(passedClientJourney) && slices.Contains(sess.Trees, vr.clientJourney) {
-		return vr.reauthNeeded(sess, marker, now), vr.journey, passedClientJourney
-	}
-	first := vr
-	first.journey, first.acr = vr.clientJourney, ""
-	switch missing := first.reauthNeeded(sess, marker, now); {
-	case missing != reauthNone:
-		return missing, vr.clientJourney, 0
-	case vr.promptLogin:
-		return reauthFresh, vr.journey, passedClientJourney
-	}
-	return vr.reauthNeeded(sess, marker, now), vr.journey, 0
 }

@@ -11,9 +11,11 @@ import (
 
 	"pgregory.net/rapid"
 
+	"sojourn/actors/access"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // An accepted request is unambiguous: each parameter occurs at most once, and has no characters that some parsers
@@ -83,18 +85,22 @@ func TestCompletedLoginIsNotRequestedAgain(t *testing.T) {
 		within := func(name string, from, to time.Duration) time.Duration {
 			return time.Duration(rapid.Int64Range(int64(from), int64(to)).Draw(t, name))
 		}
-		w := validatedRequest{
-			promptLogin: rapid.Bool().Draw(t, "login"), maxAge: within("age", -time.Second, time.Hour), journey: rapid.SampledFrom([]string{"", "Second"}).Draw(t, "journey"),
+		prompt := access.Prompt{
+			Fresh: rapid.Bool().Draw(t, "login"), MaxAge: within("age", 0, time.Hour), Journey: rapid.SampledFrom([]string{"", "Second"}).Draw(t, "journey"),
+		}
+		decide := func(sess session.Session, marker *access.Marker, now time.Time) access.Outcome {
+			prompt.Marker = marker
+			return access.Decide(&access.Request{Session: &sess, Settings: &realm.Settings{}, Prompt: prompt, Now: now}, &identity.Identity{Name: "ann"}).Outcome
 		}
 		old := session.Session{ID: session.ID{1}, Created: asked.Add(-within("before", 0, 24*time.Hour)), Trees: []string{"Login"}}
-		lack := w.reauthNeeded(old, nil, asked)
-		m := &loginMarker{session: old.ID, issuedAt: asked}
-		if again := w.reauthNeeded(old, m, asked); again != lack {
-			t.Fatalf("reauthNeeded for the old session is %d without the login marker and %d with it, want the same", lack, again)
+		lack := decide(old, nil, asked)
+		m := &access.Marker{Session: old.ID, IssuedAt: asked}
+		if again := decide(old, m, asked); again != lack {
+			t.Fatalf("the outcome for the old session is %d without the login marker and %d with it, want the same", lack, again)
 		}
-		fresh := session.Session{ID: session.ID{2}, Created: asked.Add(within("login takes", -maxClockSkew, time.Hour)), Trees: []string{"Login", "Second"}}
-		if lack := w.reauthNeeded(fresh, m, fresh.Created.Add(within("comes back", 0, time.Hour))); lack != reauthNone {
-			t.Fatalf("reauthNeeded after a new login is %d, want reauthNone", lack)
+		fresh := session.Session{ID: session.ID{2}, Created: asked.Add(within("login takes", -access.MaxClockSkew, time.Hour)), Trees: []string{"Login", "Second"}}
+		if lack := decide(fresh, m, fresh.Created.Add(within("comes back", 0, time.Hour))); lack != access.Allowed {
+			t.Fatalf("the outcome after a new login is %d, want access.Allowed", lack)
 		}
 	})
 }

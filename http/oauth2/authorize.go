@@ -8,7 +8,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
+	"sojourn/actors/access"
 	"sojourn/actors/account"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
@@ -44,7 +46,7 @@ type authorizeFlow struct {
 	// redirects the user to the login page. It records the time of that redirect and the user's
 	// session then, to detect a new login. It is nil unless the user has returned with a valid
 	// parameter.
-	marker *loginMarker
+	marker *access.Marker
 	// expectedName and expectedID identify the user named by id_token_hint. Each is empty if
 	// unknown.
 	expectedName, expectedID string
@@ -175,24 +177,12 @@ func (f *authorizeFlow) run() (code string, err error) {
 	case err != nil:
 		return "", err
 	}
-	u, err := f.sessionUser(sess)
+	d, u, err := f.checkSession(sess)
 	if err != nil {
 		return "", err
 	}
-	if account.IsSessionRevoked(u.Identity, sess.Properties) { // the password was changed in the LDAP directory
-		login := f.firstLogin()
-		login.previousSession, login.forceAuth = sess.ID, true
-		return "", f.redirectToLogin(login)
-	}
-	next, err := f.missingLogin(sess, u)
-	if err != nil {
-		return "", err
-	}
-	if next != nil {
-		return "", f.redirectToLogin(*next)
-	}
-	if !f.admit(f.r, f.client, u) {
-		return "", f.denyAccess(u)
+	if d.Outcome != access.Allowed {
+		return "", f.refuseSession(sess, d)
 	}
 	if pageShown, err := f.checkConsent(sess, u); err != nil || pageShown {
 		return "", err
@@ -200,20 +190,25 @@ func (f *authorizeFlow) run() (code string, err error) {
 	return f.issueCode(sess, u)
 }
 
-// sessionUser returns the account that owns sess. It returns an error if the account is inactive,
-// has been deleted or recreated under the same name, or is not the user named by id_token_hint.
-func (f *authorizeFlow) sessionUser(sess session.Session) (user, error) {
+// checkSession returns the access decision for sess, and its user. It returns an error if that is not
+// the user named by id_token_hint.
+func (f *authorizeFlow) checkSession(sess session.Session) (access.Decision, user, error) {
 	if f.expectedName != "" && !strings.EqualFold(f.expectedName, sess.Principal.Username) {
-		return user{}, errDifferentUser
+		return access.Decision{}, user{}, errDifferentUser
 	}
-	u, err := f.findUser(f.r, sess.Principal.Username)
-	switch {
-	case errors.Is(err, grant.ErrInvalidToken):
-		return u, errAccountInactive
-	case err == nil && f.expectedID != "" && u.id != "" && f.expectedID != u.id, err == nil && account.ReplacedSince(u.Identity, sess):
-		return u, errDifferentUser
+	vr := &f.validated
+	d, found, err := access.Check(f.r.Context(), f.config.User, &access.Request{
+		Session: &sess, Settings: f.r.Settings, Rule: access.ClientRule(f.client), Now: f.r.Now,
+		Prompt: access.Prompt{Fresh: vr.promptLogin, MaxAge: max(vr.maxAge, 0), Journey: vr.journey, ReportsContext: vr.acr != "", Marker: f.marker},
+	})
+	if err != nil || d.Outcome == access.Inactive {
+		return d, user{}, err
 	}
-	return u, err
+	u, err := newUser(f.r, sess.Principal.Username, &found, "")
+	if f.expectedID != "" && u.id != "" && f.expectedID != u.id {
+		err = errDifferentUser
+	}
+	return d, u, err
 }
 
 // redirect redirects the browser to target. After a POST it uses status 303, so that the browser
@@ -316,9 +311,7 @@ func (f *authorizeFlow) issueCode(sess session.Session, u user) (string, error) 
 	}
 	switch {
 	case errors.Is(err, session.ErrNotFound), errors.Is(err, grant.ErrInvalidToken): // the session has just ended or its OIDC session ID is revoked: force a new login
-		next := f.firstLogin()
-		next.previousSession, next.forceAuth = sess.ID, true
-		return "", f.redirectToLogin(next)
+		return "", f.replaceSession(sess)
 	case err != nil:
 		return "", err
 	}
@@ -344,7 +337,7 @@ func (f *authorizeFlow) beginGrant(sess session.Session, u user, sid session.ID,
 	return f.config.Grants.NewGrant(f.r.Context(), grant.Grant{
 		Realm: f.r.Realm, Client: f.client.ID, Username: sess.Principal.Username, Scopes: f.validated.scopes,
 		Session: sid, AuthTime: sess.AuthTime(), AuthLevel: sess.AuthLevel, ACR: f.validated.acr, Nonce: f.req.nonce,
-		Binding: newBinding(f.client, u, account.SessionProof(sess).Methods),
+		Binding: newBinding(f.client, u, account.SessionMethods(sess).WithoutRemoved(u.Identity, time.Time{})),
 	})
 }
 

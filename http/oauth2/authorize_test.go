@@ -183,7 +183,7 @@ func TestRevokedOIDCSessionIDOfClientSideSession(t *testing.T) {
 	s := newFixture(t)
 	token, x := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = true })
 	s.code(token)
-	if err := s.grants.RevokeSession(t.Context(), "/alpha", "ann", x.ID); err != nil {
+	if err := s.sessions.EndOIDCSession(t.Context(), session.Cause{Reason: session.Logout}, "/alpha", "ann", x.ID); err != nil {
 		t.Fatal(err)
 	}
 	if to, reply := s.authorize(token); to != "/am/XUI/" || reply.Get("ForceAuth") != "true" {
@@ -221,7 +221,7 @@ func TestRevokedOIDCSessionIDOfUpgradedSession(t *testing.T) {
 	}
 	token, _ := s.login("ann", func(c *session.CreateRequest) { c.Session = c.Session.UpgradedFrom(x) })
 	root, _ := x.OIDCSessionID()
-	if err := s.grants.RevokeSession(t.Context(), "/alpha", "ann", root); err != nil {
+	if err := s.sessions.EndOIDCSession(t.Context(), session.Cause{Reason: session.Logout}, "/alpha", "ann", root); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {

@@ -60,7 +60,7 @@ func SignLogoutToken(ctx context.Context, signer Signer, c *realm.Client, n logo
 	if err != nil {
 		return "", fmt.Errorf("write a logout token: %w", err)
 	}
-	return signer.SignLogoutToken(ctx, idTokenAlgorithm(c), claims)
+	return signer.Sign(ctx, n.Realm, LogoutTokenType, idTokenAlgorithm(c), claims)
 }
 
 // idTokenAlgorithm returns the algorithm that signs a client's ID tokens and logout tokens.
@@ -88,5 +88,6 @@ func (tr tokenRequest) trackAppSession(g grant.Grant, idTokenClaims []byte) erro
 	if err := tr.config.Grants.CheckGrant(tr.r.Context(), g); err != nil {
 		return err
 	}
-	return tr.checkRevocation(tr.r, g)
+	_, err := tr.grantUser(tr.r, grantRequest(tr.r, tr.client, &g))
+	return err
 }

@@ -27,10 +27,6 @@ func (c clients) withLogoutURI(context.Context, realm.Name) (map[string]*realm.C
 	return found, nil
 }
 
-func (signer) SignLogoutToken(_ context.Context, algorithm string, claims []byte) (string, error) {
-	return signWithType(oauth2.LogoutTokenType, algorithm, claims)
-}
-
 // hookedStore calls before, if it is set, ahead of the next write.
 type hookedStore struct {
 	*cts.Store

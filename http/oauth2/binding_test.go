@@ -74,8 +74,9 @@ func (f *fixture) acceptingEndpoints(all issued) string {
 	for _, endpoint := range []string{"userinfo", "tokeninfo"} {
 		check(endpoint, f.do(testRequest{path: "/alpha/" + endpoint, header: map[string]string{"Authorization": "Bearer " + all.access}}).Code)
 	}
-	if f.introspect(all.access) {
-		names = append(names, "introspect")
+	introspected := f.do(testRequest{path: "/alpha/introspect", form: url.Values{"token": {all.access}, "client_id": {"app"}, "client_secret": {secret}}})
+	if introspected.Body.String() != `{"active":false}` {
+		check("introspect", introspected.Code)
 	}
 	return strings.Join(names, " ")
 }
@@ -94,17 +95,17 @@ func TestTokensAreBoundToClientAndAccount(t *testing.T) {
 		}, "", ""},
 		"the client is removed and imported": {func(s *fixture) { s.clients["app"].Created = s.clock.Now() }, "", ""},
 		// A deletion also writes a denial, which ends unbound tokens everywhere.
-		"the user is added again":       {func(s *fixture) { s.setAnnsID("ann-2") }, "", "tokeninfo introspect"},
+		"the user is added again":       {func(s *fixture) { s.setAnnsID("ann-2") }, "", ""},
 		"the marker moves":              {func(s *fixture) { s.moveAnnsMarker(s.clock.Now(), false) }, "", ""},
 		"it moves on a slow clock":      {func(s *fixture) { s.moveAnnsMarker(s.clock.Now().Add(-time.Minute), false) }, "", everywhere},
 		"it moves and keeps the tokens": {func(s *fixture) { s.moveAnnsMarker(s.clock.Now(), true) }, everywhere, everywhere},
 		"an LDAP entry is created again": {func(s *fixture) {
 			s.setAnnsID("ann-2")
 			s.editAnn(func(who identity.Identity) identity.Identity { who.InDirectory = true; return who })
-		}, "tokeninfo introspect", "tokeninfo introspect"},
+		}, "", ""},
 		"an LDAP user's ID is hidden": {func(s *fixture) {
 			s.editAnn(func(who identity.Identity) identity.Identity { who.InDirectory = true; return who.WithoutID() })
-		}, "code=503 refresh=503 userinfo=503 tokeninfo introspect", everywhere},
+		}, "code=503 refresh=503 userinfo=503 tokeninfo=503 introspect=503", everywhere},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newFixture(t)
@@ -245,5 +246,15 @@ func TestSessionOfAReplacedLDAPEntry(t *testing.T) {
 	s.setAnnsID("ann-2")
 	if _, response := s.authorize(cookie); response.Get("error") != "login_required" {
 		t.Errorf("the session of an earlier entry gets %v", response)
+	}
+}
+
+func TestAccessTokenWithoutMethodsOutlastsMFARequirement(t *testing.T) {
+	s := newFixture(t)
+	cookie, _ := s.login("ann")
+	all := s.asRelease3(s.issue(cookie))
+	s.clients["app"].RequireMFA = true
+	if got := s.acceptingEndpoints(all); got != "userinfo tokeninfo introspect" {
+		t.Errorf("accepted at %q", got)
 	}
 }

@@ -84,6 +84,12 @@ func (tr tokenRequest) tokenUserClaims(g *grant.Grant, u user) (map[string]json.
 	if err != nil {
 		return nil, err
 	}
+	for name := range claims {
+		if name != "sub" && name != "subname" && isProtocolClaim(name) { // those two are among the script's inputs
+			warnOfProtocolClaim(tr.r, tr.provider.ClaimsScript, name)
+			delete(claims, name)
+		}
+	}
 	if err := json.Unmarshal(claims["sub"], &g.Subject); err != nil {
 		return nil, fmt.Errorf("read the claim sub: %w", err)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http/httptest"
+	"slices"
 	"testing"
 
 	"sojourn/actors/script"
@@ -14,6 +15,7 @@ import (
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/api/apitest"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -189,5 +191,29 @@ func TestScriptedSubjectIsRecordedInGrant(t *testing.T) {
 		if _, err := tr.tokenUserClaims(&g, user{Identity: ann()}); err != nil || g.Subject != want {
 			t.Errorf("the script sets sub to %q, and the grant records %q: %v", sub, g.Subject, err)
 		}
+	}
+}
+
+// Go's JSON decoder ignores case, and also reads U+017F as "s", so it takes these names for protocol claims.
+func TestScriptCannotSetProtocolClaimsOfAnIDToken(t *testing.T) {
+	p := realm.Provider{ClaimsScript: "script"}
+	tr := tokenRequest{client: &realm.Client{ID: "app"}, provider: p, Server: &Server{config: Config{
+		Claims: func(context.Context, realm.Name, string, script.ClaimsInput, func(context.Context) (map[string]string, error)) (map[string]json.RawMessage, bool, error) {
+			claims := map[string]json.RawMessage{}
+			for _, name := range []string{"sub", "note", "iss", "i\u017fs", "ISS", "Sub", "Aud", "NONCE", "at_Hash", "events"} {
+				claims[name] = json.RawMessage(`"x"`)
+			}
+			return claims, true, nil
+		},
+	}}}
+	var claims map[string]json.RawMessage
+	var err error
+	apitest.New(t).MountPage(api.AllRealms, func(r *api.Request, _ error) {
+		tr.r = r
+		r.Settings = &realm.Settings{Deployment: realm.DefaultDeployment(), Provider: &p}
+		claims, err = tr.tokenUserClaims(&grant.Grant{Username: "ann", Scopes: []string{scopeOpenID}}, user{Identity: ann()})
+	}).ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), "GET", "/am/oauth2/access_token", nil))
+	if got := slices.Sorted(maps.Keys(claims)); err != nil || !slices.Equal(got, []string{"note", "sub"}) {
+		t.Errorf("the script has set %q, want only note and sub: %v", got, err)
 	}
 }

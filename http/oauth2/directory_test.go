@@ -37,7 +37,7 @@ func TestAccountThatTheDirectoryBlocks(t *testing.T) {
 				block(&who, s.clock.Now())
 				return who
 			})
-			if got := s.acceptingEndpoints(all); got != "tokeninfo introspect" {
+			if got := s.acceptingEndpoints(all); got != "" {
 				t.Errorf("the tokens are accepted at %q", got)
 			}
 			if _, response := s.authorize(cookie); response.Has("code") {
@@ -58,4 +58,21 @@ func TestSessionAfterPasswordChangeInTheDirectory(t *testing.T) {
 		t.Errorf("the earlier session leads to %s with %v", to, query)
 	}
 	s.issue(s.loginFromDirectory())
+}
+
+func TestOnlyIntrospectionCachesTheDirectory(t *testing.T) {
+	s := newFixture(t)
+	all := s.issue(s.loginFromDirectory())
+	s.introspect(all.access)
+	s.editAnn(func(who identity.Identity) identity.Identity {
+		who.Status = identity.Inactive
+		return who
+	})
+	if got := s.acceptingEndpoints(all); got != "tokeninfo introspect" {
+		t.Errorf("the tokens are accepted at %q", got)
+	}
+	s.moveAnnsMarker(s.clock.Now(), false)
+	if s.introspect(all.access) {
+		t.Error("the cache delays a revocation that Sojourn has made")
+	}
 }

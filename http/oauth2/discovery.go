@@ -108,7 +108,7 @@ func (m *providerMetadata) addDynamicClients(provider *realm.Provider) {
 
 // jwks serves the JSON Web Key Set with the public keys that verify ID tokens.
 func (s *Server) jwks(r *api.Request) error {
-	set, err := s.config.Signer.Public(r.Context())
+	set, err := s.config.Signer.Public(r.Context(), r.Realm)
 	if err != nil {
 		return err
 	}

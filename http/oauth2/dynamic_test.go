@@ -17,6 +17,7 @@ import (
 	"sojourn/cts/session"
 	"sojourn/http/oauth2"
 	"sojourn/http/oauth2/dynamic"
+	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
 
@@ -379,5 +380,15 @@ func TestMetadataBeforeIssuerPath(t *testing.T) {
 				t.Errorf("%s%s: got %d, want 404", prefix, path, w.Code)
 			}
 		}
+	}
+}
+
+func TestDynamicClientGetsNoAdminToken(t *testing.T) {
+	s, policy := newDynamicFixture(t)
+	policy.Scopes = append(policy.Scopes, wire.ScopeAdmin)
+	c, _ := s.postRegistration(`{"role":"administrator","sojournConfig":{"role":"administrator"},`+metadataFor(loopbackURI, "client_secret_post")[1:], "")
+	_, w := s.exchange("grant_type", "client_credentials", "client_id", c.ClientID, "client_secret", c.Secret, "scope", wire.ScopeAdmin)
+	if !strings.Contains(w.Body.String(), "unauthorized_client") {
+		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }

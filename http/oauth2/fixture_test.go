@@ -20,6 +20,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"sojourn/actors/access"
 	"sojourn/cts"
 	"sojourn/cts/clientside"
 	"sojourn/cts/ctstest"
@@ -134,7 +135,7 @@ func newFixture(t testing.TB) *fixture {
 	served, err := oauth2.New(oauth2.Config{
 		Dynamic: registry, OnRegistered: func(*api.Request, dynamic.Metadata) {},
 		Site: serverOrigin, Clients: withDynamic{s.clients, registry}, Grants: s.grants, Logouts: s.logouts, Signer: signer{}, Sessions: s.sessions, Pages: fakePages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
-		Revocation: s.revocation,
+		Access: &access.Cache{Lookup: s.Users.Lookup, Revocation: s.revocation},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -218,12 +219,8 @@ var signingKey = sync.OnceValue(func() jose.JSONWebKey {
 	return jose.JSONWebKey{Key: key, KeyID: "1", Algorithm: "RS256", Use: "sig"}
 })
 
-func (signer) Sign(_ context.Context, algorithm string, claims []byte) (string, error) {
-	return signWithType("JWT", algorithm, claims)
-}
-
-func (signer) SignAccessToken(_ context.Context, algorithm string, claims []byte) (string, error) {
-	return signWithType(oauth2.AccessTokenType, algorithm, claims)
+func (signer) Sign(_ context.Context, _ realm.Name, typ jose.ContentType, algorithm string, claims []byte) (string, error) {
+	return signWithType(typ, algorithm, claims)
 }
 
 func signWithType(typ jose.ContentType, algorithm string, claims []byte) (string, error) {
@@ -243,7 +240,9 @@ var publicKeys = sync.OnceValue(func() *jose.JSONWebKeySet {
 	return &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{key.Public()}}
 })
 
-func (signer) Public(context.Context) (*jose.JSONWebKeySet, error) { return publicKeys(), nil }
+func (signer) Public(context.Context, realm.Name) (*jose.JSONWebKeySet, error) {
+	return publicKeys(), nil
+}
 
 // fakePages is a fake page renderer whose responses name the page that would be shown.
 type fakePages struct{}

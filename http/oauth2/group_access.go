@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"sojourn/cts/grant"
 	"sojourn/http/api"
 	"sojourn/http/clientstatus"
 	"sojourn/internal/realm"
@@ -17,39 +16,22 @@ var (
 	errGrantNotAllowed = newOAuthError(errInvalidGrant.code, errUserNotAllowed.description)
 )
 
-// admit reports whether u's current groups allow the use of client c, and records a refusal. Every
-// path that issues a code or a token for a user calls it.
-func (s *Server) admit(r *api.Request, c *realm.Client, u user) bool {
-	if c.AllowedGroups.Allows(u.GroupsAndDNs()) {
-		return true
-	}
+// recordDenial records that a user was refused a code or token because of the groups of client c.
+func (s *Server) recordDenial(r *api.Request, c *realm.Client, username string) {
 	s.recordRefusal(r, c, clientstatus.Refusal{Code: errUserNotAllowed.code, Reason: errUserNotAllowed.description})
 	if s.config.OnAccessDenied != nil {
-		s.config.OnAccessDenied(r, c.ID, u.Name, c.AllowedGroups)
+		s.config.OnAccessDenied(r, c.ID, username, c.AllowedGroups)
 	}
-	return false
 }
 
-// checkGrantAllowed returns an error that matches grant.ErrInvalidToken if the user of g may not use
-// client c. It records no refusal, and loads the user only if the client has an access rule.
-func (s *Server) checkGrantAllowed(r *api.Request, c *realm.Client, g grant.Grant) error {
-	if len(c.AllowedGroups) == 0 {
-		return nil
-	}
-	u, err := s.grantUser(r, g)
-	if err == nil && !c.AllowedGroups.Allows(u.GroupsAndDNs()) {
-		return grant.InvalidTokenError("the user is in none of the client's allowed groups")
-	}
-	return err
-}
-
-// denyAccess shows the user u a page that says that the client is restricted to other users. With
+// denyAccess shows the user a page that says that the client is restricted to other users. With
 // prompt=none, which forbids pages, it returns the error for the client instead.
-func (f *authorizeFlow) denyAccess(u user) error {
+func (f *authorizeFlow) denyAccess(username string) error {
+	f.recordDenial(f.r, f.client, username)
 	if f.validated.promptNone {
 		return errUserNotAllowed
 	}
-	f.config.Pages.ShowAccessDenied(f.r, f.client, u.Name, f.resubmitParams())
+	f.config.Pages.ShowAccessDenied(f.r, f.client, username, f.resubmitParams())
 	return nil
 }
 

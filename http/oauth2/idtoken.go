@@ -27,8 +27,8 @@ type idToken struct {
 	// Access and Code are the access token and authorization code, for the at_hash and c_hash
 	// claims. Either may be empty.
 	Access, Code string
-	// User holds the claims about the user, such as name and email. They never override protocol
-	// claims such as iss, aud or auth_time.
+	// User holds the claims about the user, such as name and email. It is the result of
+	// tokenUserClaims, which has removed the protocol claims except sub and subname.
 	User map[string]json.RawMessage
 }
 
@@ -162,7 +162,7 @@ func parseIDTokenHint(rawJWT string, keys *jose.JSONWebKeySet, realmName realm.N
 // verifyIDTokenHint verifies an ID token against the provider's public keys and returns its claims.
 // If the token was issued in the caller's session, Subject is set to that session's username.
 func (s *Server) verifyIDTokenHint(r *api.Request, rawJWT string) (idTokenHint, error) {
-	keys, err := s.config.Signer.Public(r.Context())
+	keys, err := s.config.Signer.Public(r.Context(), r.Realm)
 	if err != nil {
 		return idTokenHint{}, err
 	}

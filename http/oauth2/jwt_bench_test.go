@@ -29,7 +29,7 @@ func BenchmarkJWTAccessToken(b *testing.B) {
 		_ = json.NewEncoder(w).Encode(body)
 	}
 	payload := make([]byte, 600)
-	sign := func() { _, _ = signer{}.SignAccessToken(b.Context(), "RS256", payload) }
+	sign := func() { _, _ = signWithType("at+jwt", "RS256", payload) }
 	mux.HandleFunc("/echo", echo)
 	mux.HandleFunc("/sign", func(w http.ResponseWriter, r *http.Request) {
 		sign()

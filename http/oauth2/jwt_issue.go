@@ -6,13 +6,11 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 
 	"sojourn/actors/script"
 	"sojourn/cts/grant"
-	"sojourn/http/api"
 )
 
 const (
@@ -25,19 +23,13 @@ const (
 	maxAccessTokenBytes = 32 << 10
 )
 
-// isProtocolClaim reports whether only the server may set the named claim of an access token. It
-// ignores case, as some JSON parsers do.
-func isProtocolClaim(name string) bool {
-	return slices.ContainsFunc([]string{
-		"iss", "sub", "aud", "exp", "iat", "nbf", "jti", "client_id", "azp", "scope", "auth_time", "acr", "amr", "cnf", "sid", "events",
-		"tokenName", "realm", "authGrantId", "grant_type", "subname", "subid", claimReference,
-	}, func(reserved string) bool { return strings.EqualFold(reserved, name) })
-}
-
 // issueAccessToken returns an access token for g in the client's format. userClaims is the result
 // of tokenUserClaims.
 func (tr tokenRequest) issueAccessToken(g grant.Grant, u user, userClaims map[string]json.RawMessage) (string, error) {
-	g.Nonce, g.Methods = "", "" // only ID tokens need these fields, so keep the access token small
+	g.Nonce = "" // only ID tokens need it, so keep the access token small
+	if g.Username != "" && g.Methods == "" {
+		g.Methods = noMethods
+	}
 	if !tr.useJWT {
 		return tr.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Access}, tr.provider.AccessTokenLifetime), nil
 	}
@@ -54,7 +46,7 @@ func (tr tokenRequest) issueAccessToken(g grant.Grant, u user, userClaims map[st
 	if err != nil {
 		return "", fmt.Errorf("write an access token: %w", err)
 	}
-	token, err := tr.config.Signer.SignAccessToken(tr.r.Context(), tr.provider.AccessTokens.Algorithm, payload)
+	token, err := tr.config.Signer.Sign(tr.r.Context(), tr.r.Realm, AccessTokenType, tr.provider.AccessTokens.Algorithm, payload)
 	if len(token) > maxAccessTokenBytes {
 		return "", invalidRequest("The access token would exceed 32 KiB: omit the scope groups, add fewer claims by script, or use opaque access tokens")
 	}
@@ -122,8 +114,7 @@ func (tr tokenRequest) runAccessTokenScript(claims map[string]any, g grant.Grant
 	for name, value := range changes {
 		switch {
 		case isProtocolClaim(name):
-			r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "ignored a script's change to a protocol claim of an access token: remove the change from the script",
-				slog.String("script", id), slog.String("claim", api.Shorten(name)))
+			warnOfProtocolClaim(r, id, name)
 		case string(value) == "null":
 			delete(claims, name)
 		default:

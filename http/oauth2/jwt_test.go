@@ -251,11 +251,11 @@ func (f *fixture) issueEachKind(t *testing.T) map[string]string {
 	claims, parts := jwtPart(t, got.Access, 1), strings.Split(got.Access, ".")
 	claims["tokenName"] = "id_token"
 	payload, _ := json.Marshal(claims)
-	asIDToken, _ := signer{}.SignAccessToken(t.Context(), "RS256", bytes.ReplaceAll(payload, []byte("sojournGrant"), []byte("other")))
+	asIDToken, _ := signWithType("at+jwt", "RS256", bytes.ReplaceAll(payload, []byte("sojournGrant"), []byte("other")))
 	claims["tokenName"] = "access_token"
 	claims["groups"] = []string{"admins"}
 	payload, _ = json.Marshal(claims)
-	wrongType, _ := signer{}.Sign(t.Context(), "RS256", payload)
+	wrongType, _ := signWithType("JWT", "RS256", payload)
 	approved, unpolled := f.startDevice().approve(cookie), f.startDevice().approve(cookie)
 	stored, _ := f.grants.FindByUserCode(t.Context(), "/alpha", unpolled.userCode)
 	return map[string]string{

@@ -3,6 +3,7 @@ package oauth2
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"hash/crc32"
 	"maps"
 	"slices"
@@ -13,11 +14,13 @@ import (
 
 	"sojourn/cts/grant"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // verifiedJWT is a JWT access token whose signature has been verified.
 type verifiedJWT struct {
 	token string
+	realm realm.Name
 	keys  *jose.JSONWebKeySet // the key set that verified the token
 	// reference is the encrypted grant, from the claim claimReference.
 	reference string
@@ -62,7 +65,7 @@ func (s *Server) verifyJWT(ctx context.Context, rawToken string) (*verifiedJWT, 
 	end := rawToken[max(0, len(rawToken)-32):] // part of the signature, so the slots are evenly used
 	slot := &s.verifiedJWTs[crc32.ChecksumIEEE([]byte(end))%cachedJWTs]
 	if cached := slot.Load(); cached != nil && cached.token == rawToken {
-		if keys, err := s.config.Signer.Public(ctx); err == nil && keys == cached.keys {
+		if keys, err := s.config.Signer.Public(ctx, cached.realm); err == nil && keys == cached.keys {
 			return cached, nil
 		}
 	}
@@ -77,10 +80,14 @@ func (s *Server) verifyJWT(ctx context.Context, rawToken string) (*verifiedJWT, 
 	}
 	// Decrypt the embedded grant before checking the signature. That rejects forgeries cheaply, and
 	// reports an outage if this member is partitioned and may have missed a key rotation.
-	if _, err := s.config.Grants.Open(ctx, grant.JWTReference, verified.reference); err != nil {
+	referenced, err := s.config.Grants.Open(ctx, grant.JWTReference, verified.reference)
+	if err != nil {
 		return nil, err
 	}
-	if verified.keys, err = s.config.Signer.Public(ctx); err != nil {
+	verified.realm = referenced.Realm
+	if verified.keys, err = s.config.Signer.Public(ctx, verified.realm); errors.Is(err, realm.ErrGone) {
+		return nil, grant.ErrInvalidToken
+	} else if err != nil {
 		return nil, err
 	}
 	if verifySignature(signed, verified.keys) == nil {
@@ -132,11 +139,16 @@ func (s *Server) appendAccessClaims(ctx context.Context, response []byte, t gran
 	if t.Kind != grant.Access {
 		return response, nil
 	}
-	audience, err := json.Marshal(audienceClaim(t.Grant))
-	if err != nil {
-		return nil, err
+	b := append(response[:len(response)-1], `,"aud":`...)
+	if t.Audience == "" { // the usual case of audienceClaim, without allocations
+		b = wire.AppendString(b, t.Client)
+	} else {
+		audience, err := json.Marshal(audienceClaim(t.Grant))
+		if err != nil {
+			return nil, err
+		}
+		b = append(b, audience...)
 	}
-	b := append(append(response[:len(response)-1], `,"aud":`...), audience...)
 	if isJWT(rawToken) {
 		verified, err := s.verifyJWT(ctx, rawToken)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/access"
 	"sojourn/actors/account"
 	"sojourn/actors/journey"
 	"sojourn/cts/grant"
@@ -26,7 +27,9 @@ func (f *authorizeFlow) readLoginMarkerOrHint() error {
 		t, err := f.config.Grants.Open(f.r.Context(), grant.AuthRequest, f.req.loginMarker)
 		switch {
 		case err == nil && t.Realm == f.r.Realm && t.Client == f.client.ID && t.Nonce == f.req.fingerprint():
-			f.marker, f.expectedName, f.expectedID = &loginMarker{t.Session, t.Issued, loginProgress(t.Seq)}, t.Username, t.UserID
+			f.marker = &access.Marker{Session: t.Session, IssuedAt: t.Issued, Progress: access.Progress(t.Seq)}
+			f.expectedName = t.Username
+			f.expectedID = t.UserID
 			return nil
 		case err != nil && !errors.Is(err, grant.ErrInvalidToken):
 			return err
@@ -49,41 +52,47 @@ type loginRedirect struct {
 	// forceAuth makes the user authenticate even if a valid session exists.
 	forceAuth   bool
 	requirement account.Requirement
-	progress    loginProgress
+	progress    access.Progress
 }
 
-// missingLogin returns the redirect to the login page that is needed if sess does not satisfy the
-// authorization request or the MFA policy. It returns nil if sess is sufficient.
-func (f *authorizeFlow) missingLogin(sess session.Session, u user) (*loginRedirect, error) {
-	next := &loginRedirect{previousSession: sess.ID}
-	need := account.SessionRequirement(f.r.Settings, u.Identity)
-	need.MFA = need.MFA || f.client.RequireMFA
-	needsMFA := account.Check(u.Identity, account.SessionProof(sess), need) != account.Satisfied
-	if needsMFA {
-		if f.marker.has(askedForMFA) { // the login page ignored the MFA parameter, so another redirect would loop
-			return nil, errMFARequired
-		}
-		next.requirement = need
-	}
-	var missing reauthNeed
-	missing, next.journey, next.progress = f.validated.nextJourney(sess, f.marker, f.r.Now)
-	switch {
-	case missing == reauthFailed:
-		return nil, errLoginRequired
-	case missing != reauthNone:
-		next.journey, next.forceAuth = cmp.Or(next.journey, f.validated.suggestedJourney), missing == reauthFresh
-	case needsMFA:
-		next.progress |= askedForMFA
+// refuseSession responds to a decision other than access.Allowed with a login redirect or a page, or
+// returns the error for the client.
+func (f *authorizeFlow) refuseSession(sess session.Session, d access.Decision) error {
+	next := loginRedirect{previousSession: sess.ID, journey: d.Journey, requirement: d.MFA, progress: d.Progress}
+	switch d.Outcome {
+	case access.NeedsMFA:
+		return f.redirectToLogin(next)
+	case access.NeedsJourney, access.NeedsFreshLogin:
+		next.journey = cmp.Or(d.Journey, f.validated.suggestedJourney)
+		next.forceAuth = d.Outcome == access.NeedsFreshLogin
+		return f.redirectToLogin(next)
+	case access.Revoked:
+		return f.replaceSession(sess)
+	case access.NotInGroup:
+		return f.denyAccess(sess.Principal.Username)
+	case access.Inactive:
+		return errAccountInactive
+	case access.Replaced:
+		return errDifferentUser
+	case access.MFAIgnored:
+		return errMFARequired
 	default:
-		return nil, nil //nolint:nilnil // nil means that no login is needed
+		return errLoginRequired
 	}
-	return next, nil
+}
+
+// replaceSession forces a new login, because sess has been revoked.
+func (f *authorizeFlow) replaceSession(sess session.Session) error {
+	next := f.firstLogin()
+	next.previousSession = sess.ID
+	next.forceAuth = true
+	return f.redirectToLogin(next)
 }
 
 // firstLogin returns the login for a request without a usable session. The login applies the realm's
 // MFA policy by itself, so only the client's requirement is passed on.
 func (f *authorizeFlow) firstLogin() loginRedirect {
-	return loginRedirect{journey: cmp.Or(f.validated.clientJourney, f.validated.journey, f.validated.suggestedJourney), requirement: account.Requirement{MFA: f.client.RequireMFA}}
+	return loginRedirect{journey: cmp.Or(f.client.Journey, f.validated.journey, f.validated.suggestedJourney), requirement: account.Requirement{MFA: f.client.RequireMFA}}
 }
 
 // redirectToLogin redirects the user to the login page, which returns to this authorization request

@@ -22,7 +22,7 @@ type browser struct {
 
 func (b *browser) logIn(journey string, methods ...account.Method) {
 	b.cookie, b.session = b.login("ann", func(c *session.CreateRequest) {
-		used := account.SessionProof(b.session).Methods
+		used := account.SessionMethods(b.session)
 		for _, m := range methods {
 			used = used.With(m, b.clock.Now())
 		}
@@ -108,7 +108,7 @@ func TestMFARequirement(t *testing.T) {
 			b.logIn("Login", account.Password)
 			weak := b.issue(b.cookie)
 			require(b.fixture)
-			if got := b.acceptingEndpoints(weak); got != "userinfo tokeninfo introspect" {
+			if got := b.acceptingEndpoints(weak); got != "" {
 				t.Errorf("tokens of a password login are accepted at %q", got)
 			}
 			if to, reply := b.authorize(b.cookie, "prompt", "none"); to != appRedirectURI || reply.Get("error") != "interaction_required" {

@@ -29,6 +29,8 @@ func (s *Server) endSession(r *api.Request) error {
 	}
 	redirectURI, err := s.logout(r, params)
 	switch {
+	case errors.Is(err, errLogoutNeedsUser) && isBrowser:
+		redirectToLogoutPage(r, "")
 	case err != nil && isBrowser:
 		s.showErrorPage(r, err, paramsForResubmit(params))
 		return nil
@@ -113,6 +115,9 @@ func (s *Server) logout(r *api.Request, params api.Query) (redirectURI string, e
 	if clientID != "" && clientID != hint.Client {
 		return "", invalidRequest("The ID token was not issued to the client in client_id")
 	}
+	if err := s.checkMayEndSession(r, hint.Client); err != nil {
+		return "", err
+	}
 	if err := s.checkPostLogoutRedirect(r, hint.Client, redirectURI); err != nil {
 		if oauthErr, isInvalid := errors.AsType[oauthError](err); isInvalid {
 			s.logClientError(r, oauthErr, hint.Client, redirectURI)
@@ -123,6 +128,18 @@ func (s *Server) logout(r *api.Request, params api.Query) (redirectURI string, e
 		return "", err
 	}
 	return withState(redirectURI, state), nil
+}
+
+var errLogoutNeedsUser = invalidRequest("The user must confirm a logout for a client that registered itself or is no longer active: open this URL in the user's browser, or revoke the client's tokens instead")
+
+// checkMayEndSession returns errLogoutNeedsUser unless an administrator has added the client. A client
+// that no longer exists may have been a dynamic one.
+func (s *Server) checkMayEndSession(r *api.Request, clientID string) error {
+	c, err := s.config.Clients.Client(r.Context(), r.Realm, clientID)
+	if errors.Is(err, realm.ErrNoClient) || err == nil && c.Dynamic {
+		return errLogoutNeedsUser
+	}
+	return err
 }
 
 // checkPostLogoutRedirect returns an error unless redirectURI is empty or is a registered
@@ -159,18 +176,18 @@ func (s *Server) endHintedSession(r *api.Request, hint idTokenHint) error {
 	}
 	sid, _ := callerSession.OIDCSessionID()
 	callerMatches := err == nil && hint.matchesSession(sid)
-	if callerMatches && callerSession.ClientSide { // client-side sessions are not in the store, so the search above missed this one
+	if callerMatches && (callerSession.ClientSide || len(found) == 0) { // the search above finds no client-side session
 		found = append(found, callerSession)
 	}
-	if len(found) > 0 {
-		if _, err := s.config.Sessions.End(r.Context(), session.Cause{Reason: session.Logout, By: found[0].Principal.UniversalID}, found...); err != nil {
-			return err
-		}
-	}
 	if len(found) == 0 {
-		if err := s.endAbsentSession(r, hint); err != nil {
-			return err
-		}
+		return s.endAbsentSession(r, hint)
+	}
+	held := session.Credentials{Sessions: found}
+	if callerMatches {
+		held.PersistentCookies = r.PersistentCookies()
+	}
+	if err := s.config.Sessions.Logout(r.Context(), held); err != nil {
+		return err
 	}
 	if callerMatches {
 		r.ClearCookies()

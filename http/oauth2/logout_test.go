@@ -72,7 +72,7 @@ func TestIDTokenHintWithPseudonymousSubject(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	hint, err := signer{}.Sign(t.Context(), "RS256", raw)
+	hint, err := signWithType("JWT", "RS256", raw)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,5 +238,28 @@ func TestLogoutWithLargeIDToken(t *testing.T) {
 	got, _ := s.redeem(s.code(cookie, "scope", "openid profile"))
 	if status := s.logout(cookie, "id_token_hint", got.IDToken); len(got.IDToken) < 20<<10 || status != http.StatusNoContent || s.isSessionValid(cookie) {
 		t.Errorf("logout with an ID token of %d bytes: status %d", len(got.IDToken), status)
+	}
+}
+
+func TestDynamicClientCannotEndSession(t *testing.T) {
+	s, policy := newDynamicFixture(t)
+	policy.Scopes = []string{"openid"}
+	cookie, _ := s.login("ann")
+	page, _ := s.authorize(cookie, dynamicParams(documentURL, loopbackURI, "scope", "openid")...)
+	form, _ := url.ParseQuery(strings.TrimPrefix(page, "consent openid\n") + "&decision=allow")
+	_, response := s.parseRedirect(s.do(testRequest{path: "/alpha/authorize", form: form, cookie: cookie}))
+	got, w := s.exchange("grant_type", "authorization_code", "client_id", documentURL, "code", response.Get("code"), "redirect_uri", loopbackURI, "code_verifier", dynamicVerifier)
+	if got.IDToken == "" {
+		t.Fatal(w.Body)
+	}
+	for _, exists := range []bool{true, false} {
+		policy.MetadataDocuments = exists
+		if status := s.logout("", "id_token_hint", got.IDToken); status != http.StatusBadRequest {
+			t.Errorf("without a browser: status %d", status)
+		}
+		w := s.do(testRequest{path: "/alpha/connect/endSession?id_token_hint=" + got.IDToken, cookie: cookie, header: map[string]string{"Accept": "text/html"}})
+		if to := w.Header().Get("Location"); !strings.Contains(to, "/XUI/logout?ask=1") || !s.isSessionValid(cookie) {
+			t.Errorf("the browser goes to %q, and the session is valid: %t", to, s.isSessionValid(cookie))
+		}
 	}
 }

@@ -5,8 +5,8 @@
 //	  authorize            the authorization endpoint
 //	    parseAuthRequest     errors produce a page, never a redirect
 //	    validateAuthRequest  from here on, errors go to the redirect URI
-//	    missingLogin         redirect to the login page if the session is insufficient
-//	    admit                refuse a user who is in none of the client's allowed groups
+//	    checkSession         the access decision (package access)
+//	    refuseSession        redirect to the login page, or refuse the user
 //	    issueCode            create the authorization code
 //	  deviceCode           start the device flow
 //	  deviceUser           approve a device, by the same steps as authorize
@@ -51,6 +51,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"sojourn/actors/access"
 	"sojourn/actors/script"
 	"sojourn/cts/grant"
 	"sojourn/cts/logout"
@@ -60,7 +61,6 @@ import (
 	"sojourn/http/oauth2/dynamic"
 	"sojourn/internal/ratelimit"
 	"sojourn/internal/realm"
-	"sojourn/internal/users/identity"
 )
 
 // Path is the prefix of all OAuth endpoints, relative to the context path.
@@ -76,18 +76,17 @@ type Clients interface {
 	AllowsClientOrigin(ctx context.Context, r realm.Name, origin string) (bool, error)
 }
 
+// IDTokenType is the typ header of an ID token.
+const IDTokenType = "JWT"
+
 // Signer signs ID tokens, JWT access tokens and logout tokens, and publishes the keys that verify them.
 type Signer interface {
-	// Sign returns claims as a JWT, signed with the active key for algorithm (RS256, PS256 or
-	// ES256).
-	Sign(ctx context.Context, algorithm string, claims []byte) (string, error)
-	// SignAccessToken is like Sign, but sets the typ header to AccessTokenType.
-	SignAccessToken(ctx context.Context, algorithm string, claims []byte) (string, error)
-	// SignLogoutToken is like Sign, but sets the typ header to LogoutTokenType.
-	SignLogoutToken(ctx context.Context, algorithm string, claims []byte) (string, error)
+	// Sign returns claims as a JWT with the header typ, signed with the realm's active key for algorithm
+	// (RS256, PS256 or ES256).
+	Sign(ctx context.Context, r realm.Name, typ jose.ContentType, algorithm string, claims []byte) (string, error)
 	// Public returns the public keys for all tokens that may still be presented, and the keys that
 	// will soon become active. A key set is never modified after it has been returned.
-	Public(ctx context.Context) (*jose.JSONWebKeySet, error)
+	Public(ctx context.Context, r realm.Name) (*jose.JSONWebKeySet, error)
 }
 
 // Sessions gives the provider access to user sessions.
@@ -97,9 +96,9 @@ type Sessions interface {
 	// ListByUser returns a page of up to limit of a user's server-side sessions. The argument after
 	// is the last session ID of the previous page.
 	ListByUser(ctx context.Context, r realm.Name, username string, after session.ID, limit int) ([]session.Session, error)
-	// End ends the sessions and revokes the tokens issued in them. It returns once no member
-	// accepts any of them.
-	End(ctx context.Context, cause session.Cause, sessions ...session.Session) ([]bool, error)
+	// Logout ends the sessions and remember-me cookies, and revokes the tokens issued in those sessions. It
+	// returns once no member accepts any of them.
+	Logout(ctx context.Context, held session.Credentials) error
 	// EndOIDCSession revokes the tokens that were issued under the OIDC session ID sid, and notifies
 	// their applications.
 	EndOIDCSession(ctx context.Context, cause session.Cause, r realm.Name, username string, sid session.ID) error
@@ -150,11 +149,9 @@ type Config struct {
 	// OnRegistered is called for each client that has registered itself.
 	OnRegistered func(r *api.Request, m dynamic.Metadata)
 	// User looks up a user by name, and returns identity.ErrNotFound if there is none.
-	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// Revocation returns a user's stored account ID and a marker of when all of the user's logins
-	// and tokens were last revoked, so that older tokens can be rejected. It sends no request to an
-	// LDAP directory.
-	Revocation func(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error)
+	User access.Lookup
+	// Access decides whether the user of an introspected token still has access.
+	Access *access.Cache
 	// OnAccessDenied, if not nil, is called for each user who is in none of a client's allowed groups.
 	OnAccessDenied func(r *api.Request, clientID, username string, allowed realm.AllowedGroups)
 	// Claims runs the realm's script with the given ID to compute a user's OpenID Connect claims.
@@ -182,8 +179,8 @@ type Server struct {
 
 // New returns a Server, or an error if c lacks a required dependency.
 func New(c Config) (*Server, error) {
-	if c.Clients == nil || c.Grants == nil || c.Logouts == nil || c.Signer == nil || c.User == nil || c.Revocation == nil || c.Sessions == nil || c.Pages == nil || c.Activity == nil {
-		return nil, errors.New("oauth2: Clients, Grants, Logouts, Signer, Sessions, Pages, Activity, User and Revocation are required")
+	if c.Clients == nil || c.Grants == nil || c.Logouts == nil || c.Signer == nil || c.User == nil || c.Access == nil || c.Sessions == nil || c.Pages == nil || c.Activity == nil {
+		return nil, errors.New("oauth2: Clients, Grants, Logouts, Signer, Sessions, Pages, Activity, User and Access are required")
 	}
 	if c.Dynamic == nil || c.OnRegistered == nil {
 		return nil, errors.New("oauth2: Dynamic and OnRegistered are required")

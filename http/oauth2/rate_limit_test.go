@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // Guesses at a short client secret are rate limited. A client that has already authenticated is not delayed by
 // them. Long secrets are not rate limited.
 func TestClientSecretGuessesAreRateLimited(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	s := newFixture(t)
 	const short = "letmein"
 	hash, err := realm.HashClientSecret(short, [16]byte{1})

@@ -47,9 +47,6 @@ func (s *Server) checkRefreshActive(r *api.Request, caller *realm.Client, t gran
 	if err := checkRefreshAllowed(&p, caller, t.Grant); err != nil {
 		return err
 	}
-	if err := s.checkGrantAllowed(r, caller, t.Grant); err != nil {
-		return err
-	}
 	return s.config.Grants.CheckUnused(r.Context(), t)
 }
 

@@ -43,7 +43,7 @@ func TestOfflineGrantOutlivesLogout(t *testing.T) {
 	if grants, err := s.grants.ListByUser(t.Context(), "/alpha", "ann"); err != nil || len(grants) != 1 {
 		t.Errorf("the account page would list %d grants: %v", len(grants), err)
 	}
-	if err := s.sessions.EndAllForUser(t.Context(), session.Cause{Reason: session.Logout}, "/alpha", "ann", session.ID{}); err != nil {
+	if err := s.sessions.Revoke(t.Context(), session.Cutoff{Realm: "/alpha", Username: "ann", Cause: session.Cause{Reason: session.Logout}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, status := s.refresh(offline.Refresh); status != http.StatusBadRequest {

@@ -1,6 +1,7 @@
 package oauth2
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/grant"
 	"sojourn/http/api"
+	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
 
@@ -163,21 +165,26 @@ func (tr tokenRequest) issueClientToken(params *paramReader) (tokenResponse, err
 	if tr.client.Public {
 		return tokenResponse{}, newOAuthError("unauthorized_client", "A public client cannot use the grant type client_credentials: use a confidential client")
 	}
-	scopes, err := resolveScopes(params.get("scope", maxParamBytes), tr.client, &tr.provider)
+	requested := params.get("scope", maxParamBytes)
+	if scopes := strings.Fields(requested); params.err == nil && slices.Contains(scopes, wire.ScopeAdmin) {
+		return tr.issueAdminToken(scopes)
+	}
+	scopes, err := resolveScopes(requested, tr.client, &tr.provider)
 	if params.err != nil {
 		err = params.err
 	}
 	if err != nil {
 		return tokenResponse{}, err
 	}
-	g, err := tr.config.Grants.NewGrant(tr.r.Context(), grant.Grant{
-		Realm: tr.r.Realm, Client: tr.client.ID, Scopes: slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == scopeOpenID }),
-		Binding: newBinding(tr.client, user{}, account.Methods{}),
-	})
+	g, err := tr.newClientGrant(slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == scopeOpenID }))
 	if err != nil {
 		return tokenResponse{}, err
 	}
 	return tr.issueTokens(g, g, user{}, "", false, 0)
+}
+
+func (tr tokenRequest) newClientGrant(scopes []string) (grant.Grant, error) {
+	return tr.config.Grants.NewGrant(tr.r.Context(), grant.Grant{Realm: tr.r.Realm, Client: tr.client.ID, Scopes: scopes, Binding: newBinding(tr.client, user{}, account.Methods{})})
 }
 
 // openToken validates an authorization code or refresh token and checks that it was issued to this
@@ -248,31 +255,29 @@ func (tr tokenRequest) issueTokens(fullGrant, g grant.Grant, u user, code string
 	if err := tr.trackAppSession(g, claims); err != nil {
 		return tokenResponse{}, err
 	}
-	resp.IDToken, err = tr.config.Signer.Sign(tr.r.Context(), idTokenAlgorithm(tr.client), claims)
+	resp.IDToken, err = tr.config.Signer.Sign(tr.r.Context(), tr.r.Realm, IDTokenType, idTokenAlgorithm(tr.client), claims)
 	return resp, err
 }
 
-// authorizeUser returns the grant's user after checking that the account is still valid and that
-// the original login meets the current MFA policy. It also sets g.Binding, which ties the grant to
-// this exact client and account and is missing in grants from release 0.3.0.
+// authorizeUser returns the grant's user if the access decision allows the grant. It also sets
+// g.Binding, which ties the grant to this exact client and account and is missing in grants from
+// release 0.3.0.
 func (tr tokenRequest) authorizeUser(g *grant.Grant) (user, error) {
-	u, err := tr.grantUser(tr.r, *g)
-	if err != nil {
-		return u, err
-	}
-	methods := account.ParseMethods(g.Methods)
-	need := account.Requirement{MFA: tr.client.RequireMFA || account.PolicyRequiresMFA(tr.r.Settings, u.Identity)}
-	if account.Check(u.Identity, account.Proof{Methods: methods}, need) != account.Satisfied {
+	u, err := tr.grantUser(tr.r, grantRequest(tr.r, tr.client, g))
+	switch {
+	case errors.Is(err, errUserLacksMFA):
 		return u, errGrantLacksMFA
-	}
-	if !tr.admit(tr.r, tr.client, u) {
+	case errors.Is(err, errUserNotInGroup):
+		tr.recordDenial(tr.r, tr.client, g.Username)
 		return u, errGrantNotAllowed
+	case err != nil:
+		return u, err
 	}
 	if err := tr.recordClientUse(u); err != nil {
 		return u, err
 	}
 	offline, subject, audience := g.Offline, g.Subject, g.Audience
-	g.Binding = newBinding(tr.client, u, methods)
+	g.Binding = newBinding(tr.client, u, account.ParseMethods(g.Methods).WithoutRemoved(u.Identity, g.GrantedAt))
 	g.Offline, g.Subject, g.Audience = offline, subject, audience
 	return u, nil
 }

@@ -1,12 +1,11 @@
 package oauth2
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"log/slog"
 
-	"github.com/google/uuid"
-
+	"sojourn/actors/access"
 	"sojourn/actors/account"
 	"sojourn/cts/grant"
 	"sojourn/http/api"
@@ -21,7 +20,13 @@ type user struct {
 	id string
 }
 
-const errUserRevoked grant.InvalidTokenError = "the user's account was deleted, or all of its tokens were revoked"
+// The reasons for which the access decision refuses a grant.
+const (
+	errUserInactive   grant.InvalidTokenError = "the user's account is inactive or was deleted"
+	errUserRevoked    grant.InvalidTokenError = "the user's account was deleted, or all of its tokens were revoked"
+	errUserLacksMFA   grant.InvalidTokenError = "the login did not use the required second factor"
+	errUserNotInGroup grant.InvalidTokenError = "the user is in none of the client's allowed groups"
+)
 
 // missingIDError logs that a user's stable ID cannot be read, and returns an error that maps to
 // status 503. Tokens cannot be issued, because a substitute sub claim could differ from the user's
@@ -33,62 +38,86 @@ func missingIDError(r *api.Request, name string) error {
 	return fmt.Errorf("%w: the user's ID is not visible", identity.ErrUnavailable)
 }
 
-// findUser returns the account with a name, or grant.ErrInvalidToken if it is missing or blocked.
-func (s *Server) findUser(r *api.Request, name string) (user, error) {
-	ident, err := s.config.User(r.Context(), r.Realm, name)
-	switch {
-	case errors.Is(err, identity.ErrNotFound) && !r.Settings.ProfileRequired:
-		// This realm allows logins without a stored account, and such a user has only a name.
-		// Derive an ID from the name that cannot collide with a real account's.
-		id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:no-profile:"+string(r.Realm.Key())+"\x00"+identity.Key(name)))
-		return user{identity.Identity{Realm: r.Realm, Name: name}, id.String()}, nil
-	case errors.Is(err, identity.ErrNotFound), err == nil && account.IsBlocked(ident, r.Now):
-		return user{}, grant.InvalidTokenError("the user's account is inactive or was deleted")
-	case err != nil:
+// newUser returns the user for the result of an access check. grantedID is the user's ID in an existing
+// grant, if any.
+func newUser(r *api.Request, name string, found *identity.Identity, grantedID string) (user, error) {
+	id, err := subjectID(r, name, found, grantedID)
+	if found.Name == "" {
+		return user{Identity: identity.Identity{Realm: r.Realm, Name: name}, id: id}, err
+	}
+	return user{Identity: *found, id: id}, err
+}
+
+// subjectID returns a user's stable ID, or an error if it is needed but cannot be read.
+func subjectID(r *api.Request, name string, found *identity.Identity, grantedID string) (string, error) {
+	id := access.SubjectID(r.Realm, name, found)
+	if id == "" && (grantedID != "" || r.Settings.Provider.StableSubject) {
+		return "", missingIDError(r, name)
+	}
+	return id, nil
+}
+
+// grantRequest returns the input of the access decision for a grant of client c.
+func grantRequest(r *api.Request, c *realm.Client, g *grant.Grant) access.Request {
+	return access.Request{Grant: g, Settings: r.Settings, Rule: access.ClientRule(c), Now: r.Now}
+}
+
+// noMethods distinguishes the access token of a login that verified nothing from one of release 0.4.0, which
+// recorded no methods.
+const noMethods = "none"
+
+// bearerRequest is grantRequest for a token that may be an access token.
+func bearerRequest(r *api.Request, c *realm.Client, t *grant.Token) access.Request {
+	req := grantRequest(r, c, &t.Grant)
+	req.MethodsUnknown = t.Kind == grant.Access && t.Methods == ""
+	return req
+}
+
+// grantUser returns the user of req.Grant. Its error matches grant.ErrInvalidToken if the access
+// decision refuses the grant.
+func (s *Server) grantUser(r *api.Request, req access.Request) (user, error) {
+	d, found, err := access.Check(r.Context(), s.config.User, &req)
+	if err = cmp.Or(err, grantRefusal(d.Outcome)); err != nil {
 		return user{}, err
-	case ident.StableID() == "" && r.Settings.Provider.StableSubject:
-		return user{}, missingIDError(r, name)
 	}
-	return user{ident, ident.StableID()}, nil
+	return newUser(r, req.Grant.Username, &found, req.Grant.UserID)
 }
 
-// grantUser returns the account that the grant g was issued for. It returns grant.ErrInvalidToken
-// if the account is missing or inactive, or if its tokens were revoked after g was issued.
-func (s *Server) grantUser(r *api.Request, g grant.Grant) (user, error) {
-	u, err := s.findUser(r, g.Username)
-	switch {
-	case err != nil:
-		return u, err
-	case u.hasRevoked(g):
-		return u, errUserRevoked
-	case g.UserID != "" && u.id == "":
-		return u, missingIDError(r, g.Username)
+// checkIntrospected is like grantUser, but accepts cached LDAP state and a token without a user. It
+// sets t.UserID, which tokens of release 0.3.0 lack.
+func (s *Server) checkIntrospected(r *api.Request, c *realm.Client, t *grant.Token) error {
+	if isAdminGrant(&t.Grant) {
+		return grant.ErrInvalidToken
 	}
-	return u, nil
-}
-
-// hasRevoked reports whether g is no longer valid for u, because it was issued to an earlier
-// account with the same name or before u's grants were last revoked.
-func (u user) hasRevoked(g grant.Grant) bool {
-	return g.RevokedBy(u.id, u.Revocation()) || g.UserID == "" && !u.MatchesAccountRef("", g.GrantedAt)
-}
-
-// checkRevocation returns grant.ErrInvalidToken if the grant's user has been deleted, or if the
-// user's tokens were revoked after the grant was issued. It sends no request to an LDAP directory,
-// so it does not notice changes made there.
-func (s *Server) checkRevocation(r *api.Request, g grant.Grant) error {
-	if g.Username == "" {
+	if t.Username == "" {
 		return nil
 	}
-	id, marker, err := s.config.Revocation(r.Context(), r.Realm, g.Username)
-	switch {
-	case errors.Is(err, identity.ErrNotFound) && !r.Settings.ProfileRequired:
-		return nil
-	case errors.Is(err, identity.ErrNotFound), err == nil && g.RevokedBy(id, marker):
-		return errUserRevoked
+	req := bearerRequest(r, c, t)
+	d, found, err := s.config.Access.Check(r.Context(), &req)
+	if err = cmp.Or(err, grantRefusal(d.Outcome)); err != nil {
+		return err
 	}
+	t.UserID, err = subjectID(r, t.Username, &found, t.UserID)
 	return err
 }
+
+func grantRefusal(outcome access.Outcome) error {
+	switch outcome {
+	case access.Allowed:
+		return nil
+	case access.Inactive:
+		return errUserInactive
+	case access.NeedsMFA:
+		return errUserLacksMFA
+	case access.NotInGroup:
+		return errUserNotInGroup
+	default:
+		return errUserRevoked
+	}
+}
+
+// hasRevoked reports whether g is no longer valid for u.
+func (u user) hasRevoked(g grant.Grant) bool { return access.IsGrantRevoked(&g, &u.Identity, u.id) }
 
 // newBinding returns the values that tie a grant to one client and one account: their permanent
 // IDs, the time of the account's last revocation, and the authentication methods used. They

@@ -1,6 +1,7 @@
 package oauth2
 
 import (
+	"context"
 	"errors"
 
 	"sojourn/cts/grant"
@@ -12,7 +13,7 @@ import (
 // every endpoint uses. It returns the token with its client if the token is of the given kind,
 // belongs to the request's realm, and is neither expired nor revoked. Otherwise the error matches
 // grant.ErrInvalidToken, unless an outage prevented the check. Deleting or deactivating a client
-// invalidates its tokens. The check sends no request to another member or to an LDAP directory.
+// invalidates its tokens. Before relying on a user's token, also call grantUser or checkIntrospected.
 func (s *Server) validateToken(r *api.Request, kind grant.Kind, rawToken string) (t grant.Token, c *realm.Client, err error) {
 	t, err = s.OpenToken(r.Context(), kind, rawToken)
 	if err == nil && t.Realm != r.Realm {
@@ -26,14 +27,17 @@ func (s *Server) validateToken(r *api.Request, kind grant.Kind, rawToken string)
 	if err != nil {
 		return t, nil, err
 	}
-	c, err = s.config.Clients.Client(r.Context(), r.Realm, t.Client)
+	c, err = s.tokenClient(r.Context(), &t)
+	return t, c, err
+}
+
+// tokenClient returns the client to which t was issued, if that client is still active.
+func (s *Server) tokenClient(ctx context.Context, t *grant.Token) (*realm.Client, error) {
+	c, err := s.config.Clients.Client(ctx, t.Realm, t.Client)
 	if errors.Is(err, realm.ErrNoClient) || err == nil && !t.IssuedTo(c) {
 		err = grant.InvalidTokenError("the token's client was removed or deactivated")
 	}
-	if err == nil {
-		err = s.checkRevocation(r, t.Grant)
-	}
-	return t, c, err
+	return c, err
 }
 
 // validateAccessOrRefreshToken is like validateToken, for the endpoints that accept both kinds of

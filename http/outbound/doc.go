@@ -4,8 +4,7 @@
 // services.
 //
 // Scripts make synchronous requests through a [Client]. [Webhooks] notify other systems when a
-// session ends. As in PingAM, webhook delivery is best effort: calls wait in a bounded queue, are
-// retried a few times, and are then dropped.
+// session ends. They make single attempts: the job queue stores and retries the calls.
 //
 // Webhook calls are built defensively. The host never contains session properties, and values
 // substituted into the URL, body and headers are escaped for their context. Redirects are not

@@ -2,7 +2,6 @@ package outbound
 
 import (
 	"context"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -13,7 +12,7 @@ import (
 )
 
 func newFormPoster(t *testing.T, dial Dial, hosts ...string) *Webhooks {
-	wh, err := NewWebhooks(WebhooksConfig{Documents: struct{ Documents }{}, Hosts: hosts, Dial: dial, Log: slog.New(slog.DiscardHandler)})
+	wh, err := NewWebhooks(WebhooksConfig{Documents: struct{ Documents }{}, Hosts: hosts, Dial: dial})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,10 +21,6 @@ func sampleSession(properties map[string]string) session.Session {
 	}
 }
 
-func of(x session.Session, r session.EndReason) map[string]string {
-	return (&logoutEvent{session: x, reason: r}).templateValues()
-}
-
 func TestRender(t *testing.T) {
 	x := sampleSession(map[string]string{"AMCtxId": "ctx-1", "path": "a/b?c=d&e", "evil": "x\r\nHost: other", "quote": `"},{"`})
 	for _, tt := range []struct {
@@ -89,7 +85,7 @@ func TestRender(t *testing.T) {
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			got, err := renderWebhook(tt.webhook, of(x, session.Logout))
+			got, err := renderWebhook(tt.webhook, LogoutValues(x, session.Logout))
 			if err != nil || got.url != tt.want.url || got.body != tt.want.body {
 				t.Errorf("rendered %+v, %v; want %+v", got, err, tt.want)
 			}
@@ -101,7 +97,7 @@ func TestRender(t *testing.T) {
 		})
 	}
 	large := realm.Webhook{URL: "https://h/p", Body: strings.Repeat("${long}", 100)}
-	if _, err := renderWebhook(large, of(sampleSession(map[string]string{"long": strings.Repeat("x", 4<<10)}), session.Logout)); err == nil {
+	if _, err := renderWebhook(large, LogoutValues(sampleSession(map[string]string{"long": strings.Repeat("x", 4<<10)}), session.Logout)); err == nil {
 		t.Error("a request of 400 KiB was rendered, want an error")
 	}
 }
@@ -110,7 +106,7 @@ func TestContentType(t *testing.T) {
 	for body, want := range map[string]string{
 		` {"a":1}`: "application/json", "[1]": "application/json", "": "text/plain; charset=utf-8", "a=b": "text/plain; charset=utf-8",
 	} {
-		c, err := renderWebhook(realm.Webhook{URL: "https://h/", Body: body}, of(sampleSession(nil), session.Logout))
+		c, err := renderWebhook(realm.Webhook{URL: "https://h/", Body: body}, LogoutValues(sampleSession(nil), session.Logout))
 		if err != nil || c.header.Get("Content-Type") != want {
 			t.Errorf("%q is sent as %q, %v", body, c.header.Get("Content-Type"), err)
 		}
@@ -125,7 +121,7 @@ func TestSessionPropertiesCannotInject(t *testing.T) {
 		x := sampleSession(map[string]string{"p": value})
 		c, err := renderWebhook(realm.Webhook{
 			URL: "https://host.example/a/${p}/b?q=${p}&r=1", Body: `{"p":"${p}","n":1}`, Headers: map[string]string{"X-P": "${p}"},
-		}, of(x, session.Destroyed))
+		}, LogoutValues(x, session.Destroyed))
 		if err != nil {
 			rt.Fatal(err)
 		}
@@ -149,7 +145,7 @@ func TestSessionPropertiesAreEscapedInXML(t *testing.T) {
 		value := rapid.OneOf(rapid.String(), rapid.StringOf(rapid.SampledFrom([]rune("]]>]]><![CDATA[&;'\"ü\x01")))).Draw(rt, "value")
 		c, err := renderWebhook(realm.Webhook{
 			URL: "https://h/", Body: `<e a="${p}" b='${p}'><t>${p}</t><c><![CDATA[${p}]]></c></e>`, Headers: map[string]string{"Content-Type": "text/xml"},
-		}, of(sampleSession(map[string]string{"p": value}), session.Destroyed))
+		}, LogoutValues(sampleSession(map[string]string{"p": value}), session.Destroyed))
 		if err != nil {
 			rt.Fatal(err)
 		}

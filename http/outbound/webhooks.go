@@ -1,18 +1,14 @@
 package outbound
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"sojourn/cts/session"
@@ -20,15 +16,11 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Limits on webhook delivery.
-const (
-	maxQueuedCalls     = 4096            // calls waiting to start, across all webhooks
-	webhookWorkers     = 16              // concurrent calls, across all webhooks
-	maxCallsPerWebhook = 4               // concurrent calls to one webhook of a realm
-	maxAttempts        = 3               // delivery attempts per call
-	attemptTimeout     = 5 * time.Second // from connecting until the response arrives
-	closeTimeout       = 2 * time.Second // how long Close waits for queued calls
-)
+// attemptTimeout limits a webhook call, from connecting until the response arrives.
+const attemptTimeout = 5 * time.Second
+
+// LogoutJobKind is the kind of the jobs that call logout webhooks.
+const LogoutJobKind = "logout-webhook"
 
 // Documents loads webhook definitions. It returns realm.ErrNoDocument only if the webhook
 // definitely does not exist.
@@ -36,7 +28,7 @@ type Documents interface {
 	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
 }
 
-// WebhooksConfig holds the settings and dependencies of Webhooks. Documents and Log are required.
+// WebhooksConfig holds the settings and dependencies of Webhooks. Documents is required.
 type WebhooksConfig struct {
 	Documents Documents
 	// Resolve replaces placeholders in a webhook definition with the operator's configured values.
@@ -51,10 +43,6 @@ type WebhooksConfig struct {
 	TLS *tls.Config
 	// Proxy is nil if all calls connect directly.
 	Proxy *Proxy
-	// RetryDelay is the wait before the second delivery attempt. The wait before the third attempt
-	// is four times as long. The default is one second.
-	RetryDelay time.Duration
-	Log        *slog.Logger
 }
 
 // Webhooks delivers logout notifications and messages to the webhooks that realms define. It is
@@ -63,51 +51,17 @@ type Webhooks struct {
 	config WebhooksConfig
 	hosts  Hosts
 	client *http.Client
-
-	stop    context.CancelFunc // cancels the calls in progress
-	wg      sync.WaitGroup
-	mu      sync.Mutex // guards closed, waiting, queue and slots
-	closed  bool
-	waiting int // calls not started yet, in the queue or in a webhook's backlog
-	queue   chan *logoutEvent
-	slots   map[webhookKey]*webhookSlots // has entries only for webhooks with calls in progress
-	dropped atomic.Int64
-	failed  atomic.Int64
-	sent    atomic.Int64
 }
 
-// logoutEvent is a pending notification to one webhook that one session has ended.
-type logoutEvent struct {
-	webhook string
-	session session.Session
-	reason  session.EndReason
-}
-
-// webhookKey identifies a webhook by its realm and name.
-type webhookKey struct {
-	realm realm.Name
-	name  string
-}
-
-func (e *logoutEvent) key() webhookKey { return webhookKey{e.session.Principal.Realm, e.webhook} }
-
-// webhookSlots limits the concurrent calls to one webhook (a bulkhead). Excess calls wait in
-// backlog without occupying a worker, so a receiver that hangs delays only its own calls.
-type webhookSlots struct {
-	active  int // number of calls in progress
-	backlog []*logoutEvent
-}
-
-// NewWebhooks returns a Webhooks and starts its workers. Call Close to stop them.
+// NewWebhooks returns a Webhooks. Call Close when it is no longer needed.
 func NewWebhooks(c WebhooksConfig) (*Webhooks, error) {
-	if c.Documents == nil || c.Log == nil {
-		return nil, errors.New("webhook: documents and a logger are required")
+	if c.Documents == nil {
+		return nil, errors.New("webhook: documents are required")
 	}
 	if c.Dial == nil {
 		c.Dial = SystemDial(attemptTimeout)
 	}
-	c.RetryDelay = cmp.Or(c.RetryDelay, time.Second)
-	wh := &Webhooks{config: c, hosts: NewHosts(c.Hosts), queue: make(chan *logoutEvent, maxQueuedCalls), slots: map[webhookKey]*webhookSlots{}}
+	wh := &Webhooks{config: c, hosts: NewHosts(c.Hosts)}
 	transport := Network{Dial: c.Dial, TLS: c.TLS, Proxy: c.Proxy}.NewTransport(wh.hosts)
 	transport.direct.DisableCompression, transport.direct.ForceAttemptHTTP2 = true, false
 	wh.client = &http.Client{
@@ -115,115 +69,16 @@ func NewWebhooks(c WebhooksConfig) (*Webhooks, error) {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport:     transport,
 	}
-	var ctx context.Context
-	ctx, wh.stop = context.WithCancel(context.Background())
-	for range webhookWorkers {
-		wh.wg.Go(func() {
-			for e := range wh.queue {
-				for ok := wh.acquireSlot(e); ok; e, ok = wh.releaseSlot(e.key()) {
-					wh.deliverWithRetry(ctx, *e)
-				}
-			}
-		})
-	}
 	return wh, nil
 }
 
-// Ended queues a call to each logout webhook of a session that has ended. It never blocks, and
-// drops the calls if the queue is full.
-func (wh *Webhooks) Ended(sess session.Session, reason session.EndReason) {
-	names := sess.Webhooks()
-	if len(names) == 0 {
-		return
-	}
-	wh.mu.Lock()
-	defer wh.mu.Unlock()
-	for _, name := range names {
-		if wh.closed {
-			wh.dropped.Add(1)
-			continue
-		}
-		if wh.waiting < maxQueuedCalls {
-			wh.waiting++
-			wh.queue <- &logoutEvent{name, sess, reason} // cannot block, because the channel has capacity maxQueuedCalls
-			continue
-		}
-		if n := wh.dropped.Add(1); n&(n-1) == 0 { // log only at powers of two, to avoid flooding the log
-			wh.config.Log.Warn("dropped logout webhooks because the queue is full: check that their receivers respond", "dropped", n)
-		}
-	}
-}
+// Close closes the idle connections.
+func (wh *Webhooks) Close() { wh.client.CloseIdleConnections() }
 
-// acquireSlot limits the concurrent calls to each webhook, and reports whether the call for the
-// logout event e may start now. If the webhook is at its limit, e joins the webhook's backlog, and
-// the next worker that finishes a call to that webhook delivers e.
-func (wh *Webhooks) acquireSlot(e *logoutEvent) bool {
-	wh.mu.Lock()
-	defer wh.mu.Unlock()
-	slots := wh.slots[e.key()]
-	if slots == nil {
-		slots = &webhookSlots{}
-		wh.slots[e.key()] = slots
-	}
-	if slots.active == maxCallsPerWebhook {
-		slots.backlog = append(slots.backlog, e)
-		return false
-	}
-	slots.active++
-	wh.waiting--
-	return true
-}
-
-// releaseSlot records that one of a webhook's concurrent calls has finished. If events are waiting
-// for that webhook, it keeps the slot occupied and returns the next event and true; the caller must
-// then deliver that event.
-func (wh *Webhooks) releaseSlot(key webhookKey) (*logoutEvent, bool) {
-	wh.mu.Lock()
-	defer wh.mu.Unlock()
-	slots := wh.slots[key]
-	if len(slots.backlog) > 0 {
-		next := slots.backlog[0]
-		slots.backlog[0], slots.backlog = nil, slots.backlog[1:]
-		wh.waiting--
-		return next, true
-	}
-	if slots.active--; slots.active == 0 {
-		delete(wh.slots, key)
-	}
-	return nil, false
-}
-
-// Close stops accepting events, waits up to closeTimeout for queued calls, cancels the rest and
-// stops the workers.
-func (wh *Webhooks) Close() {
-	wh.mu.Lock()
-	alreadyClosed := wh.closed
-	wh.closed = true
-	wh.mu.Unlock()
-	if !alreadyClosed {
-		close(wh.queue)
-	}
-	timer := time.AfterFunc(closeTimeout, wh.stop)
-	wh.wg.Wait()
-	timer.Stop()
-	wh.stop()
-	wh.client.CloseIdleConnections()
-}
-
-// WebhookMetrics holds the logout webhook counters since startup, and the current queue length.
-type WebhookMetrics struct {
-	// Sent counts calls that got a success status, Failed counts calls that were given up after an
-	// error, and Dropped counts calls that were never attempted.
-	Sent, Failed, Dropped int64
-	// Waiting is the number of queued calls that have not started yet.
-	Waiting int
-}
-
-// Metrics returns a snapshot of the webhook metrics.
-func (wh *Webhooks) Metrics() WebhookMetrics {
-	wh.mu.Lock()
-	defer wh.mu.Unlock()
-	return WebhookMetrics{Sent: wh.sent.Load(), Failed: wh.failed.Load(), Dropped: wh.dropped.Load(), Waiting: wh.waiting}
+// IsPermanent reports whether err is an error of Webhooks.Call that a retry cannot fix.
+func IsPermanent(err error) bool {
+	_, ok := errors.AsType[permanentError](err)
+	return ok
 }
 
 // permanentError wraps a webhook error that a retry cannot fix.
@@ -236,37 +91,11 @@ type unknownOutcomeError struct{ error }
 
 func (e unknownOutcomeError) Unwrap() error { return e.error }
 
-// deliverWithRetry calls the webhook for e, retrying temporary failures with exponential backoff up
-// to maxAttempts. It counts the result and logs a failure.
-func (wh *Webhooks) deliverWithRetry(ctx context.Context, e logoutEvent) {
-	delay := wh.config.RetryDelay
-	var err error
-	for n := range maxAttempts {
-		if n > 0 {
-			if !sleep(ctx, delay) {
-				break
-			}
-			delay *= 4
-		}
-		err = wh.Call(ctx, e.session.Principal.Realm, e.webhook, e.templateValues())
-		if _, permanent := errors.AsType[permanentError](err); err == nil || permanent || ctx.Err() != nil {
-			break
-		}
-	}
-	if err == nil {
-		wh.sent.Add(1)
-		return
-	}
-	wh.failed.Add(1)
-	wh.config.Log.Warn("cannot deliver a logout webhook: check its URL and its receiver", "realm", string(e.session.Principal.Realm), "webhook", e.webhook,
-		"event", e.reason.String(), "err", err)
-}
-
-// templateValues returns the variables for a logout webhook: the session's properties and
+// LogoutValues returns the variables for a logout webhook: the session's properties and
 // WebhookEventType.
-func (e *logoutEvent) templateValues() map[string]string {
-	values := e.session.AllProperties()
-	values["WebhookEventType"] = e.reason.String()
+func LogoutValues(sess session.Session, reason session.EndReason) map[string]string {
+	values := sess.AllProperties()
+	values["WebhookEventType"] = reason.String()
 	return values
 }
 
@@ -275,8 +104,7 @@ func (e *logoutEvent) templateValues() map[string]string {
 // already have it.
 func (wh *Webhooks) Deliver(ctx context.Context, m mail.Message) error {
 	err := wh.Call(ctx, realm.Name(m.Realm), m.Webhook, map[string]string{"id": m.ID, "to": m.To, "subject": m.Subject, "text": m.Body})
-	_, permanent := errors.AsType[permanentError](err)
-	if _, maybeDelivered := errors.AsType[unknownOutcomeError](err); permanent || maybeDelivered {
+	if _, maybeDelivered := errors.AsType[unknownOutcomeError](err); IsPermanent(err) || maybeDelivered {
 		return &mail.PermanentError{Reason: err.Error()}
 	}
 	return err
@@ -339,16 +167,4 @@ func (wh *Webhooks) Call(ctx context.Context, realmName realm.Name, name string,
 		return fmt.Errorf("responded with status %d", resp.StatusCode)
 	}
 	return permanentError{fmt.Errorf("responded with status %d", resp.StatusCode)}
-}
-
-// sleep waits for d, and returns false if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

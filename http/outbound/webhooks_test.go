@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -22,7 +21,6 @@ import (
 	"sojourn/cts/session"
 	"sojourn/internal/mail"
 	"sojourn/internal/realm"
-	"sojourn/internal/testenv"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -92,8 +90,6 @@ func (d fakeDocuments) Document(_ context.Context, kind realm.DocumentKind, r re
 
 func newSender(t *testing.T, c WebhooksConfig) *Webhooks {
 	t.Helper()
-	c.Log = slog.New(slog.NewTextHandler(t.Output(), nil))
-	c.RetryDelay = time.Millisecond
 	s, err := NewWebhooks(c)
 	if err != nil {
 		t.Fatal(err)
@@ -102,92 +98,42 @@ func newSender(t *testing.T, c WebhooksConfig) *Webhooks {
 	return s
 }
 
-func with(names ...string) session.Session {
-	var all string
-	for _, name := range names {
-		all = session.AddWebhook(all, name)
-	}
-	return sampleSession(map[string]string{"AMCtxId": "ctx-1", session.PropertyWebhooks: all})
+func callOne(t *testing.T, s *Webhooks, reason session.EndReason) error {
+	return s.Call(t.Context(), "/alpha", "one", LogoutValues(sampleSession(map[string]string{"AMCtxId": "ctx-1"}), reason))
 }
 
-// settled waits until n calls have been sent, failed or been dropped, and returns the metrics.
-func settled(t *testing.T, s *Webhooks, n int64) WebhookMetrics {
-	t.Helper()
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); <-time.After(time.Millisecond) {
-		if m := s.Metrics(); m.Sent+m.Failed+m.Dropped >= n {
-			return m
-		}
-	}
-	t.Fatalf("after 10 s: %+v, want %d calls", s.Metrics(), n)
-	return WebhookMetrics{}
-}
-
-// When a session ends, each of its webhooks is called once with the reason, over a real connection.
-func TestSessionEndCallsEachWebhookOnce(t *testing.T) {
+func TestLogoutWebhookGetsReasonAndProperties(t *testing.T) {
 	r := newReceiver(t)
 	s := newSender(t, WebhooksConfig{Hosts: []string{r.host()}, Documents: fakeDocuments{
 		"one": `{"url":"` + r.URL + `/one?id=${AMCtxId}","body":"{\"type\":\"${WebhookEventType}\"}","headers":{"X-Key":"k"}}`,
-		"two": `{"url":"` + r.URL + `/two","body":"${WebhookEventType}"}`,
 	}})
 	for _, reason := range []session.EndReason{session.Logout, session.Upgraded, session.Destroyed, session.MaxTimeout, session.IdleTimeout} {
-		s.Ended(with("one"), reason)
+		if err := callOne(t, s, reason); err != nil {
+			t.Fatal(err)
+		}
 		got := r.await(t, 1)
 		if want := `POST /one?id=ctx-1 k {"type":"` + reason.String() + `"}`; got[len(got)-1] != want {
 			t.Errorf("received %q, want %q", got[len(got)-1], want)
 		}
 	}
-	s.Ended(with(), session.Logout)
-	s.Ended(with("two", "one", "two"), session.Logout)
-	if got := r.await(t, 2); len(got) != 7 {
-		t.Errorf("received %d requests, want 7: %q", len(got), got)
-	}
-	if m := settled(t, s, 7); m != (WebhookMetrics{Sent: 7}) {
-		t.Errorf("the metrics are %+v", m)
-	}
 }
 
-// Temporary failures are retried, rejections are not, and redirects are never followed.
-func TestWebhookRetries(t *testing.T) {
-	for name, tt := range map[string]struct {
-		answer func(n int, w http.ResponseWriter)
-		calls  int
-		want   WebhookMetrics
-	}{
-		"well at the third":   {func(n int, w http.ResponseWriter) { w.WriteHeader(map[bool]int{true: 503, false: 204}[n < 3]) }, 3, WebhookMetrics{Sent: 1}},
-		"never well":          {func(_ int, w http.ResponseWriter) { w.WriteHeader(500) }, maxAttempts, WebhookMetrics{Failed: 1}},
-		"too many requests":   {func(n int, w http.ResponseWriter) { w.WriteHeader(map[bool]int{true: 429, false: 200}[n < 2]) }, 2, WebhookMetrics{Sent: 1}},
-		"refused":             {func(_ int, w http.ResponseWriter) { w.WriteHeader(401) }, 1, WebhookMetrics{Failed: 1}},
-		"redirected":          {func(_ int, w http.ResponseWriter) { w.Header().Set("Location", "/there"); w.WriteHeader(307) }, 1, WebhookMetrics{Failed: 1}},
-		"redirected to fetch": {func(_ int, w http.ResponseWriter) { w.Header().Set("Location", "/there"); w.WriteHeader(303) }, 1, WebhookMetrics{Failed: 1}},
-		"connection cut":      {func(n int, _ http.ResponseWriter) { cutOff(n) }, 2, WebhookMetrics{Sent: 1}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newReceiver(t)
-			r.answer = func(n int, w http.ResponseWriter) {
-				defer func() {
-					if trouble := recover(); trouble != nil {
-						r.came <- struct{}{}
-						panic(trouble)
-					}
-				}()
-				tt.answer(n, w)
+// Temporary failures may be retried, rejections may not, and redirects are never followed.
+func TestWebhookFailuresAreClassified(t *testing.T) {
+	const connectionCut = 0
+	for status, isPermanent := range map[int]bool{500: false, 503: false, 429: false, connectionCut: false, 401: true, 303: true, 307: true} {
+		r := newReceiver(t)
+		r.answer = func(_ int, w http.ResponseWriter) {
+			if status == connectionCut {
+				panic(http.ErrAbortHandler)
 			}
-			s := newSender(t, WebhooksConfig{Hosts: []string{r.host()}, Documents: fakeDocuments{"one": `{"url":"` + r.URL + `/p"}`}})
-			s.Ended(with("one"), session.Logout)
-			r.await(t, tt.calls)
-			if m := settled(t, s, 1); m != tt.want {
-				t.Errorf("the metrics are %+v, want %+v", m, tt.want)
-			}
-			if got := r.await(t, 0); len(got) != tt.calls {
-				t.Errorf("received %d requests, want %d: %q", len(got), tt.calls, got)
-			}
-		})
-	}
-}
-
-func cutOff(n int) {
-	if n == 1 {
-		panic(http.ErrAbortHandler)
+			w.Header().Set("Location", "/there")
+			w.WriteHeader(status)
+		}
+		s := newSender(t, WebhooksConfig{Hosts: []string{r.host()}, Documents: fakeDocuments{"one": `{"url":"` + r.URL + `/p"}`}})
+		if err := callOne(t, s, session.Logout); err == nil || IsPermanent(err) != isPermanent || len(r.await(t, 0)) != 1 {
+			t.Errorf("status %d: got %v after the requests %q", status, err, r.await(t, 0))
+		}
 	}
 }
 
@@ -217,9 +163,8 @@ func TestWebhookHostRestrictions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSender(t, WebhooksConfig{Hosts: tt.hosts, Documents: fakeDocuments{"one": `{"url":"` + tt.url + `/p"}`}})
 			before := r.conns.Load()
-			s.Ended(with("one"), session.Logout)
-			if m := settled(t, s, 1); m.Sent != tt.sent {
-				t.Errorf("the metrics are %+v, want %d sent", m, tt.sent)
+			if err := callOne(t, s, session.Logout); (err == nil) != (tt.sent == 1) {
+				t.Errorf("got %v, want %d successful calls", err, tt.sent)
 			}
 			if opened := r.conns.Load() - before; opened != tt.sent { // counted before any TLS handshake
 				t.Errorf("%d connections were opened, want %d", opened, tt.sent)
@@ -228,86 +173,13 @@ func TestWebhookHostRestrictions(t *testing.T) {
 	}
 }
 
-// A receiver that hangs delays only the calls of its own webhook.
-func TestHangingReceiverDelaysNoOtherWebhook(t *testing.T) {
-	r, release := newReceiver(t), make(chan struct{})
-	var hanging atomic.Int64
-	s := newSender(t, WebhooksConfig{
-		Hosts: []string{r.host(), "hangs"}, Documents: fakeDocuments{"one": `{"url":"http://hangs/"}`, "two": `{"url":"` + r.URL + `/two"}`},
-		Dial: func(ctx context.Context, network, address string, control func(string, string, syscall.RawConn) error) (net.Conn, error) {
-			if strings.HasPrefix(address, "hangs") {
-				hanging.Add(1)
-				defer hanging.Add(-1)
-				select {
-				case <-release:
-				case <-ctx.Done():
-				}
-				return nil, errors.New("nobody is there")
-			}
-			return SystemDial(attemptTimeout)(ctx, network, address, control)
-		},
-	})
-	const all = 3 * webhookWorkers
-	begun := time.Now()
-	for range all {
-		s.Ended(with("one"), session.Logout)
-	}
-	s.Ended(with("two"), session.Logout)
-	r.await(t, 1)
-	if took := time.Since(begun); took > attemptTimeout/2 {
-		t.Errorf("the other webhook was called only after %v", took)
-	}
-	if n := hanging.Load(); n > maxCallsPerWebhook {
-		t.Errorf("%d calls of one webhook are in progress, want at most %d", n, maxCallsPerWebhook)
-	}
-	close(release)
-	if m := settled(t, s, all+1); m != (WebhookMetrics{Sent: 1, Failed: all}) {
-		t.Errorf("%+v", m)
-	}
-}
-
-// A receiver that hangs does not delay the ending of sessions. Calls that do not fit into the queue are dropped
-// and counted.
-func TestWebhookQueueIsBounded(t *testing.T) {
-	testenv.SkipUnlessSlow(t, "waits for a real timeout")
-	release := make(chan struct{})
-	s := newSender(t, WebhooksConfig{
-		Hosts: []string{"h"}, Documents: fakeDocuments{"one": `{"url":"http://h/"}`},
-		Dial: func(ctx context.Context, _, _ string, _ func(string, string, syscall.RawConn) error) (net.Conn, error) {
-			select {
-			case <-release:
-			case <-ctx.Done():
-			}
-			return nil, errors.New("nobody is there")
-		},
-	})
-	const all = maxQueuedCalls + webhookWorkers + 100
-	begun := time.Now()
-	for range all {
-		s.Ended(with("one"), session.Logout)
-	}
-	if took := time.Since(begun); took > attemptTimeout/2 {
-		t.Errorf("%d sessions took %v to end", all, took)
-	}
-	m := s.Metrics()
-	if m.Dropped < 100 || m.Dropped > 100+webhookWorkers {
-		t.Errorf("%d of %d calls were dropped, want about 100", m.Dropped, all)
-	}
-	close(release)
-	s.Close()
-	s.Ended(with("one"), session.Logout) // after Close: no panic, and counted
-	if m := s.Metrics(); m.Sent != 0 || m.Failed+m.Dropped != all+1 {
-		t.Errorf("in the end: %+v, want %d failed and dropped", m, all+1)
-	}
-}
-
 // A call fails without retries if its webhook is missing or invalid.
 func TestMissingOrInvalidWebhookIsNotRetried(t *testing.T) {
 	s := newSender(t, WebhooksConfig{Documents: fakeDocuments{"none": `{"url":"ftp://h/"}`}})
-	s.Ended(with("none"), session.Logout)
-	s.Ended(with("absent"), session.Logout)
-	if m := settled(t, s, 2); m.Failed != 2 {
-		t.Errorf("the metrics are %+v, want 2 failed", m)
+	for _, name := range []string{"none", "absent"} {
+		if err := s.Call(t.Context(), "/alpha", name, nil); !IsPermanent(err) {
+			t.Errorf("%s: got %v, want a permanent error", name, err)
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"sojourn/actors/account"
 	"sojourn/actors/journey"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
@@ -183,7 +184,7 @@ func (v *view) redirectSaved() { v.redirect(v.Base + accountPath + "?" + paramSa
 // sensitive change. It reports whether it redirected.
 func (v *view) redirectIfLoginStale(user wire.SessionInfo) bool {
 	sess, err := v.r.CallerSession()
-	if err != nil || !v.r.Settings.Account.NeedsReauth(sess.AuthTime(), v.r.Now) {
+	if err != nil || !v.r.Settings.Account.NeedsReauth(account.SessionMethods(sess).Latest(), v.r.Now) {
 		return false
 	}
 	v.redirect(v.signInURL(user.Realm, true))

@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"hash/fnv"
 	"html/template"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -54,6 +56,7 @@ type Pages struct {
 	template    *template.Template
 	themes      themeCache
 	firstPages  pageCache
+	routes      map[string]func(*view)
 	assets      map[string]asset
 	scriptQuery string // a hash of the scripts' content, for cache busting
 	csrf        *http.CrossOriginProtection
@@ -85,6 +88,7 @@ func New(cfg Config) (*Pages, error) {
 		return nil, fmt.Errorf("page: %w", err)
 	}
 	p := &Pages{Config: cfg, languages: languages, template: parsed, assets: map[string]asset{}, csrf: http.NewCrossOriginProtection()}
+	p.routes = p.newRoutes()
 	if cfg.Site != "" {
 		if err := p.csrf.AddTrustedOrigin(cfg.Site); err != nil {
 			return nil, fmt.Errorf("page: %w", err)
@@ -131,7 +135,7 @@ func (p *Pages) Serve(r *api.Request, realmErr error) {
 		a.serve(r)
 		return
 	}
-	serve := p.handlerFor(path)
+	serve := p.routes[strings.TrimSuffix(path, "/")]
 	if serve == nil {
 		p.serveNotFound(r)
 		return
@@ -161,37 +165,31 @@ func (p *Pages) Serve(r *api.Request, realmErr error) {
 // after they sign in.
 const ReturnPath = "/XUI/return"
 
-// handlerFor returns the handler for a path relative to the context path, or nil if there is no
-// such page.
-func (p *Pages) handlerFor(path string) func(*view) {
-	switch strings.TrimSuffix(path, "/") {
-	case "/XUI", "/XUI/index.html":
-		return p.serveLogin
-	case "/XUI/logout":
-		return p.serveLogout
-	case "/XUI/sessions":
-		return p.serveSessions
-	case accountPath:
-		return p.serveAccount
-	case accountPath + "/profile":
-		return p.serveProfile
-	case accountPath + "/password":
-		return p.serveChangePassword
-	case accountPath + "/device":
-		return p.serveDevice
-	case accountPath + "/delete":
-		return p.serveDeleteAccount
-	case ReturnPath:
-		return p.serveReturn
-	case "/console":
-		return p.serveLanding
-	case "", "/UI/Login":
-		return func(v *view) { p.redirectLegacyURL(v, "/XUI/") }
-	case "/UI/Logout":
-		return func(v *view) { p.redirectLegacyURL(v, "/XUI/logout") }
+// newRoutes returns the handler of each page, by its path relative to the context path.
+func (p *Pages) newRoutes() map[string]func(*view) {
+	redirectTo := func(target string) func(*view) {
+		return func(v *view) { p.redirectLegacyURL(v, target) }
 	}
-	return nil
+	return map[string]func(*view){
+		"/XUI":                    p.serveLogin,
+		"/XUI/index.html":         p.serveLogin,
+		"/XUI/logout":             p.serveLogout,
+		"/XUI/sessions":           p.serveSessions,
+		accountPath:               p.serveAccount,
+		accountPath + "/profile":  p.serveProfile,
+		accountPath + "/password": p.serveChangePassword,
+		accountPath + "/device":   p.serveDevice,
+		accountPath + "/delete":   p.serveDeleteAccount,
+		ReturnPath:                p.serveReturn,
+		"/console":                p.serveLanding,
+		"":                        redirectTo("/XUI/"),
+		"/UI/Login":               redirectTo("/XUI/"),
+		"/UI/Logout":              redirectTo("/XUI/logout"),
+	}
 }
+
+// Paths returns the paths of all pages, relative to the context path. Each accepts GET and POST.
+func Paths() []string { return slices.Sorted(maps.Keys(new(Pages).newRoutes())) }
 
 // redirectLegacyURL redirects a URL of older PingAM releases, such as /UI/Login, to target. It
 // converts the legacy parameters org and domain to realm.

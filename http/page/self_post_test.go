@@ -4,11 +4,14 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 // Neither a journey nor an OAuth client can make the visitor's browser post a form to this
 // server, where it would act with the visitor's session of another realm.
 func TestNoAutomaticPostToThisServer(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	for target, allowed := range map[string]bool{
 		"https://idp.example.com/am/oauth2/authorize": true,
 		"http://login.example.com/app/callback":       true,

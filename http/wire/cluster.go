@@ -58,6 +58,11 @@ type ClusterMember struct {
 	// the version of the member's binary, or empty if unknown.
 	Protocol int    `json:"protocol"`
 	Version  string `json:"version"`
+	// FeatureLevel is the cluster's feature level. It is set only for the member that served this
+	// request. BlocksFeatureLevel is the reason why the listed member keeps the level from rising,
+	// such as "is not running", or empty if it does not.
+	FeatureLevel       int    `json:"featureLevel,omitempty"`
+	BlocksFeatureLevel string `json:"blocksFeatureLevel,omitempty"`
 	// Median is the member's typical login latency in seconds: the median time to verify a password
 	// plus the median time to store a session, over the last few minutes. It excludes hashes
 	// imported from other systems and work that depends on the journey. It is nil if there were no

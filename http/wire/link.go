@@ -6,6 +6,10 @@ import "time"
 // submitted authId again, instead of answering it. It works after an emailed link has resumed the login.
 const ParamRepeatStep = "sojournRepeatStep"
 
+// ParamDefaultJourney is the query parameter, with the value "true", that creates a realm together with the
+// built-in journey Login.
+const ParamDefaultJourney = "defaultJourney"
+
 // InvitationRequest is the body of the invite action of the users endpoint. Every field is optional.
 type InvitationRequest struct {
 	// ValidForSeconds is how long the invitation is valid. Zero means seven days.
@@ -26,4 +30,18 @@ type Invitation struct {
 	// Link is set only in the response to the invite action, and only if no email was sent. The link is
 	// a bearer credential: it is enough to set up the account.
 	Link string `json:"link,omitempty"`
+	// EmailState is empty if the link was not emailed, or if release 0.4.0 emailed it. EmailError
+	// describes the last failure to send the email.
+	EmailState EmailState `json:"emailState,omitempty"`
+	EmailError string     `json:"emailError,omitempty"`
 }
+
+// EmailState is the progress of an email.
+type EmailState string
+
+// The states of an email.
+const (
+	EmailQueued EmailState = "queued"
+	EmailSent   EmailState = "sent" // the mail server has accepted it
+	EmailFailed EmailState = "failed"
+)

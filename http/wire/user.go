@@ -346,6 +346,10 @@ type ImportReport struct {
 	Uncertain int `json:"-"`
 }
 
+// DetailState is a field in the "detail" object of the error response to a request that must wait for
+// a realm's deletion. Its value is "deleting".
+const DetailState = "state"
+
 // DetailNewLines is a field in the "detail" object of the error response to an interrupted import.
 // It lists the lines whose users the request created or may have created, as comma-separated line
 // numbers.

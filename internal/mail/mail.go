@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	netmail "net/mail"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -38,13 +39,18 @@ type Message struct {
 	// Server is an SMTP server and sender address that the journey specifies. The zero value
 	// selects the server that the operator configured.
 	Server Server
-	// Webhook names a webhook in Realm that delivers the message, for example as an SMS. It is
-	// empty for email.
+	// Realm is the realm of the journey that sends the message. Webhook names one of its webhooks that
+	// delivers the message, for example as an SMS. It is empty for email.
 	Realm, Webhook string
+	// Lifetime is how long a user waits for the code or link in the message, or zero if there is none.
+	Lifetime time.Duration
 	// Account, if set, identifies the user account that the message is for. The hourly sending
 	// limit is then counted per account instead of per recipient address, so that other accounts
 	// with the same address cannot use it up.
+	// A journey sets it only after the account's user has authenticated.
 	Account string
+	// Client identifies the IP address from which a journey's message was requested. It is not stored.
+	Client string `json:"-"`
 }
 
 // Server is an SMTP server that a journey specifies instead of the configured one.
@@ -62,6 +68,16 @@ type Server struct {
 type PermanentError struct{ Reason string }
 
 func (e *PermanentError) Error() string { return e.Reason }
+
+// ThrottledError reports that a server has refused a message for now, as it does at a rate limit.
+type ThrottledError struct{ Reason string }
+
+func (e *ThrottledError) Error() string { return e.Reason }
+
+// SetupError reports that a server refuses all messages until the operator fixes the cause.
+type SetupError struct{ Reason string }
+
+func (e *SetupError) Error() string { return e.Reason }
 
 func (Message) String() string       { return redact.Mark }
 func (Message) GoString() string     { return redact.Mark }

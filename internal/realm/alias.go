@@ -112,6 +112,17 @@ func (a Aliases) Resolve(aliasOrPath string) (Name, bool) {
 	return name, ok
 }
 
+// FindSimilarRealm returns another realm whose name differs from name only in case or in invisible
+// characters, or "" if there is none.
+func FindSimilarRealm(name Name, realmDocs []Document) Name {
+	for _, d := range realmDocs {
+		if other := Name(d.ID); other != name && strings.EqualFold(string(other.Key()), string(name.Key())) {
+			return other
+		}
+	}
+	return ""
+}
+
 // FindAliasConflict returns the first of names that a realm other than owner already has as an
 // alias, together with that realm. It returns empty values if all the names are free.
 func FindAliasConflict(owner Name, names []string, realmDocs []Document) (alias string, other Name) {

@@ -18,6 +18,15 @@ func (a AllowedGroups) Allows(groups []string) bool {
 	})
 }
 
+// ServiceRole returns the client's own administrative role. Only a confidential client that an
+// administrator has added, and that may use the client credentials grant, can have one.
+func (c *Client) ServiceRole() Role {
+	if c.Dynamic || c.Public || !slices.Contains(c.GrantTypes, "client_credentials") {
+		return User
+	}
+	return c.Role
+}
+
 // LaunchURL returns the URL at which users open the application: the argument home if that is a web
 // URL, and otherwise the origin of the first redirect URI that a browser can open. It returns "" for a
 // client that has neither, and for a client that does not sign users in.

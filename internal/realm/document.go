@@ -42,7 +42,7 @@ func RealmScopedKinds() []DocumentKind {
 }
 
 // Kinds of documents that hold internal cluster state. No API returns or accepts them. All except
-// KindVersion and KindChange are always stored under Root. Package incarnation defines the bodies of
+// KindVersion, KindRealmKeys and KindChange are stored under Root. Package incarnation defines the bodies of
 // KindIncarnation and KindBootstrap, and package catalog the body of KindVersion.
 const (
 	KindIncarnation DocumentKind = "run"      // which process uses a data directory; ID is the directory's ID
@@ -52,10 +52,14 @@ const (
 	// the version.
 	KindVersion DocumentKind = "version"
 	KindKeys    DocumentKind = "keys" // the key generations for one purpose; ID is the purpose; see package clientside
+	// KindRealmKeys documents each hold a sub-realm's own keys for one purpose, which is their ID.
+	KindRealmKeys DocumentKind = "realm-keys"
 	// KindChange documents hold the history of configuration changes. Package changelog defines
 	// their IDs and bodies.
 	KindChange DocumentKind = "change"
 	KindBackup DocumentKind = "backup" // when the latest backup was made
+	// KindMigration documents each record that the one-time task with their ID has finished.
+	KindMigration DocumentKind = "migration"
 )
 
 // IDs of the settings documents.
@@ -100,6 +104,18 @@ type DocumentWrite struct {
 	Document
 
 	Delete bool
+}
+
+// ConditionalWrite is the write of one document in a transaction, which fails if the document does not
+// meet the precondition.
+type ConditionalWrite struct {
+	DocumentWrite
+
+	Precondition Precondition
+	// MustExist makes the transaction fail with ErrNoDocument if the document is missing.
+	MustExist bool
+	// CheckOnly leaves the document as it is.
+	CheckOnly bool
 }
 
 // DocumentGetter returns a stored document, or ErrNoDocument if it does not exist.

@@ -25,6 +25,7 @@ type DynamicClientPolicy struct {
 	Scopes, Audiences []string
 	AllowedGroups     AllowedGroups
 	Journey           string
+	RequireMFA        bool
 	AccessTokenFormat AccessTokenFormat
 	// MaxClients limits the number of registered clients.
 	MaxClients int

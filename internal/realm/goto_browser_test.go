@@ -210,6 +210,7 @@ func listed(patterns []string, l location) bool {
 
 // Every allowed target, as browsers parse it, leads to this site or to a URL that matches a pattern.
 func TestAllowedGotoIsSafeAsBrowsersParseIt(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	b := newBrowser(t)
 	allowed := 0
 	for _, a := range attacks(t) {

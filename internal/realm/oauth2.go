@@ -160,6 +160,8 @@ type Client struct {
 	Journey string
 	// RequireMFA requires multi-factor authentication of all users of this client.
 	RequireMFA bool
+	// Role is the configured administrative role. ServiceRole returns the one in effect.
+	Role Role
 	// DefaultACR holds the acr_values to assume if an authorization request of this client has
 	// none. The next field, MaxAge, is likewise the default for max_age, where zero means no limit.
 	DefaultACR []string

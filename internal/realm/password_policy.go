@@ -10,6 +10,9 @@ type PasswordPolicy struct {
 	// KeepSessions keeps the user's sessions and persistent cookies valid after a password change,
 	// as AM does. Otherwise only the session that changed the password stays valid.
 	KeepSessions bool
+	// RestrictFirst keeps a password reset from giving a first password to an account that came from an
+	// identity provider, or whose invitation was revoked.
+	RestrictFirst bool
 }
 
 // DefaultPasswordPolicy returns the password policy of a realm that configures none.

@@ -266,6 +266,11 @@ type Lockout struct {
 type AdminLoginPolicy struct {
 	Journey string
 	Level   int
+	// MaxAuthAge is how long after authenticating they may export secrets, grant roles or change
+	// credentials. Zero means no limit.
+	MaxAuthAge time.Duration
+	// ProviderSession makes a role from an identity provider's group count only after a login at that provider.
+	ProviderSession bool
 }
 
 // DefaultSettings returns the settings of a realm that configures nothing. Most of them are AM's

@@ -17,6 +17,30 @@ func (n Name) UniversalID(username, suffix string) string {
 	return userRDN(username) + userOUSeparator + n.DN(suffix)
 }
 
+// clientOUSeparator separates an OAuth client, which AM calls an agent, from the realm's DN.
+const clientOUSeparator = ",ou=agent,"
+
+// ClientUniversalID returns AM's cross-realm identifier for an OAuth client.
+func (n Name) ClientUniversalID(clientID, suffix string) string {
+	return "id=" + escapeDN(clientID) + clientOUSeparator + n.DN(suffix)
+}
+
+// ParseAuthor returns the name under which the history lists the user or OAuth client with a universal
+// ID, and its realm. A client's name starts with "client/", which no local username can. Any other ID
+// is returned unchanged, without a realm.
+func ParseAuthor(id string) (author string, home Name) {
+	name, realmDN, ok := ParseUniversalID(id)
+	if !ok {
+		name, realmDN, ok = ParseUniversalID(strings.Replace(id, clientOUSeparator, userOUSeparator, 1))
+		name = "client/" + name
+	}
+	if !ok {
+		return id, ""
+	}
+	home, _ = ParseDN(realmDN) // the realm stays empty if its DN is invalid
+	return name, home
+}
+
 // userRDN returns the first component of a user's universal ID.
 func userRDN(username string) string {
 	return "id=" + escapeDN(strings.ToLower(strings.ReplaceAll(username, "İ", "i\u0307")))

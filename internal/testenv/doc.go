@@ -2,6 +2,6 @@
 // files, and where they find outside programs and published third-party journeys.
 //
 // "go test ./..." needs only Go, and gives quick feedback on a change. SLOW=1 in the environment
-// adds the tests that take seconds each. LONG=1 implies it, and adds the long form of tests: more
+// adds the tests that take longer. LONG=1 implies it, and adds the long form of tests: more
 // crashes, floods, and clusters of real processes.
 package testenv

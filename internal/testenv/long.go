@@ -14,7 +14,7 @@ const (
 func Slow() bool { return os.Getenv(slowEnvVar) != "" || os.Getenv(longEnvVar) != "" }
 
 // SkipUnlessSlow skips a test, with the given reason, unless Slow is true. It is for tests that
-// take a second or more, and that CI runs for every change.
+// take more than about a third of a second, and that CI runs for every change.
 func SkipUnlessSlow(t testing.TB, reason string) {
 	t.Helper()
 	if !Slow() {

@@ -42,8 +42,10 @@ export default async ({ page, open, press, check, api, expect }) => {
 
   await open('/audit?realm=/');
   await shows('Console');
-  await shows('Journey Login');
   await check('audit');
+  await press('Realm /customers'); // a realm and its journey are created in one change
+  await shows('Journey Login');
+  await open('/audit?realm=/');
   await press('Application grafana');
   await check('difference');
 

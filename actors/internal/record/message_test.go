@@ -46,8 +46,12 @@ func withDistinctFields[T any](t *testing.T) (v T, paths []string) {
 		}
 		switch v.Kind() {
 		case reflect.Struct:
-			for i := range v.NumField() {
-				fill(v.Field(i), path+"."+v.Type().Field(i).Name)
+			for _, field := range reflect.VisibleFields(v.Type()) {
+				// The fields of an embedded struct are visible too. ProofDiscarded is newer than the checksums of
+				// TestEveryStateFieldRoundTrips, so that test sets it separately.
+				if !field.Anonymous && field.Name != "ProofDiscarded" {
+					fill(v.FieldByIndex(field.Index), path+"."+field.Name)
+				}
 			}
 			return
 		case reflect.Pointer:
@@ -99,6 +103,7 @@ func TestEveryMessageFieldRoundTrips(t *testing.T) {
 	crosses(t, &start)
 	advance, more := withDistinctFields[ForwardedStep](t)
 	advance.Request.RepeatPrompt = false // such a request is never forwarded
+	advance.Request.CutOffSession = nil  // becomes the session, or is ignored, before forwarding
 	crosses(t, &advance)
 	if n := len(paths) + len(more); n < 80 {
 		t.Errorf("only %d fields were filled", n)
@@ -137,6 +142,14 @@ func TestEveryStateFieldRoundTrips(t *testing.T) {
 		if sum := fmt.Sprintf("%x", sha256.Sum256(raw))[:16]; wantSum != "" && sum != wantSum {
 			t.Errorf("the encoding of state format %d has changed: its checksum is %s", format, sum)
 		}
+	}
+	want.Login.ProofDiscarded = true
+	raw, err := want.Encode(journey.FormatWithLogin)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := journey.Decode(raw); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("a login with discarded proof came back as\n%+v, %v\nwant\n%+v", got.Login, err, want.Login)
 	}
 }
 

@@ -54,6 +54,7 @@ func TestOneHistoryWithUniformRandomChoices(t *testing.T) {
 
 // TestMutants breaks one protocol rule at a time, and checks that the same simulations detect it.
 func TestMutants(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	for name, mutate := range map[string]func(*rules){
 		"no epoch check in accept": func(r *rules) {
 			r.accept = func(s Acceptor, rec *Record) (Acceptor, AcceptResponse) {

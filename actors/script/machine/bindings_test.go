@@ -14,6 +14,7 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/actors/script"
+	"sojourn/internal/testenv"
 )
 
 // value runs a script, and returns its variable r as JSON, or its error.
@@ -272,6 +273,7 @@ func TestMail(t *testing.T) {
 // An RSA-signed JWT is created with a JWK, and validated with the public key in the form that PingAM's
 // documentation uses.
 func TestSignedByRSA(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 
 	"sojourn/actors/script/scriptcheck"
 	"sojourn/actors/tree"
+	"sojourn/internal/testenv"
 )
 
 var local = scriptcheck.NewInProcess()
@@ -87,6 +88,7 @@ func TestClaimsScriptBindings(t *testing.T) {
 
 // A script that refers to thousands of missing classes produces a bounded number of errors.
 func TestErrorCountIsBounded(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	var text strings.Builder
 	for i := range 5000 {
 		fmt.Fprintf(&text, "var a%d = JavaImporter(com.acme.B); new a%d.B(); new com.acme.C%d();\n", i, i, i)

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"sojourn/internal/testenv"
 )
 
 // runInSubprocess runs the calling test again in a process of its own, where it returns true.
@@ -90,6 +92,7 @@ func TestWorkersAreConfined(t *testing.T) {
 
 // A worker reads the machine's time zone before it can no longer open files.
 func TestConfinedWorkerKnowsLocalTimeZone(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts worker processes")
 	// A TZif version 2 file (RFC 8536) for UTC+9: a header and one time type, twice, then the rule.
 	block := "TZif2" + strings.Repeat("\x00", 31) + "\x00\x00\x00\x01\x00\x00\x00\x04" + "\x00\x00\x7e\x90\x00\x00JST\x00"
 	zone := block + block + "\nJST-9\n"

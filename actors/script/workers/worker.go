@@ -31,7 +31,9 @@ func startWorker(newCommand func() (*exec.Cmd, error), warnUnconfined func(reaso
 		return nil, newStartError(err)
 	}
 	w := &worker{cmd: cmd}
-	cmd.Stderr = &w.stderr
+	if cmd.Stderr == nil {
+		cmd.Stderr = &w.stderr
+	}
 	setProcessAttributes(cmd)
 	in, stdinErr := cmd.StdinPipe()
 	out, stdoutErr := cmd.StdoutPipe()

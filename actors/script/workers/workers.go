@@ -16,7 +16,8 @@ import (
 // Config configures a Pool.
 type Config struct {
 	// Command returns the command that starts a worker, a child process that runs scripts. That
-	// process must call this package's function Main.
+	// process must call this package's function Main. Errors quote its error output, unless the command
+	// has a Stderr.
 	Command func() (*exec.Cmd, error)
 	// CPUTimeLimit is the CPU time that one run of a script may use.
 	CPUTimeLimit time.Duration

@@ -13,6 +13,7 @@ import (
 
 	"sojourn/actors/script"
 	"sojourn/actors/script/machine"
+	"sojourn/internal/testenv"
 )
 
 const limit = 300 * time.Millisecond
@@ -85,6 +86,7 @@ func commandWith(variable string) func() (*exec.Cmd, error) {
 
 // Without a sandbox scripts still run, and the log says why there is none.
 func TestWorkerWithoutSandbox(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts worker processes")
 	var log strings.Builder
 	s := New(Config{CPUTimeLimit: limit, MaxWorkers: 1, MaxQueued: 1, Log: slog.New(slog.NewTextHandler(&log, nil)), Command: commandWith(noSandboxVariable + "=no seccomp here")})
 	t.Cleanup(s.Close)
@@ -94,6 +96,7 @@ func TestWorkerWithoutSandbox(t *testing.T) {
 }
 
 func TestRun(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts worker processes")
 	s := open(t, 1)
 	h := &fakeHost{}
 	for _, tc := range []struct{ text, want string }{
@@ -123,6 +126,7 @@ func TestRun(t *testing.T) {
 
 // Scripts in an endless computation do not block other scripts.
 func TestEndlessScriptsDoNotBlockOthers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts worker processes")
 	s := openFor(t, time.Minute, 4)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second) // so that a failing test ends soon
 	defer cancel()
@@ -163,6 +167,7 @@ func TestSlowHostCallDoesNotOccupyWorker(t *testing.T) {
 }
 
 func TestKilledWorkerIsReplaced(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts worker processes")
 	s := open(t, 1)
 	if _, err := runScript(t.Context(), s, `outcome = "a"`, nil); err != nil {
 		t.Fatal(err)

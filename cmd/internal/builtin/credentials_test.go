@@ -8,6 +8,7 @@ import (
 	"sojourn/actors/analysis"
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
+	"sojourn/internal/testenv"
 )
 
 func loadSet(t *testing.T, load func() (tree.Export, error)) *tree.Set {
@@ -49,6 +50,7 @@ func withoutNode(set *tree.Set, journey string, removed, successor tree.NodeID) 
 
 // Each password check is removed in turn. Every journey that can reach the check must be flagged.
 func TestRemovingAPasswordCheckIsFlagged(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	set, types, flagged := loadSet(t, LoadAllJourneys), nodes.Builtin(), map[string]bool{}
 	for owner, definition := range set.Trees {
 		for id, v := range definition.Nodes {

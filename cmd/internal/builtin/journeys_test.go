@@ -15,6 +15,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/http/journeytest"
 	"sojourn/internal/language"
+	"sojourn/internal/testenv"
 )
 
 // journeys returns the journeys that one file defines.
@@ -137,6 +138,7 @@ func untried() map[string][]string {
 
 // The test cases of each built-in file pass, and together they reach every outcome except those in untried.
 func TestBuiltInTestCasesPassAndCoverOutcomes(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	left := map[string][]string{} // outcomes by journey and node
 	seen := map[string]bool{}
 	for _, f := range Files() {

@@ -34,7 +34,7 @@ func TestReviewFlagsARemovedPasswordCheck(t *testing.T) {
 	set, removed := loadSet(t, LoadAllJourneys), 0
 	for name, definition := range set.Trees {
 		path := "/journeys/publish?draft=1&name=" + name
-		chief.Get(path).Expect(http.StatusOK, "path to success verifies a credential", "No new findings", "No problems")
+		chief.Get(path).Expect(http.StatusOK, "check found no path", "No new findings", "No problems")
 		for id, v := range definition.Nodes {
 			if v.Type != "IdentityStoreDecisionNode" {
 				continue

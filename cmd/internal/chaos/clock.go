@@ -56,7 +56,7 @@ func (s Scenario) ShiftsClocks() bool {
 
 // resolveClockTarget returns the index of the member whose clock the test will shift: the leader or
 // a random follower, as target specifies. It never picks a member that runs the previous release,
-// which cannot detect a wrong clock. If the leader is wanted and runs that release, it is restarted
+// whose clock cannot be shifted. If the leader is wanted and runs that release, it is restarted
 // until a newer member leads.
 func (r *runner) resolveClockTarget(ctx context.Context, target Target, leader int) ([]int, error) {
 	if target == Follower {

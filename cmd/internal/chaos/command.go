@@ -18,13 +18,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/chaos/fleet"
 	"sojourn/cmd/internal/chaos/load"
 	"sojourn/cmd/internal/cli/command"
 )
 
 // Exit codes that are specific to "sojourn chaos". If guarantees were violated, the exit code is
-// exitGuaranteeBase plus the lowest of their numbers, from 11 to 16.
+// exitGuaranteeBase plus the lowest of their numbers, from 11 to 16, 23 or 24.
 const (
 	exitLimitMissed   = 3 // all guarantees held, but the scenario missed a limit
 	exitGuaranteeBase = 10
@@ -111,10 +112,14 @@ another if it fails. The simulated users submit some steps twice with different 
 leave some logins idle. Half of them also log in to an OpenID Connect application, whose
 tokens must be revoked when the session ends.
 
+Meanwhile, two administrators create, rename, disable, delete and invite other users, change
+their roles, and publish journeys. They hang up during about half of these requests.
+Invitations go to a mail server that the test provides.
+
 After repairing the last fault, the test completes every login in progress and reads every
-session on every member. For each kind of fault, it reports how many logins were in
-progress, lost and duplicated, and how long clients waited for a step (maximum and 99th
-percentile). It checks six guarantees:
+session and every change on every member. For each kind of fault, it reports how many logins
+were in progress, lost and duplicated, and how long clients waited for a step (maximum and
+99th percentile). It checks eight guarantees:
 
   P1  any member: every member accepts a step that another member acknowledged
   P2  logins survive failures: no journey is lost, rolled back or left stuck
@@ -124,6 +129,10 @@ percentile). It checks six guarantees:
   P5  final logout: no session is valid after its acknowledged logout
   P6  fail closed: no valid request is rejected, and a partitioned member
       returns 503
+  P13 whole changes: an administrative change is whole or absent, and an
+      acknowledged one is whole, with its revocations, history entry and email
+  P14 one state: all members return the same accounts and journeys, and none
+      has stopped because its data diverged
 
 Scenarios (each starts a new cluster):
 `)
@@ -134,7 +143,7 @@ Scenarios (each starts a new cluster):
 Two test runs with the same --seed generate the same load and inject faults into the same
 members.
 
-In the zone scenarios, logins must not pause for more than 1 s. With --previous or --against,
+In the zone scenarios, logins must not pause for more than 1 s. With --against,
 they use five replicas and support only zones that the cluster can lose without knowing them:
 3, 5 or 6 members in three zones.
 
@@ -142,8 +151,10 @@ The clock scenario never changes this machine's clock. It changes a constant in 
 memory, or in a temporary copy of the binary. With --previous, it shifts only the clocks of
 members that run this release.
 
-With --previous, every second member runs the binary of another release, as in a
-half-finished rolling upgrade. The cluster must still pass the same checks.
+With --previous, every second member runs the binary of the previous release, as in a
+half-finished rolling upgrade, and the others hold the feature level. The cluster must still
+pass the same checks, except that P13 then covers only acknowledged changes, without their
+emails and role history.
 
 With --against, each run is repeated with the binary of another release for comparison,
 whose results do not affect the exit code. With --scenario leader, a table shows how long
@@ -151,12 +162,12 @@ the service was unavailable after the leader was killed.
 
 With --attach, the test sends load to a running cluster, in a temporary realm that it
 deletes afterward. You inject the faults yourself, and must repair them within the duration
-that --for sets.
+that --for sets. The test then causes no email.
 
 The exit code is 0 if the cluster passed all checks. Exit codes 11 to 16 identify the first
-guarantee that was violated, from P1 (11) to P6 (16). Code 3 means that the cluster behaved
-correctly but clients waited longer than the scenario allows, 1 that the test could not be
-completed, and 2 a usage error.`)
+guarantee that was violated, from P1 (11) to P6 (16), and 23 and 24 mean P13 and P14. Code 3
+means that the cluster behaved correctly but clients waited longer than the scenario allows,
+1 that the test could not be completed, and 2 a usage error.`)
 	return b.String()
 }
 
@@ -192,7 +203,7 @@ func (f *chaosFlags) validate(scenarioFlagSet bool) ([]Scenario, error) {
 	case len(f.attach) > 0:
 		return nil, nil
 	}
-	plan := Plan{Members: f.members, Duration: f.duration, FaultInterval: f.every, Replicas: f.replicas, Zones: f.zones, MixedReleases: f.previous != "" || f.against != ""}
+	plan := Plan{Members: f.members, Duration: f.duration, FaultInterval: f.every, Replicas: f.replicas, Zones: f.zones, OtherRelease: f.against != ""}
 	scenarios, err := plan.Scenarios(f.scenarios...)
 	if err != nil {
 		return nil, command.UsageErrorf("--scenario: %w; see sojourn chaos --help for the list", err)
@@ -231,7 +242,7 @@ func (f *chaosFlags) loadConfig() load.Config {
 	return load.Config{
 		Writers: 4, Readers: 4, Watchers: 1, Journeys: f.journeys, IdleJourneys: f.idle, MaxOps: maxOps,
 		JourneyStore: journeyStores()[f.store], ClientSideSessions: f.sessions == "client",
-		UseApp: f.previous == "" && f.against == "" && len(f.attach) == 0, // other releases and attached clusters may not support OpenID Connect
+		UseApp: f.against == "" && len(f.attach) == 0, // other releases and attached clusters may not support OpenID Connect
 	}
 }
 
@@ -257,6 +268,9 @@ func (f *chaosFlags) runScenarios(ctx context.Context, env command.Env, scenario
 					report.Binary = executable
 					reports = append(reports, report)
 				}
+				if err != nil && report != nil && report.Changes != nil && len(report.Changes.Diverged) > 0 {
+					return errors.Join(f.reportAndExitError(env, reports), err) // no run can finish after this violation
+				}
 				if err != nil {
 					return errors.Join(f.writeReports(env, reports), err)
 				}
@@ -272,6 +286,9 @@ func (f *chaosFlags) runScenarios(ctx context.Context, env command.Env, scenario
 // run fails.
 func (f *chaosFlags) runScenario(ctx context.Context, env command.Env, executable string, seed uint64, s Scenario) (report *Report, err error) {
 	args, currentBinaryArgs := memberArgs(ctx, executable, f.previous)
+	if f.previous != "" { // otherwise the first members could raise the feature level before an older one joins
+		currentBinaryArgs = append(currentBinaryArgs, "--set", "cluster.compatibleWith="+placement.PreviousRelease)
+	}
 	otherRelease := executable != ""
 	if otherRelease {
 		currentBinaryArgs = nil // no member runs this binary
@@ -385,7 +402,7 @@ func (f *chaosFlags) reportAndExitError(env command.Env, reports []*Report) erro
 		if r.OK() {
 			continue
 		}
-		first := 1 + slices.IndexFunc(r.Guarantees, func(p Guarantee) bool { return !p.OK() })
+		first := r.firstViolated()
 		if failed == 0 || first > 0 && (guarantee == 0 || first < guarantee) {
 			guarantee, seed = first, r.Seed
 		}

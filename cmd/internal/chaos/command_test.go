@@ -13,7 +13,7 @@ import (
 func TestChaosExitCode(t *testing.T) {
 	report := func(seed uint64, broken ...string) *Report {
 		r := &Report{Seed: seed}
-		for _, name := range []string{"P1", "P2", "P3", "P4", "P5", "P6"} {
+		for _, name := range []string{"P1", "P2", "P3", "P4", "P5", "P6", "P13", "P14"} {
 			p := Guarantee{Name: name}
 			for _, b := range broken {
 				if b == name {
@@ -38,6 +38,7 @@ func TestChaosExitCode(t *testing.T) {
 		"a promise":              {[]*Report{report(1), report(2, "P4")}, 14, "1 of 2 runs failed; P4 was broken with --seed 2"},
 		"the first of two":       {[]*Report{report(1, "P6", "P2")}, 12, "P2"},
 		"the first of all runs":  {[]*Report{report(1, "P6"), report(2, "P3"), report(3, "P5")}, 13, "3 of 3 runs failed; P3 was broken with --seed 2"},
+		"a number above nine":    {[]*Report{report(1, "P14"), report(2, "P13")}, 23, "P13 was broken with --seed 2"},
 		"a limit":                {[]*Report{report(1), report(2, "time")}, 3, "a limit was missed with --seed 2"},
 		"another release":        {[]*Report{report(1), old}, 0, ""},
 		"a promise, not a limit": {[]*Report{report(1, "time"), report(2, "P6")}, 16, "P6 was broken with --seed 2"},

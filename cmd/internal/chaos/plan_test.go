@@ -25,9 +25,9 @@ func TestPlan(t *testing.T) {
 		"kills":              {five, []string{"kills"}, []string{"kill", "kill-two"}, ""},
 		"no such":            {five, []string{"kill", "flood"}, nil, `unknown scenario "flood"`},
 		"two zones":          {Plan{Members: 6, Zones: 2}, []string{"zone-kill"}, nil, "requires 3 zones"},
-		"zones, mixed":       {Plan{Members: 6, MixedReleases: true}, []string{"zone-kill"}, []string{"zone-kill"}, ""},
-		"large zones, mixed": {Plan{Members: 9, MixedReleases: true}, []string{"zone-kill"}, nil, "cannot lose 3 of 9 members"},
-		"standby, mixed":     {Plan{Members: 3, MixedReleases: true}, []string{"standby"}, nil, "requires this release"},
+		"zones, other":       {Plan{Members: 6, OtherRelease: true}, []string{"zone-kill"}, []string{"zone-kill"}, ""},
+		"large zones, other": {Plan{Members: 9, OtherRelease: true}, []string{"zone-kill"}, nil, "cannot lose 3 of 9 members"},
+		"standby, other":     {Plan{Members: 3, OtherRelease: true}, []string{"standby"}, nil, "requires this release"},
 		"too few":            {Plan{Members: 3, Duration: time.Minute, FaultInterval: time.Second}, []string{"all"}, nil, `"kill-two" requires 5 members`},
 		"enough of one":      {Plan{Members: 1, Duration: time.Minute, FaultInterval: time.Second}, []string{"join"}, []string{"join"}, ""},
 	} {

@@ -33,6 +33,9 @@ type Report struct {
 	// steps. Stalls summarizes how long their clients waited for each step.
 	Journeys history.JourneyVerdict `json:"journeys"`
 	Stalls   history.StallStats     `json:"stalls"`
+	// Changes is nil if the members run a release before 0.4.0, for which the run makes no
+	// administrative changes.
+	Changes *ChangeReport `json:"changes,omitempty"`
 	// Partition counts the error responses of members while they were cut off from the cluster. It
 	// is nil unless the scenario partitioned the network.
 	Partition *PartitionStats `json:"apart,omitempty"`

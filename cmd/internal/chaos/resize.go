@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"slices"
 	"time"
 )
 
@@ -64,17 +63,9 @@ func (r *runner) retire(members ...int) error {
 	return err
 }
 
-// splitByRelease separates the members that run the previous release from the others. The former
-// must be retired first and one at a time, because that release does not hand over votes.
-func (r *runner) splitByRelease(members []int) (previous, current []int) {
-	runsCurrent := func(i int) bool { return !r.fleet.RunsPreviousBinary(i) }
-	return slices.DeleteFunc(slices.Clone(members), runsCurrent), slices.DeleteFunc(slices.Clone(members), r.fleet.RunsPreviousBinary)
-}
-
 // replaceMachines replaces each of the members with a new one.
 func (r *runner) replaceMachines(ctx context.Context, members []int) error {
-	previous, current := r.splitByRelease(members)
-	for _, i := range slices.Concat(previous, current) {
+	for _, i := range members {
 		if err := r.scaleOut(ctx, 1); err != nil {
 			return err
 		}
@@ -87,12 +78,4 @@ func (r *runner) replaceMachines(ctx context.Context, members []int) error {
 
 // scaleIn shrinks the cluster by permanently shutting down its oldest members, as many as the
 // constant scaleStep specifies.
-func (r *runner) scaleIn() error {
-	previous, current := r.splitByRelease(r.fleet.AllMembers()[:scaleStep])
-	for _, i := range previous {
-		if err := r.retire(i); err != nil {
-			return err
-		}
-	}
-	return r.retire(current...)
-}
+func (r *runner) scaleIn() error { return r.retire(r.fleet.AllMembers()[:scaleStep]...) }

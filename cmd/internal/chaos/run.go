@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/chaos/fleet"
+	"sojourn/cmd/internal/chaos/history"
 	"sojourn/cmd/internal/chaos/load"
 	"sojourn/http/client"
 )
@@ -37,7 +38,8 @@ type Config struct {
 	// Seed seeds the random choices of the load and the random selection of members to fail.
 	Seed uint64
 	// Load configures the client traffic that runs during the test. The run itself fills in the
-	// member URLs, the operator token and the random seed, overwriting any values given here.
+	// member URLs, the operator token, the random seed and the administrative work, overwriting any
+	// values given here.
 	Load load.Config
 	// Timeout limits how long the test waits for a member to start or stop, or for the cluster to
 	// recover from a fault. If it expires, the run fails. The default is 30 s.
@@ -81,6 +83,7 @@ func newRunner(cfg Config, s Scenario) (*runner, error) {
 	}
 	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
 	cfg.Load.Operator, cfg.Load.Seed = cfg.Operator, cfg.Seed
+	cfg.Load.Admins = admins
 	return &runner{
 		cfg: cfg, scenario: s,
 		random: rand.New(rand.NewPCG(cfg.Seed, 1<<63)), //nolint:gosec // the random numbers drive test choices and need not be secure
@@ -99,7 +102,7 @@ func Run(ctx context.Context, cfg Config, s Scenario) (report *Report, err error
 	start := time.Now()
 	fleetCfg := fleet.Config{
 		Binary: cfg.Binary, PreviousBinary: cfg.PreviousBinary, Dir: cfg.Dir, SecretFile: cfg.SecretFile, Members: s.Members, Standalone: s.isStandalone(), Args: cfg.Args, CurrentBinaryArgs: cfg.CurrentBinaryArgs, Timeout: r.cfg.Timeout,
-		Namespaces: s.hasPartitions(), Mount: s.Mount, Zones: s.Zones, HideZones: cfg.HideZones,
+		Namespaces: s.hasPartitions(), Mount: s.Mount, Zones: s.Zones, HideZones: cfg.HideZones, MailServer: true,
 	}
 	if cfg.Load.UseApp {
 		fleetCfg.Args = append(slices.Clip(fleetCfg.Args), "--set", "http.publicURL=http://login.example.com")
@@ -124,6 +127,7 @@ func Run(ctx context.Context, cfg Config, s Scenario) (report *Report, err error
 func (r *runner) runScenario(ctx context.Context) error {
 	loadCfg := &r.cfg.Load
 	loadCfg.BaseURLs = nil
+	loadCfg.WasEmailed = r.fleet.WasEmailed
 	if r.scenario.MeasuresOutage {
 		loadCfg.Writers, loadCfg.Readers, loadCfg.Pause = 8, 4, 15*time.Millisecond
 		loadCfg.Journeys, loadCfg.IdleJourneys, loadCfg.WatchPause = 0, 0, 50*time.Millisecond
@@ -146,14 +150,18 @@ func (r *runner) runAndEvaluate(ctx context.Context, injectFaults func(context.C
 	if err := r.load.Prepare(ctx); err != nil {
 		return err
 	}
+	upgrading := r.isUpgrading(ctx)
 	err = r.runUnderLoad(ctx, injectFaults)
 	r.report.ErrorSamples = r.load.ErrorSamples()
+	if r.load.Administers() {
+		r.evaluateChanges(r.load.ChangeHistory(), history.ChangeRules{Members: r.load.Members(), Upgrading: upgrading}, err == nil)
+	}
 	r.evaluateHistory(r.load.History(), r.load.JourneyHistory(), r.load.Members(), r.load.Now(), err == nil)
 	return err
 }
 
 // runUnderLoad runs the load until injectFaults returns. If there was no error, it then completes
-// the unfinished logins and reads every session on every member.
+// the unfinished logins and reads every session and every change on every member.
 func (r *runner) runUnderLoad(ctx context.Context, injectFaults func(context.Context) error) error {
 	loadCtx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -178,7 +186,11 @@ func (r *runner) runUnderLoad(ctx context.Context, injectFaults func(context.Con
 		return err
 	}
 	r.reportProgress("reading all sessions on all members")
-	return r.load.ReadAllSessions(ctx)
+	if err := r.load.ReadAllSessions(ctx); err != nil {
+		return err
+	}
+	r.reportProgress("reading all changes on all members")
+	return r.load.ReadAllChanges(ctx)
 }
 
 func (r *runner) reportProgress(status string) {

@@ -135,8 +135,9 @@ type Plan struct {
 	// Zones is the number of availability zones that the members are spread over. If it is zero,
 	// members get zones only in the scenarios that test a zone failure.
 	Zones int
-	// MixedReleases is true if some members run an older release.
-	MixedReleases bool
+	// OtherRelease is true if the scenarios also run on another release, which may lack zones and
+	// standby members.
+	OtherRelease bool
 	// Duration is how long each scenario keeps injecting faults. FaultInterval is the time between
 	// two faults, unless a fault itself takes longer.
 	Duration, FaultInterval time.Duration

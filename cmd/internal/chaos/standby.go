@@ -48,9 +48,9 @@ func (s Scenario) hasStandbySite() bool {
 }
 
 // checkStandbySupported returns an error if scenario s starts standby members while the plan runs
-// some members on an older release. Such a scenario requires the current release on all members.
+// another release for comparison.
 func (p Plan) checkStandbySupported(s Scenario) error {
-	if s.hasStandbySite() && p.MixedReleases {
+	if s.hasStandbySite() && p.OtherRelease {
 		return fmt.Errorf("chaos: %q requires this release on all members", s.Name)
 	}
 	return nil

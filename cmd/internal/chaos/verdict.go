@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"sojourn/cmd/internal/chaos/history"
@@ -137,9 +138,9 @@ type Guarantee struct {
 // OK reports whether the guarantee held.
 func (g Guarantee) OK() bool { return len(g.Violations) == 0 }
 
-// checkGuarantees returns a verdict on each of the six guarantees that a chaos run tests, such as
+// checkGuarantees returns a verdict on each of the guarantees that a chaos run tests, such as
 // durable sessions and final logout ("sojourn chaos --help" lists them). It uses the report's
-// session, login and partition results.
+// session, login, partition and change results.
 func (r *Report) checkGuarantees() []Guarantee {
 	v, j := r.Sessions, r.Journeys
 	guarantees := []Guarantee{
@@ -150,10 +151,7 @@ func (r *Report) checkGuarantees() []Guarantee {
 		{Name: "P5", Title: "final logout", Evidence: fmt.Sprintf("%d acknowledged logouts", v.LoggedOut)},
 		{Name: "P6", Title: "fail closed", Evidence: fmt.Sprintf("%d requests", r.Requests)},
 	}
-	for _, violation := range slices.Concat(j.Violations(), v.Violations()) {
-		i := slices.IndexFunc(guarantees, func(g Guarantee) bool { return g.Name == violation.Guarantee })
-		guarantees[i].Violations = append(guarantees[i].Violations, violation.Description)
-	}
+	addViolations(guarantees, slices.Concat(j.Violations(), v.Violations()))
 	if r.Partition != nil {
 		last := &guarantees[len(guarantees)-1]
 		last.Evidence += fmt.Sprintf("; partitioned members returned 503 %d times", r.Partition.Unavailable)
@@ -161,5 +159,27 @@ func (r *Report) checkGuarantees() []Guarantee {
 			last.Violations = append(last.Violations, fmt.Sprintf("a partitioned member rejected a request %d times instead of returning 503", r.Partition.Rejected))
 		}
 	}
+	if r.Changes != nil {
+		guarantees = append(guarantees, r.Changes.guarantees()...)
+	}
 	return guarantees
+}
+
+// addViolations adds each violation to the guarantee that it names.
+func addViolations(guarantees []Guarantee, violations []history.Violation) {
+	for _, violation := range violations {
+		i := slices.IndexFunc(guarantees, func(g Guarantee) bool { return g.Name == violation.Guarantee })
+		guarantees[i].Violations = append(guarantees[i].Violations, violation.Description)
+	}
+}
+
+// firstViolated returns the lowest number of a violated guarantee, such as 13 for P13, or 0.
+func (r *Report) firstViolated() int {
+	for _, g := range r.Guarantees {
+		if !g.OK() {
+			number, _ := strconv.Atoi(g.Name[1:]) // checkGuarantees sets the names
+			return number
+		}
+	}
+	return 0
 }

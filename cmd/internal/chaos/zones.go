@@ -41,7 +41,7 @@ func (p Plan) zoneTemplates() []scenarioTemplate {
 			Name: name, Members: p.Members, Zones: cmp.Or(p.Zones, minZones), RoundInterval: p.FaultInterval, MaxStall: faultMaxStall,
 			Steps: []Step{{Action: fault, Target: LeaderZone, Hold: zoneDowntime, MaxLoginGap: maxZoneLoginGap}, repair},
 		}
-		if p.MixedReleases { // Older releases ignore zones, but five replicas tolerate a zone of two.
+		if p.OtherRelease { // Older releases ignore zones, but five replicas tolerate a zone of two.
 			s.Replicas = 5
 		}
 		return scenarioTemplate{Scenario: s, description: description, minMembers: minZones}
@@ -58,8 +58,8 @@ func (s Scenario) losesZone() bool {
 }
 
 // checkZoneLossTolerable returns an error if scenario s takes down an availability zone whose loss
-// the cluster could not survive. That is the case with too few zones, or if releases are mixed and
-// one zone could hold half of the voters.
+// the cluster could not survive. That is the case with too few zones, or if the release may
+// lack zones and one zone could hold half of the voters.
 func (p Plan) checkZoneLossTolerable(s Scenario) error {
 	if !s.losesZone() {
 		return nil
@@ -68,8 +68,8 @@ func (p Plan) checkZoneLossTolerable(s Scenario) error {
 	switch {
 	case s.Zones < minZones:
 		return fmt.Errorf("chaos: %q requires %d zones", s.Name, minZones)
-	case p.MixedReleases && 2*largestZone >= min(s.Members, maxVoters):
-		return fmt.Errorf("chaos: %q cannot lose %d of %d members while some run a release without zones", s.Name, largestZone, s.Members)
+	case p.OtherRelease && 2*largestZone >= min(s.Members, maxVoters):
+		return fmt.Errorf("chaos: %q cannot lose %d of %d members on a release without zones", s.Name, largestZone, s.Members)
 	}
 	return nil
 }

@@ -27,10 +27,9 @@ encrypted with the cluster secret and cannot be restored without it.
 With --keep N, FILE is a directory. The command writes sojourn-TIME.backup there, verifies
 it, and then deletes all but the newest N backups with such a name.
 
-For disaster recovery after a permanent loss of quorum, pass --data and restore the backup
-into a new cluster. The command then reads the data directory of a stopped member, without
-changing it, instead of contacting a server. It needs enough free space next to FILE for a
-copy of that directory.`,
+With --data, the command reads the data directory of a stopped member, without changing
+it, instead of contacting a server. It needs enough free space next to FILE for a copy of
+that directory. To recover from a permanent loss of quorum, see "sojourn new-cluster".`,
 		Args: command.RequireArgs("FILE"),
 	}
 	member := command.AddMemberFlags(env, cmd)

@@ -119,6 +119,7 @@ func printClient(ctx context.Context, env Env, c *client.Client, app clients.Cli
 		{"lifetimes", describeLifetimes(app)},
 		{"journey", app.Journey},
 		{"MFA", mfa},
+		{"role", app.Role},
 		{"groups", quoteGroups(app.Groups)},
 		{"claim groups", quoteGroups(app.ClaimGroups)},
 		{"name", app.Name},

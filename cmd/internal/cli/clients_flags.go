@@ -25,6 +25,7 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 	scopes := fs.StringSlice("scope", nil, "`scope` that the client may request; repeatable")
 	journey := fs.String("journey", "", "`name` of the journey for logins to this client (default: the realm's default journey)")
 	requireMFA := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
+	role := fs.String("role", "", "administrative `role` of a --service client in its realm: reader, support, administrator or none")
 	device := fs.Bool("device", false, "allow the device flow (RFC 8628), for command-line tools and TVs, which needs no redirect URI; --device=false turns it off")
 
 	fs.StringArrayVar(&o.Groups, "group", nil, "allow only members of the group with this `name` to use the client; repeatable")
@@ -67,6 +68,7 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 		isEmpty := func(value string) bool { return value == "" }
 		o.Audiences, o.ClaimGroups = slices.DeleteFunc(o.Audiences, isEmpty), slices.DeleteFunc(o.ClaimGroups, isEmpty)
 		o.RequireMFA, o.JWT = ifChanged(fs, "require-mfa", requireMFA), ifChanged(fs, "jwt", jwt)
+		o.Role = ifChanged(fs, "role", role)
 		o.Device = ifChanged(fs, "device", device)
 		o.Name, o.URL, o.Logo = ifChanged(fs, "name", name), ifChanged(fs, "url", homeURL), ifChanged(fs, "logo", logo)
 		o.BackchannelLogout, o.BackchannelLogoutOnTimeout = ifChanged(fs, "backchannel-logout", backchannel), ifChanged(fs, "backchannel-logout-on-timeout", onTimeout)

@@ -74,8 +74,9 @@ func shortcutFlags() []shortcutFlag {
 // variables and flags.
 func (f *configFlags) load(env command.Env) (config.Loaded, error) {
 	sources := config.Sources{
-		Dev: f.dev, Env: env.Environ, EnvIgnored: []string{command.EnvConfig, command.EnvServer},
-		Flags: maps.Clone(f.set), FileName: f.file,
+		Dev: f.dev, Env: env.Environ,
+		EnvIgnored: []string{command.EnvConfig, command.EnvServer, command.EnvClientID, command.EnvClientRealm, command.EnvClientSecret, command.EnvClientSecretFile},
+		Flags:      maps.Clone(f.set), FileName: f.file,
 	}
 	if _, err := os.Stat(env.Getenv(command.EnvSecretFile)); f.dev && errors.Is(err, fs.ErrNotExist) {
 		sources.EnvIgnored = append(sources.EnvIgnored, command.EnvSecretFile) // the missing file is meant for another server; --dev creates a secret

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"sojourn/cmd/internal/cli/command"
+	"sojourn/internal/testenv"
 )
 
 // visitCommands calls visit for every visible command, with the arguments that select it.
@@ -71,6 +72,7 @@ func TestGuessedCommands(t *testing.T) {
 }
 
 func TestUnknownCommandIsReportedBeforeFlags(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	visitCommands(newRootCommand(Env{}), func(cmd *cobra.Command, path []string) {
 		if !command.IsGroup(cmd) {
 			return

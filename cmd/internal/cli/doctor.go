@@ -41,8 +41,8 @@ cluster secret, disk, memory, ports and certificates, and tests the connections 
 members, the SMTP server and the LDAP servers.
 
 If the server is running, pass its URL with --server. The command then also compares the
-clocks and releases of all members, and reports outdated built-in journeys and duplicate
-email addresses.
+clocks and releases of all members, and reports outdated built-in journeys, duplicate
+email addresses, and realms with weaker security settings than a new realm.
 
 The command changes nothing, sends no email and logs no user in. Each line of the report
 starts with "ok", "warning" or "fault", and each problem comes with a suggested fix. The
@@ -117,9 +117,12 @@ func runDoctorChecks(ctx context.Context, env command.Env, flags *configFlags, m
 	checks := slices.Concat(buildLocalChecks(c, member.Server != ""), buildConnectivityChecks(c))
 	if member.Server != "" {
 		forJourneys, forSubjects, forEmails := member, member, member // each concurrent check needs a separate copy
+		forBaselines := member
 		checks = append(checks,
 			func(ctx context.Context) []doctor.Finding { return checkCluster(ctx, &member) },
+			func(ctx context.Context) []doctor.Finding { return checkBaselines(ctx, forBaselines) },
 			func(ctx context.Context) []doctor.Finding { return checkBuiltInJourneys(ctx, forJourneys, c.RealmsDir) },
+			func(ctx context.Context) []doctor.Finding { return checkExternalAuthentication(ctx, forJourneys) },
 			func(ctx context.Context) []doctor.Finding { return checkDuplicateEmails(ctx, forEmails) },
 			func(ctx context.Context) []doctor.Finding { return checkSubjects(ctx, forSubjects) })
 	} else {
@@ -291,7 +294,8 @@ func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding 
 		}
 		healthURLs[m.Name] = other.URL() + "/json/health/live"
 	}
-	return append(findings, doctor.CheckClockSkew(ctx, time.Now, transport.RoundTrip, healthURLs), doctor.CheckVersions(members))
+	findings = append(findings, doctor.CheckClockSkew(ctx, time.Now, transport.RoundTrip, healthURLs), doctor.CheckVersions(members))
+	return append(findings, doctor.CheckFeatureLevel(members)...)
 }
 
 // checkSubjects warns about each realm whose OpenID provider uses usernames as the "sub" claim,

@@ -131,9 +131,12 @@ sojourn journeys draw Registration --built-in > registration.svg`,
 		"scripts run":   `sojourn scripts run journeys.json "Check risk" --state '{"username":"alice"}'`,
 
 		"login": `sojourn login --server https://login.example.com/am --realm /alpha
-sojourn login --user robot --password-stdin < password
+sojourn login --user ann --password-stdin < password
 sojourn login --status`,
-		"logout": `sojourn logout`,
+		"jobs":       `sojourn jobs list --failed`,
+		"jobs list":  `sojourn jobs list --failed`,
+		"jobs retry": `sojourn jobs retry --failed`,
+		"logout":     `sojourn logout`,
 
 		"keys":        `sojourn keys new secret`,
 		"keys new":    `sojourn keys new secret`,

@@ -106,9 +106,10 @@ func newGroupsAddMemberCommand(env Env, member *command.Member) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 				for _, username := range args[1:] {
-					if err := addGroupMember(ctx, env, c, realm, args[0], username); err != nil {
-						return err
+					if err := c.AddGroupMember(ctx, realm, args[0], username); err != nil {
+						return explainGroupError("add "+username+" to group "+args[0], realm, err)
 					}
+					reportMembership(env, username, args[0])
 				}
 				return nil
 			})
@@ -116,12 +117,8 @@ func newGroupsAddMemberCommand(env Env, member *command.Member) *cobra.Command {
 	})
 }
 
-func addGroupMember(ctx context.Context, env Env, c *client.Client, realm, group, username string) error {
-	if err := c.AddGroupMember(ctx, realm, group, username); err != nil {
-		return explainGroupError("add "+username+" to group "+group, realm, err)
-	}
+func reportMembership(env Env, username, group string) {
 	fmt.Fprintf(env.Stderr, "%s is a member of %s\n", command.Printable(username), command.Printable(group))
-	return nil
 }
 
 func newGroupsRemoveMemberCommand(env Env, member *command.Member) *cobra.Command {
@@ -164,15 +161,13 @@ func joinGroups(ctx context.Context, env Env, c *client.Client, realm, username 
 	if err := checkGroupFlag(names); err != nil {
 		return err
 	}
-	names, newGroups, err := users.EnsureGroups(ctx, c, realm, names)
-	reportNewGroups(env, newGroups...)
+	joined, newGroups, err := users.JoinGroups(ctx, c, realm, username, names)
 	if err != nil {
-		return err
+		return explainGroupError("change the groups of "+username, realm, err)
 	}
-	for _, name := range names {
-		if err := addGroupMember(ctx, env, c, realm, name, username); err != nil {
-			return err
-		}
+	reportNewGroups(env, newGroups...)
+	for _, name := range joined {
+		reportMembership(env, username, name)
 	}
 	return nil
 }

@@ -34,10 +34,10 @@ The command finds unknown node types, dangling connections, unreachable nodes, m
 journeys, invalid attributes and scripts that cannot run, and ends with one line per journey
 that says whether Sojourn can run it. Errors make the exit code 1; warnings do not.
 
-The command also reports paths to success that verify no credential, each with an example,
-on standard error. With --compare or --compare-server, it reports paths that verify fewer
-credentials than before. Where a script decides, the result is "unknown". These findings
-change the exit code only with --fail-on.
+The command also reports paths that succeed or change an account without verifying a
+credential, each with an example, on standard error. With --compare or --compare-server, it
+reports paths that verify fewer credentials than before. Where a script decides, the result
+is "unknown". These findings change the exit code only with --fail-on.
 
 FILE is a journey file in YAML, or an export from frodo, a command-line tool for PingAM. It
 can also be a directory that holds PingAM's file-based configuration, or an export from

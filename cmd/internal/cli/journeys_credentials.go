@@ -23,7 +23,7 @@ const (
 	levelUnknown = "unknown"
 )
 
-var errTooFewCredentials = errors.New("a path to success verifies too few credentials")
+var errTooFewCredentials = errors.New("a path verifies too few credentials")
 
 // credentialFinding is a finding of the credential analysis, as "journeys check --json" prints it.
 type credentialFinding struct {
@@ -35,6 +35,8 @@ type credentialFinding struct {
 	Verified []string        `json:"verified,omitempty"`
 	Before   int             `json:"before,omitempty"`
 	Path     []analysis.Step `json:"path"`
+	// NeedsDeclaration is true if the path lacks an External Authentication node.
+	NeedsDeclaration bool `json:"needsDeclaration,omitempty"`
 
 	formattedPath string
 }
@@ -52,7 +54,8 @@ func analyzeCredentials(earlier journeys.Content, export tree.Export) credential
 			level = levelUnknown
 		}
 		findings[f.Cause] = append(findings[f.Cause], credentialFinding{
-			f.Journey, level, f.Kind, f.Summary(), f.Verified.Names(), f.Before, f.Path, f.FormatPath(f.Journey),
+			Journey: f.Journey, Level: level, Kind: f.Kind, Text: f.Summary(), Verified: f.Verified.Names(), Before: f.Before,
+			Path: f.Path, NeedsDeclaration: f.NeedsDeclaration, formattedPath: f.FormatPath(f.Journey),
 		})
 	}
 	return findings
@@ -63,6 +66,9 @@ func (all credentialFindings) write(w io.Writer) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		for _, f := range all[name] {
 			fmt.Fprintf(w, "%s journey %q: %s\n        path: %s\n", f.Level, f.Journey, f.Text, command.Printable(f.formattedPath))
+			if f.NeedsDeclaration {
+				fmt.Fprintln(w, "        note: this login cannot change credentials; if the script or service authenticates the user, add an ExternalAuthenticationNode after it")
+			}
 		}
 	}
 }

@@ -92,6 +92,7 @@ func TestJourneysUpdateRecognizesEarlierReleases(t *testing.T) {
 }
 
 func TestJourneysUpdateKeepsEditedJourneys(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	o := startTestServer(t)
 	edited := strings.Replace(encodeJourneys(t, builtintest.LoadJourneys(t, "0.2.0")), `"en":"Sign in"`, `"en":"Welcome"`, 1)
 	o.mustRun("", edited, "journeys", "import", "-")
@@ -106,6 +107,7 @@ func TestJourneysUpdateKeepsEditedJourneys(t *testing.T) {
 }
 
 func TestJourneysUpdateExplainsReadOnlyRealms(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	realms := t.TempDir()
 	if err := os.Mkdir(filepath.Join(realms, "root"), 0o700); err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,7 +26,8 @@ Your session token is saved in a file that only you can read. The server and rea
 last login become the defaults for later commands, including "sojourn login".
 
 A cluster secret from --secret, --config, SOJOURN_SECRET or SOJOURN_SECRET_FILE takes
-precedence over your session, but one from SOJOURN_CONFIG does not.`,
+precedence over your session, but one from SOJOURN_CONFIG does not.
+For scripts, prefer a service client in SOJOURN_CLIENT_ID, which also takes precedence.`,
 		Args: command.RequireArgs(),
 	}
 	member := command.AddServerFlags(env, cmd)
@@ -78,7 +80,8 @@ func logIn(ctx context.Context, member *command.Member, wanted, previous command
 		return member.ExplainError(ctx, fmt.Errorf("log in: %w", err))
 	}
 	fmt.Fprintf(prompter.env.Stderr, "Logging in at %s, realm %s\n", member.URL(), wanted.Realm)
-	result, err := c.Login(ctx, client.Journey{Realm: wanted.Realm, Tree: wanted.Journey}, func(step *wire.Step) error { return prompter.answerStep(ctx, step) })
+	query := url.Values{"requireMfa": {"enrolled"}} // a role needs the second factor, even if the journey skips it
+	result, err := c.Login(ctx, client.Journey{Realm: wanted.Realm, Tree: wanted.Journey, Query: query}, func(step *wire.Step) error { return prompter.answerStep(ctx, step) })
 	switch {
 	case ctx.Err() != nil:
 		return command.ErrPromptCanceled
@@ -111,7 +114,9 @@ func logIn(ctx context.Context, member *command.Member, wanted, previous command
 		_, _ = c.Logout(ctx, previous.Session) // best effort: the previous session has usually expired already
 	}
 	fmt.Fprintf(prompter.env.Stderr, "Logged in as %s%s\n", saved.DisplayName(), formatSessionExpiry(session))
-	if name := prompter.env.SecretVariable(); name != "" {
+	if prompter.env.Getenv(command.EnvClientID) != "" {
+		fmt.Fprintf(prompter.env.Stderr, "warning: %s is set, so commands run as that client; unset it to use your session\n", command.EnvClientID)
+	} else if name := prompter.env.SecretVariable(); name != "" {
 		fmt.Fprintf(prompter.env.Stderr, "warning: %s is set, so commands use the cluster secret; unset it to use your session\n", name)
 	}
 	return nil

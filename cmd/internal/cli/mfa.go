@@ -14,6 +14,7 @@ import (
 	"sojourn/http/client"
 	"sojourn/http/manage/clients"
 	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 func newMFACommand(env Env) *cobra.Command {
@@ -24,8 +25,9 @@ func newMFACommand(env Env) *cobra.Command {
 
 // Values of the settings mfa.mode and mfa.role.
 const (
-	modeAlways = "always"
-	noRole     = "none"
+	modeAlways   = "always"
+	modeEnrolled = "enrolled"
+	noRole       = "none"
 )
 
 // mfaPolicy is a realm's MFA policy, with the values of its settings.
@@ -35,6 +37,9 @@ type mfaPolicy struct {
 	Groups  []string `json:"groups"`
 	Role    string   `json:"role"`
 	Clients []string `json:"clients"`
+
+	// inheritsWeakMode is true if resetting the realm's own mode would let journeys skip second factors.
+	inheritsWeakMode bool
 }
 
 // errOldMember means that the member would store a setting of release 0.4.0 and ignore it.
@@ -51,6 +56,9 @@ func fetchMFAPolicy(ctx context.Context, c *client.Client, realmPath string) (mf
 	p := mfaPolicy{Realm: realmPath, Groups: []string{}, Clients: []string{}}
 	fields := map[string]any{"mfa.mode": &p.Mode, "mfa.groups": &p.Groups, "mfa.role": &p.Role}
 	for _, s := range all {
+		if s.Setting == "mfa.mode" && s.Inherited != nil {
+			_, p.inheritsWeakMode = settings.BelowBaseline(s.Document, s.Setting, s.Inherited.Value)
+		}
 		if field := fields[s.Setting]; field != nil && s.Document == realm.DocumentSojourn {
 			if err := json.Unmarshal(s.Value, field); err != nil {
 				return p, fmt.Errorf("read %s of realm %s: %w", s.Setting, realmPath, err)

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -106,6 +107,9 @@ func setMFASetting(ctx context.Context, c *client.Client, realmPath, setting str
 
 func setClientMFA(ctx context.Context, c *client.Client, realmPath, id string, required bool) error {
 	_, err := clients.Change(ctx, c, realmPath, id, clients.Options{RequireMFA: &required})
+	if errors.Is(err, clients.ErrNotFound) && (realm.IsRegistrationID(id) || strings.HasPrefix(id, "https://")) {
+		return fmt.Errorf(`self-registered clients share one MFA setting: run "sojourn realms set %s oauth-oidc sojournConfig.dynamicClientRequireMfa=%t"`, realmPath, required)
+	}
 	return err
 }
 
@@ -155,7 +159,8 @@ func newMFARemoveCommand(env Env, member *command.Member) *cobra.Command {
 		Use: "remove [--group NAME | --role ROLE | --client ID]", Short: "Remove an MFA requirement",
 		Long: `Remove an MFA requirement, selected by the same flags that you passed to
 "sojourn mfa require". Other requirements stay, and users keep their second factors and
-sessions.`,
+sessions. After you remove the requirement for a whole realm, every journey still asks the
+users who have a second factor.`,
 	}
 	return setUpMFATargetCommand(member, cmd, func(ctx context.Context, c *client.Client, p mfaPolicy, t mfaTarget) (err error) {
 		switch {
@@ -191,6 +196,8 @@ func removeRealmRequirement(ctx context.Context, c *client.Client, p mfaPolicy, 
 		}
 	case t.role != "":
 		setting = "role"
+	case p.inheritsWeakMode:
+		value = modeEnrolled
 	}
 	if err := setMFASetting(ctx, c, p.Realm, setting, value); err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
 
@@ -125,6 +126,9 @@ FILE can also be a client file from "sojourn realms export --to". To import jour
 					}
 					fmt.Fprintf(env.Stderr, "set %s\n", id)
 					warnOfIneffective(env, id, settings.IneffectiveInDocument(id, realmPath == client.Global, body))
+					if id == realm.DocumentSojourn {
+						warnBelowBaseline(ctx, env, c, realmPath)
+					}
 				}
 				for _, id := range slices.Sorted(maps.Keys(imported)) {
 					fmt.Fprintf(env.Stderr, "skipped %s: Sojourn has no such service\n", id)

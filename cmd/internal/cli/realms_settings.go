@@ -242,6 +242,7 @@ func newRealmsResetCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "reset REALM SERVICE", Short: "Reset all settings of one service", Args: command.RequireArgs("REALM", "SERVICE"),
 		Long: "Reset all settings of one service to their global values, or else to their defaults.\n" +
+			"Security settings that new realms start with, such as mfa.mode, return to those values.\n" +
 			"To reset a single setting, use \"sojourn realms set REALM SERVICE KEY=null\".\n" + realmArgHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			realmPath, service, err := parseRealmAndServiceArgs(args)

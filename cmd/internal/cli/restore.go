@@ -68,6 +68,7 @@ When reading from a file, the command retries by itself.`,
 				return err
 			}
 			fmt.Fprintf(env.Stderr, "restored from %s\n", args[0])
+			warnBelowBaseline(ctx, env, c, client.Global)
 			return nil
 		})
 	}
@@ -122,6 +123,9 @@ func restoreRealm(ctx context.Context, env Env, member *command.Member, backupFi
 		})
 		if err == nil && apply && attempts > 1 {
 			fmt.Fprintln(env.Stderr, "the counts omit changes that the interrupted attempts had already made")
+		}
+		if err == nil && apply && user == "" {
+			warnBelowBaseline(ctx, env, c, realm)
 		}
 		switch {
 		case client.IsStatus(err, http.StatusNotImplemented):

@@ -196,6 +196,8 @@ func tried(o *testServer) [][]string {
 		{"realms export", "/alpha"},
 		{"realms import", "/alpha", o.writeFile("settings.json", o.mustRun("", "", "realms", "export", "/alpha"))},
 		{"realms reset", "/alpha", "session"},
+		{"jobs list", in},
+		{"jobs retry", "--failed", in},
 		{"changes list", in},
 		{"changes show", "nothing", in},
 		{"realms list"},

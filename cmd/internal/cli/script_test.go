@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -130,8 +131,13 @@ func login() {
 }
 
 // save implements "save NAME", which stores the last command's trimmed standard output in a variable.
+// An optional second argument is a regular expression, whose first group is saved instead.
 func save(ts *testscript.TestScript, _ bool, args []string) {
-	ts.Setenv(args[0], strings.TrimSpace(ts.ReadFile("stdout")))
+	value := strings.TrimSpace(ts.ReadFile("stdout"))
+	if len(args) > 1 {
+		value = regexp.MustCompile(args[1]).FindStringSubmatch(value)[1]
+	}
+	ts.Setenv(args[0], value)
 }
 
 // saveAs implements "saveas ENCODING FILE...". It rewrites files as a Windows editor does when it saves them as

@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/cli/command"
+	"sojourn/internal/testenv"
 )
 
 // TestServeNotifiesSystemd checks that a member notifies systemd when it starts, when it is ready and when it stops.
 func TestServeNotifiesSystemd(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	socket := filepath.Join(t.TempDir(), "notify")
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})
 	if err != nil {

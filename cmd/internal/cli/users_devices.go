@@ -30,7 +30,7 @@ sessions and remember-me cookies. To keep them, pass --keep-sessions.`,
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			username := args[0]
-			removed, err := removeDevices(ctx, env, c, realmPath, username, args[1])
+			removed, err := removeDevices(ctx, env, c, realmPath, username, args[1], *keepSessions)
 			if removed == 0 {
 				return err
 			}
@@ -38,8 +38,8 @@ sessions and remember-me cookies. To keep them, pass --keep-sessions.`,
 				fmt.Fprintf(env.Stderr, "kept the sessions and remembered logins of %s\n", command.Printable(username))
 				return err
 			}
-			// Revoke the sessions after removing the device, because the device can create new
-			// sessions until it is removed.
+			// The last removal has revoked the sessions, except the caller's own. Release 0.4.0 revokes none,
+			// and its response looks the same.
 			if logoutErr := c.LogoutByUser(ctx, realmPath, username); logoutErr != nil {
 				return errors.Join(err, fmt.Errorf("end sessions of %s: %w; run \"sojourn sessions end --user\" to end them", username, logoutErr))
 			}
@@ -52,7 +52,7 @@ sessions and remember-me cookies. To keep them, pass --keep-sessions.`,
 
 // removeDevices removes a user's devices that match selector, which is a device kind or a prefix of
 // a device ID. It returns the number of devices removed, even if it also returns an error.
-func removeDevices(ctx context.Context, env Env, c *client.Client, realmPath, username, selector string) (int, error) {
+func removeDevices(ctx context.Context, env Env, c *client.Client, realmPath, username, selector string, keepSessions bool) (int, error) {
 	details, err := fetchUserDetails(ctx, c, realmPath, username)
 	if err != nil {
 		return 0, reportUserChange(env, realmPath, "change", username, "", err)
@@ -66,7 +66,11 @@ func removeDevices(ctx context.Context, env Env, c *client.Client, realmPath, us
 		return 0, fmt.Errorf("%d devices of %s match %q: pass a longer ID prefix", len(matches), username, selector)
 	}
 	for removed, d := range matches {
-		err := c.RemoveDevice(ctx, realmPath, username, d.Kind, d.ID)
+		remove := c.RemoveDevice
+		if !keepSessions && removed == len(matches)-1 { // until then, a remaining device can create new sessions
+			remove = c.RemoveLostDevice
+		}
+		err := remove(ctx, realmPath, username, d.Kind, d.ID)
 		if err := reportUserChange(env, realmPath, "change", username, "removed the device "+command.Printable(cmp.Or(d.Name, d.ID)), err); err != nil {
 			return removed, err
 		}

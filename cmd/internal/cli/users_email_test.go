@@ -3,10 +3,13 @@ package cli
 import (
 	"regexp"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 // Release 0.3.0 stored common names such as "email" as attributes of exactly that name.
 func TestUsersSetKeepsExistingAttributeName(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	o := startTestServer(t)
 	o.mustRun("", `{"name":"ann","attributes":{"email":["old@example.net"],"mail":["ann@example.com"]}}`, "users", "import", "-")
 	for _, step := range []struct{ assignment, want string }{
@@ -22,6 +25,7 @@ func TestUsersSetKeepsExistingAttributeName(t *testing.T) {
 }
 
 func TestUsersEmailCommands(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	o := startTestServer(t)
 	for _, step := range []struct {
 		args []string

@@ -54,13 +54,15 @@ groups. Its optional field "admin":true makes the user an administrator of the r
 With --overwrite, the values in FILE replace those of existing users, while omitted
 attributes and empty values change nothing. A user keeps the current password if FILE has no
 hash, or the same hash that was imported before. A new hash revokes the user's sessions,
-remember-me cookies and tokens.
+remember-me cookies and tokens. To change the credentials, email address or phone number of
+a user who has a role, also pass --allow-administrators.
 
 The attribute entryUUID is the user's ID, which applications may receive as the "sub" claim.
 A new user without an ID gets a random one, and an entry with another user's ID is rejected.
-With --overwrite, an entry with an existing username but a different ID replaces that
-account, whose password and devices are deleted. An LDIF or Keycloak import never changes
-the ID of an existing user.
+So is an entry with an existing username but a different ID, unless you add
+--allow-different-id to --overwrite. The entry then replaces that account, whose password
+and devices are deleted. An LDIF or Keycloak entry updates the account instead, which keeps
+its ID.
 
 Invalid entries are reported and make the exit code 1, but the others are still imported. Of
 several entries with the same username, only the first is used. An entry may have up to
@@ -83,6 +85,9 @@ func newUsersImportCommand(env Env, member *command.Member) *cobra.Command {
 			return err
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
+			if im.Overwrite && !cmd.Flags().Changed("realm") {
+				im.Options.ImplicitTarget = realm
+			}
 			if err := im.ReadPolicy(ctx, c, realm); err != nil {
 				return err
 			}
@@ -102,13 +107,16 @@ func newUsersImportCommand(env Env, member *command.Member) *cobra.Command {
 
 // userImportFlags holds the flags of every command that imports users.
 type userImportFlags struct {
-	overwrite, dryRun, plaintextPasswords bool
-	groupMappings, allowedGroups          []string
+	existing                     client.ImportOptions
+	dryRun, plaintextPasswords   bool
+	groupMappings, allowedGroups []string
 }
 
 func addUserImportFlags(cmd *cobra.Command) *userImportFlags {
 	f := &userImportFlags{}
-	cmd.Flags().BoolVar(&f.overwrite, "overwrite", false, "update existing users with the values in the file")
+	cmd.Flags().BoolVar(&f.existing.Overwrite, "overwrite", false, "update existing users with the values in the file")
+	cmd.Flags().BoolVar(&f.existing.AllowDifferentID, "allow-different-id", false, "with --overwrite, accept entries whose ID differs from the existing user's")
+	cmd.Flags().BoolVar(&f.existing.AllowAdministrators, "allow-administrators", false, "with --overwrite, change the credentials of users who have a role")
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "report what would be imported, and change nothing")
 	cmd.Flags().BoolVar(&f.plaintextPasswords, "plaintext-passwords", false, "accept passwords that are not hashed, as temporary passwords")
 	cmd.Flags().StringArrayVar(&f.groupMappings, "map-group", nil, "rename a group of the file, as `FROM=TO`; an empty TO leaves it out (repeatable)")
@@ -126,7 +134,7 @@ func (f *userImportFlags) newImport(env Env) (*userImport, error) {
 		groups[group] = append(groups[group], group)
 	}
 	options := userfile.Options{Groups: groups, PlaintextPasswords: f.plaintextPasswords}
-	return &userImport{userimport.Importer{Options: options, Overwrite: f.overwrite, DryRun: f.dryRun}, env}, nil
+	return &userImport{userimport.Importer{Options: options, ImportOptions: f.existing, DryRun: f.dryRun}, env}, nil
 }
 
 // parseFieldMapping converts the values of --map and --drop to userfile.Options.Fields.

@@ -9,6 +9,7 @@ import (
 )
 
 func TestDryRunPredictsEmailConflicts(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	testenv.SkipInRaceRun(t, "the member is another process")
 	t.Parallel()
 	o := startTestServer(t)

@@ -105,6 +105,7 @@ func TestImportedUsersSignIn(t *testing.T) {
 }
 
 func TestImportWarnsOfInvalidAddresses(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	testenv.SkipInRaceRun(t, "the member is another process")
 	t.Parallel()
 	_, _, stderr := startTestServer(t).runAs("", "login,email\na,a@example.com\nb,b.example.com\nc,C <c@example.com>\n", "users", "import", "-", "--dry-run")
@@ -114,6 +115,7 @@ func TestImportWarnsOfInvalidAddresses(t *testing.T) {
 }
 
 func TestImportWarnsThatSkippedUsersGetNoFactor(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	testenv.SkipInRaceRun(t, "the member is another process")
 	t.Parallel()
 	o := startTestServer(t)

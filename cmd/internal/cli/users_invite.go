@@ -37,7 +37,7 @@ for you to pass on.`,
 	fs.StringVar(&options.Locale, "locale", "", "`language` of the email, such as de (default: the user's, then the realm's)")
 	fs.BoolVar(&options.ReturnLink, "print-link", false, "print the link instead of emailing it")
 	revoke := fs.Bool("revoke", false, "revoke the user's invitation")
-	status := fs.Bool("status", false, "show whether the user has a pending invitation")
+	status := fs.Bool("status", false, "show whether the user has a pending invitation, and whether its email was sent")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *validFor < time.Second {
 			return command.UsageErrorf("--valid-for must be a positive duration, such as 12h or 30d")
@@ -66,6 +66,11 @@ for you to pass on.`,
 					return explainInvitationError(ctx, c, "read", wire.User{Realm: realm, Name: args[0]}, err)
 				}
 				fmt.Fprintf(env.Stdout, "pending until %s\n", invitation.Expires.Format(time.RFC3339))
+				if invitation.EmailError != "" {
+					fmt.Fprintf(env.Stdout, "email %s: %s\n", invitation.EmailState, command.Printable(invitation.EmailError))
+				} else if invitation.EmailState != "" {
+					fmt.Fprintf(env.Stdout, "email %s\n", invitation.EmailState)
+				}
 				return nil
 			}
 			return inviteUser(ctx, env, c, wire.User{Realm: realm, Name: args[0]}, *email, options)
@@ -85,31 +90,33 @@ func explainInvitationError(ctx context.Context, c *client.Client, action string
 	return fmt.Errorf("%s the invitation of %s in realm %s: %w", action, user.Name, user.Realm, err)
 }
 
-// inviteUser invites a user, and prints where the link went. With an email address, it first creates
+// inviteUser invites a user, and prints where the link went. With an email address, it also creates
 // the user if necessary.
 func inviteUser(ctx context.Context, env Env, c *client.Client, user wire.User, email string, options wire.InvitationRequest) error {
-	if email != "" {
-		added, err := users.EnsureInvitee(ctx, c, user.Realm, wire.User{Name: user.Name, Attributes: map[string][]string{"mail": {email}}})
-		if errors.Is(err, users.ErrOtherEmail) {
-			err = fmt.Errorf(`%w; choose another name, or change the address with "sojourn users set"`, err)
-		}
-		if err != nil {
-			return fmt.Errorf("invite %s to realm %s: %w", user.Name, user.Realm, err)
-		}
-		if added {
-			fmt.Fprintf(env.Stderr, "added %s to realm %s\n", command.Printable(user.Name), user.Realm)
-		}
+	var invitation wire.Invitation
+	var added bool
+	var err error
+	if email == "" {
+		invitation, err = c.InviteUser(ctx, user.Realm, user.Name, options)
+	} else {
+		invitation, added, err = users.InviteByEmail(ctx, c, user.Realm, wire.User{Name: user.Name, Attributes: map[string][]string{"mail": {email}}}, options)
 	}
-	invitation, err := c.InviteUser(ctx, user.Realm, user.Name, options)
+	if added {
+		fmt.Fprintf(env.Stderr, "added %s to realm %s\n", command.Printable(user.Name), user.Realm)
+	}
+	if errors.Is(err, users.ErrOtherEmail) {
+		err = fmt.Errorf(`%w; choose another name, or change the address with "sojourn users set"`, err)
+	}
+	isUnknown := email == "" && client.IsStatus(err, http.StatusNotFound)
 	switch name, until := command.Printable(user.Name), invitation.Expires.Format(time.RFC3339); {
-	case client.IsStatus(err, http.StatusNotFound) && strings.Contains(user.Name, "@"):
+	case isUnknown && strings.Contains(user.Name, "@"):
 		return fmt.Errorf(`there is no user named %q in realm %s; find the name with "sojourn users list --email ADDRESS", or pass --email ADDRESS to create the user`, user.Name, user.Realm)
-	case client.IsStatus(err, http.StatusNotFound):
+	case isUnknown:
 		return fmt.Errorf("there is no user %q in realm %s; check --realm, or pass --email ADDRESS to create the user", user.Name, user.Realm)
 	case err != nil:
 		return fmt.Errorf("invite %s to realm %s: %w", user.Name, user.Realm, err)
 	case invitation.Link == "":
-		fmt.Fprintf(env.Stderr, "%s: invitation sent to %s, valid until %s\n", name, command.Printable(invitation.EmailedTo), until)
+		fmt.Fprintf(env.Stderr, "%s: invitation queued for %s, valid until %s\n", name, command.Printable(invitation.EmailedTo), until)
 	default:
 		if !options.ReturnLink {
 			fmt.Fprintf(env.Stderr, "%s: the user has no valid email address, or the server has no SMTP server\n", name)

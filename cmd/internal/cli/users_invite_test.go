@@ -3,9 +3,12 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 func TestUsersInvite(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	o := startTestServer(t)
 	o.mustRun("", "", "users", "add", "carol", "--no-password")
 	for _, step := range []struct {
@@ -17,7 +20,7 @@ func TestUsersInvite(t *testing.T) {
 		{"bob --status", 1, `there is no user "bob"`},
 		{"bob --revoke", 1, `there is no user "bob"`},
 		{"bob --email bob.example.com", 2, "is not an email address"},
-		{"bob --email bob@example.com --valid-for 30d", 0, "invitation sent to bob@example.com"},
+		{"bob --email bob@example.com --valid-for 30d", 0, "invitation queued for bob@example.com"},
 		{"bob --email robert@example.com", 1, "does not have this email address"},
 		{"bob@example.com", 1, "users list --email"},
 		{"carol", 0, "no valid email address"},

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // openHelpDesk starts a member with the user anna, and the support user desk, who is logged in.
@@ -25,6 +26,7 @@ func openHelpDesk(t *testing.T) (*testServer, *client.Client) {
 }
 
 func TestSupportSeesAndUnlocksLockedAuthenticator(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	o, c := openHelpDesk(t)
 	o.mustRun("", "", "users", "set", "anna", `oathDeviceProfiles={"uuid":"o1","sharedSecret":"3132333435363738393031323334353637383930"}`)
 	enterPassword := func() wire.Step {
@@ -61,6 +63,7 @@ func TestSupportSeesAndUnlocksLockedAuthenticator(t *testing.T) {
 }
 
 func TestRemoveDeviceEndsSessions(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	o, _ := openHelpDesk(t)
 	o.mustRun("anna", "a-password", "login", "--user", "anna", "--journey=Login", "--password-stdin")
 	o.mustRun("", "", "users", "set", "anna", `oathDeviceProfiles={"uuid":"o1"}`, `pushDeviceProfiles={"uuid":"p1"}`)

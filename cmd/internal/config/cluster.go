@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"sojourn/cluster/placement"
 )
 
 // These are the upper limits of Cluster.Expect and Cluster.TimeoutFactor. Bootstrapping with more
@@ -41,6 +43,14 @@ func (c Config) BootstrapRole() (expect int, join bool) {
 	return 1, true
 }
 
+// HeldLevel returns the feature level at which CompatibleWith holds the cluster, or 0 if it is not set.
+func (c Cluster) HeldLevel() int {
+	if c.CompatibleWith == "" {
+		return 0
+	}
+	return placement.OldestProtocol
+}
+
 func (c Cluster) validateInitialMembers(v *validator) {
 	switch initial := c.InitialMembers; {
 	case len(initial) == 0:
@@ -56,6 +66,9 @@ func (c Cluster) validateInitialMembers(v *validator) {
 func (c Config) validateCluster(v *validator) {
 	cluster := c.Cluster
 	cluster.validateInitialMembers(v)
+	if cluster.CompatibleWith != "" && cluster.CompatibleWith != placement.PreviousRelease {
+		v.addProblem("cluster.compatibleWith", "this release cannot stay compatible with %q: specify %s, or remove the setting", cluster.CompatibleWith, placement.PreviousRelease)
+	}
 	v.checkRange("cluster.expect", cluster.Expect, 1, maxExpect)
 	v.checkRange("cluster.slow", cluster.TimeoutFactor, 1, maxTimeoutFactor)
 	if !regexp.MustCompile(`^[A-Za-z0-9._:-]{0,63}$`).MatchString(cluster.Zone) {

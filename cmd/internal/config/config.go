@@ -155,6 +155,10 @@ type Cluster struct {
 	ZoneFile string `yaml:"zoneFile"`
 	// Standby makes this member part of a standby site for disaster recovery. Default false.
 	Standby bool `yaml:"standby"`
+	// CompatibleWith names the previous release, to keep the cluster's feature level from rising so
+	// that members can be rolled back to it. One member with this setting holds the level. Default:
+	// none, and the level rises when all members are upgraded.
+	CompatibleWith string `yaml:"compatibleWith"`
 	// TimeoutFactor multiplies all timeouts and intervals between members, from 1 to 10, for hosts
 	// or networks that stall. A failed member is detected correspondingly later. Use the same value
 	// on all members. Default 1.
@@ -261,6 +265,10 @@ type Mail struct {
 	// "none", which is suitable only for a server on this machine. There is no fallback to an
 	// unencrypted connection. Default starttls.
 	TLS string `yaml:"tls"`
+	// MaxPerMinute limits the emails that the cluster sends to one SMTP server, not counting login codes
+	// and links. Set it below the server's rate limit to leave room for those. Default 0: the cluster
+	// slows down only when the server refuses an email.
+	MaxPerMinute int `yaml:"maxPerMinute"`
 	// CAFile is the path of a PEM file with the CA certificates to trust for the SMTP server.
 	// Default: the system's certificates and those in Config.CA.
 	CAFile string `yaml:"caFile"`

@@ -118,6 +118,9 @@ cluster:
   # Run this member in a standby site for disaster recovery. It receives all stored
   # data, but does not vote or serve logins.
   standby: false
+  # Set to 0.4.0 to keep a rollback to that release possible after all members are
+  # upgraded. Features that need the new release stay off until no member sets it.
+  compatibleWith: ""
   # Multiplier for all timeouts between members, from 1 to 10. Raise it for slow
   # hosts or networks; failures are then detected later. Use the same value on all members.
   slow: 1
@@ -211,6 +214,11 @@ mail:
   # Encryption of the SMTP connection: starttls, tls (implicit TLS) or none. The
   # server never falls back to an unencrypted connection.
   tls: starttls
+  # Limit on the emails that the cluster sends to one SMTP server in a minute, not
+  # counting login codes and links. Set it below the server's rate limit to leave
+  # room for those. With 0, the cluster slows down only when the server refuses an
+  # email.
+  maxPerMinute: 0
   # PEM file with the CA certificates for the SMTP server. If set, it replaces both
   # the system's certificates and the top-level key ca.
   caFile: ""

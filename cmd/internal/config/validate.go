@@ -361,6 +361,9 @@ func (d LDAP) validate(v *validator, keyPrefix string) {
 
 func (m Mail) validate(v *validator) {
 	v.checkOneOf("mail.tls", m.TLS, "starttls", "tls", "none")
+	if m.MaxPerMinute < 0 {
+		v.addProblem("mail.maxPerMinute", "%d is negative: use 0 for no limit", m.MaxPerMinute)
+	}
 	if m.Port < 0 || m.Port > 65535 {
 		v.addProblem("mail.port", "%d is not a port number between 0 and 65535", m.Port)
 	}

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 )
 
 // If the access log is enabled, it has a line for each request, without query parameters that may be secret.
 func TestAccessLog(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	for _, on := range []bool{false, true} {
 		var log bytes.Buffer

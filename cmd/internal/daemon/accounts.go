@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
@@ -115,25 +116,43 @@ func (a accountStore) Search(ctx context.Context, realmName realm.Name, attribut
 	return a.users.Search(ctx, realmName, attribute, value)
 }
 
-// PutIdentity creates or replaces a user in the embedded store and reports whether the user is new.
-// It fails for realms whose users are in LDAP.
-func (a accountStore) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) (bool, error) {
-	if d, isLDAP := a.directories[user.Realm.Key()]; isLDAP {
-		return false, d.readOnlyError("add and replace users in the LDAP directory")
+// Commit creates, replaces or deletes a user in the embedded store. It fails for realms whose users are
+// in LDAP.
+func (a accountStore) Commit(ctx context.Context, w account.Write) (_ identity.Identity, err error) {
+	if w.User == nil {
+		return a.auditedStore.Commit(ctx, w)
 	}
-	return a.auditedStore.PutIdentity(ctx, user, createOnly)
+	switch d, isLDAP := a.directories[w.User.Realm.Key()]; {
+	case isLDAP && w.User.IsDeletion():
+		return identity.Identity{}, d.readOnlyError("delete users in the LDAP directory")
+	case isLDAP:
+		return identity.Identity{}, d.readOnlyError("add and replace users in the LDAP directory")
+	case w.User.Record != nil:
+		if w, err = a.prepareRecord(ctx, w); err != nil {
+			return identity.Identity{}, err
+		}
+	}
+	if w.Before.Name != "" { // a later user of this name must not inherit a lockout for wrong one-time codes
+		if err := a.users.Default.UnlockCodes(ctx, w.User.Realm, w.User.Name); err != nil {
+			return identity.Identity{}, err
+		}
+	}
+	return a.auditedStore.Commit(ctx, w)
 }
 
-// DeleteIdentity deletes a user from the embedded store, and clears any lockout caused by the
-// user's wrong one-time codes. It fails for realms whose users are in LDAP.
-func (a accountStore) DeleteIdentity(ctx context.Context, realmName realm.Name, name string) error {
-	if d, isLDAP := a.directories[realmName.Key()]; isLDAP {
-		return d.readOnlyError("delete users in the LDAP directory")
+// prepareRecord returns w with an ID for its new account, and with the password hash to store.
+func (a accountStore) prepareRecord(ctx context.Context, w account.Write) (_ account.Write, err error) {
+	user := *w.User
+	if user.Record.AccountID() == "" {
+		user.Exempt |= identity.UniqueID
 	}
-	if err := a.users.Default.UnlockCodes(ctx, realmName, name); err != nil { // a later user of this name must not inherit a lock
-		return err
+	if w.After, err = user.Record.WithNewID(rand.Reader, a.now()); err != nil {
+		return w, err
 	}
-	return a.auditedStore.DeleteIdentity(ctx, realmName, name)
+	w.After.Hash, w.After.ImportedHash, err = a.prepareImportedHash(ctx, w.After.Hash)
+	user.Record = new(w.After)
+	w.User = &user
+	return w, err
 }
 
 // Apply makes an edit that the REST API requested to a user's account, and returns the updated

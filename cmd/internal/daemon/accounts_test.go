@@ -31,7 +31,7 @@ func TestReimportExistingUser(t *testing.T) {
 	imported := func(password string) {
 		t.Helper()
 		line := fmt.Sprintf(`{"username":%q,%s}`, s.demo.User, password)
-		if a := s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true", line, s.operatorHeader()...); a.field(t, "replaced") != "1" {
+		if a := s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true&allowDifferentId=true", line, s.operatorHeader()...); a.field(t, "replaced") != "1" {
 			t.Fatalf("import: %d %s", a.status, a.text)
 		}
 	}

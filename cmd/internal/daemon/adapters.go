@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"crypto/hmac"
-	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/journeyhistory"
@@ -67,35 +67,6 @@ func toAPIError(err error) error {
 	return err
 }
 
-// PutIdentity creates a user or, unless createOnly is set, replaces an existing user. It reports
-// whether the user was created.
-func (s apiStore) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) (bool, error) {
-	user, err := user.WithNewID(rand.Reader, s.now())
-	if err == nil {
-		user.Hash, user.ImportedHash, err = s.prepareImportedHash(ctx, user.Hash)
-	}
-	if err != nil {
-		return false, err
-	}
-	err = s.normalizingStore.PutIdentity(ctx, user, true)
-	switch {
-	case err == nil:
-		return true, nil
-	case !errors.Is(err, cts.ErrExists):
-		return false, toAPIError(err)
-	case createOnly:
-		return false, nil
-	}
-	existing, err := s.Identity(ctx, user.Realm, user.Name)
-	switch {
-	case err == nil:
-		user = user.InheritID(existing)
-	case !errors.Is(err, identity.ErrNotFound):
-		return false, err
-	}
-	return false, toAPIError(s.normalizingStore.PutIdentity(ctx, user, false))
-}
-
 // prepareImportedHash returns the password hash to store for a hash that an API caller supplied. An
 // up-to-date hash is returned unchanged. A hash with outdated parameters or from another system is
 // hashed again with the current parameters, unless keepImported is set, and is returned with a
@@ -136,10 +107,15 @@ func (s apiStore) Hash(ctx context.Context, password identity.Secret) (identity.
 // PutDocument stores a configuration document and reports whether it is new. Documents that are
 // loaded from realmsDir are read-only, except for OAuth client secrets.
 func (s apiStore) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
+	return s.PutDocumentWith(ctx, d, p, nil)
+}
+
+// PutDocumentWith is like PutDocument, and applies other writes in the same transaction.
+func (s apiStore) PutDocumentWith(ctx context.Context, d realm.Document, p realm.Precondition, others []realm.DocumentWrite) (realm.Document, bool, error) {
 	if err := s.Writable(d.Kind); err != nil && !s.changesOnlyClientSecret(ctx, d) {
 		return d, false, err
 	}
-	stored, created, err := s.recorder.PutDocument(ctx, d, p)
+	stored, created, err := s.recorder.PutDocumentWith(ctx, d, p, others)
 	return stored, created, toAPIError(err)
 }
 
@@ -264,26 +240,36 @@ func readKeyFile(file string) ([]byte, error) {
 type normalizingStore struct{ *cts.Store }
 
 func (s normalizingStore) Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	return tryNormalized(name, func(name string) (identity.Identity, error) { return s.Directory.Identity(ctx, r, name) })
+	user, err := tryNormalized(name, func(name string) (identity.Identity, error) { return s.Directory.Identity(ctx, r, name) })
+	if err == nil && !identity.SameAddress(user.Name, name) {
+		return identity.Identity{}, identity.ErrNotFound
+	}
+	return user, err
+}
+
+// PutIdentity also reports identity.ErrNameTaken, because Identity does not find every user whose key
+// blocks a name.
+func (s normalizingStore) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) error {
+	err := s.Directory.PutIdentity(ctx, user, createOnly)
+	if errors.Is(err, cts.ErrExists) {
+		return errors.Join(identity.ErrNameTaken, err)
+	}
+	return err
 }
 
 func (s normalizingStore) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
-	return tryNormalized(value, func(value string) (identity.Identity, error) {
+	user, err := tryNormalized(value, func(value string) (identity.Identity, error) {
 		return s.Directory.SearchIdentity(ctx, r, attribute, value)
 	})
+	matches := func(own string) bool { return identity.SameAddress(own, value) }
+	if err == nil && identity.MayBeEmail(value) && record.IsIndexedAttribute(attribute) && !matches(user.Name) && !slices.ContainsFunc(user.Values(attribute), matches) {
+		return identity.Identity{}, identity.ErrNotFound
+	}
+	return user, err
 }
 
 func (s normalizingStore) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	return tryNormalized(name, func(name string) (identity.Identity, error) { return s.Directory.UpdateIdentity(ctx, r, name, c) })
-}
-
-// DeleteIdentity deletes the named user. If there is no such user, it tries again with invisible
-// characters removed from the name.
-func (s normalizingStore) DeleteIdentity(ctx context.Context, r realm.Name, name string) error {
-	_, err := tryNormalized(name, func(name string) (identity.Identity, error) {
-		return identity.Identity{}, s.Directory.DeleteIdentity(ctx, r, name)
-	})
-	return err
 }
 
 // tryNormalized calls lookup with value. If no user is found and value contains invisible
@@ -294,24 +280,4 @@ func tryNormalized(value string, lookup func(string) (identity.Identity, error))
 		return lookup(normalized)
 	}
 	return found, err
-}
-
-// newRoleLookup returns a function that determines the administrative role of a session's user. The
-// function gives a disabled user no administrative role. Such a user can still have valid sessions,
-// because an LDAP directory does not notify Sojourn when a user is disabled.
-func newRoleLookup(users identity.Repository, realms api.Realms) func(context.Context, session.Principal) (realm.Role, error) {
-	return func(ctx context.Context, principal session.Principal) (realm.Role, error) {
-		user, err := users.Lookup(ctx, principal.Realm, principal.Username)
-		if errors.Is(err, identity.ErrNotFound) || errors.Is(err, identity.ErrAmbiguous) { // a missing or ambiguous user cannot log in, and gets no administrative role
-			return realm.User, nil
-		}
-		if err != nil {
-			return realm.User, err
-		}
-		settings, err := realms.SettingsIncludingInactive(ctx, principal.Realm)
-		if err != nil || user.Status == identity.Inactive && !user.LockedOut(settings.Lockout) {
-			return realm.User, err
-		}
-		return user.Role(settings.Roles), nil
-	}
 }

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"net/http"
 	"testing"
+	"time"
 
+	"sojourn/actors/access"
+	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
-	"sojourn/internal/unavailable"
+	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
@@ -97,6 +100,48 @@ func administratorEffects() map[string]func(*testing.T, *testServer) {
 		"sojourn roles.administrators":   gives("administrators", realm.Administrator),
 		"sojourn roles.support":          gives("support", realm.Support),
 		"sojourn roles.readers":          gives("readers", realm.Reader),
+
+		"sojourn administrators.providerSession": func(t *testing.T, s *testServer) {
+			s.set(realm.DocumentSojourn, `{"roles":{"administrators":["ops"]}}`)
+			s.addTemporaryUser("ann", "{}")
+			s.addTemporaryUser("federated", "{}")
+			groups := identity.Identity{}.SyncProviderGroups("corp", []identity.GrantedGroup{{Name: "ops", Mapped: true}})
+			must(s.store.UpdateIdentity(s.context(), alphaRealm, "federated", identity.SetAttributes{Attributes: groups}))
+			token := s.loginAs("", "federated", firstPassword).field(t, "tokenId")
+			wantRole := func(methods account.Methods, want realm.Role) {
+				t.Helper()
+				must(s.sessions.SetProperties(s.context(), s.storedSession(token), map[string]string{session.PropertyMethods: methods.String()}, ""))
+				if got := s.role(token); got != want {
+					t.Errorf("after %s the role is %s, want %s", methods, got, want)
+				}
+			}
+			password := account.Methods{}.With(account.Password, time.Now())
+			atProvider := password.WithAuthenticator(account.IdentityProvider, factor.TagOf("corp"), time.Now())
+			wantRole(password, realm.User)
+			wantRole(atProvider, realm.User) // the account is not linked
+			must(s.store.UpdateIdentity(s.context(), alphaRealm, "federated", identity.SetAttributes{Attributes: map[string][]string{identity.AttributeLinks: {"corp-1", "other-1"}}}))
+			wantRole(atProvider, realm.Administrator)
+			wantRole(atProvider.WithoutTimes(), realm.User)
+			wantRole(password.WithAuthenticator(account.IdentityProvider, factor.TagOf("other"), time.Now()), realm.User)
+			s.set(realm.DocumentSojourn, `{"roles":{"administrators":["ops"]},"administrators":{"providerSession":false}}`)
+			wantRole(password, realm.Administrator)
+		},
+		"sojourn administrators.freshLogin": func(t *testing.T, s *testServer) {
+			token, _ := s.loginWithCookie("returning")
+			s.putUser("returning", `{"_admin":true}`)
+			export := func() apiResponse {
+				return s.do(http.MethodPost, alphaPath+"/users?_action=export", "", "iPlanetDirectoryPro", token)
+			}
+			if a := export(); a.status != http.StatusForbidden || a.field(t, "detail", "freshLogin") != "true" {
+				t.Errorf("in a new installation: %d", a.status)
+			}
+			node := s.do(http.MethodPut, alphaPath+"/realm-config/authentication/authenticationtrees/nodes/ExternalAuthenticationNode/"+extraNodeID, "{}", "iPlanetDirectoryPro", token)
+			wantResponse(t, "a node that would give a recent login", node, http.StatusForbidden, "freshLogin")
+			s.set(realm.DocumentSojourn, `{"administrators":{"freshLogin":0}}`)
+			if a := export(); a.status != http.StatusOK {
+				t.Errorf("with the setting: %d %s", a.status, a.text)
+			}
+		},
 	}
 }
 
@@ -129,20 +174,12 @@ func (f found) Lookup(context.Context, realm.Name, string) (identity.Identity, e
 	return f.who, f.err
 }
 
-// grouped is a fake source of realm settings in which the help desk group has the support role.
-type grouped struct{ err error }
-
-func (g grouped) SettingsIncludingInactive(context.Context, realm.Name) (*realm.Settings, error) {
-	settings := realm.DefaultSettings()
-	settings.Roles.Support = []string{"cn=desk"}
-	return &settings, g.err
-}
-
 // A deleted or disabled user has no role, even if their sessions are still valid. If the role cannot be
 // determined, the lookup returns an error.
 func TestRolesOf(t *testing.T) {
 	t.Parallel()
-	down := &unavailable.Error{Reason: "no lease"}
+	settings := realm.DefaultSettings()
+	settings.Roles.Support = []string{"cn=desk"}
 	desk := identity.Identity{Name: "sam", Attributes: map[string][]string{"memberOf": {"CN=Desk"}}}
 	with := func(status identity.Status, failures identity.Failures) identity.Identity {
 		who := desk
@@ -150,22 +187,20 @@ func TestRolesOf(t *testing.T) {
 		return who
 	}
 	for name, tt := range map[string]struct {
-		users  found
-		realms grouped
-		want   realm.Role
-		err    error
+		users found
+		want  realm.Role
+		err   error
 	}{
-		"a member of a group":            {found{who: desk}, grouped{}, realm.Support, nil},
-		"gone":                           {found{err: identity.ErrNotFound}, grouped{}, realm.User, nil},
-		"two of that name":               {found{err: identity.ErrAmbiguous}, grouped{}, realm.User, nil},
-		"disabled":                       {found{who: with(identity.Inactive, identity.Failures{})}, grouped{}, realm.User, nil},
-		"locked by strangers":            {found{who: with(identity.Inactive, identity.Failures{Count: 5, Locks: 1})}, grouped{}, realm.Support, nil},
-		"in a directory that is away":    {found{err: identity.ErrUnavailable}, grouped{}, realm.User, identity.ErrUnavailable},
-		"in a realm that nobody can ask": {found{who: desk}, grouped{down}, realm.User, down},
+		"a member of a group":         {found{who: desk}, realm.Support, nil},
+		"gone":                        {found{err: identity.ErrNotFound}, realm.User, nil},
+		"two of that name":            {found{err: identity.ErrAmbiguous}, realm.User, nil},
+		"disabled":                    {found{who: with(identity.Inactive, identity.Failures{})}, realm.User, nil},
+		"locked by strangers":         {found{who: with(identity.Inactive, identity.Failures{Count: 5, Locks: 1})}, realm.Support, nil},
+		"in a directory that is away": {found{err: identity.ErrUnavailable}, realm.User, identity.ErrUnavailable},
 	} {
-		got, err := newRoleLookup(tt.users, tt.realms)(t.Context(), session.Principal{Realm: "/", Username: "sam"})
-		if got != tt.want || !errors.Is(err, tt.err) {
-			t.Errorf("%s: %s, %v", name, got, err)
+		got, _, err := access.Check(t.Context(), tt.users.Lookup, &access.Request{Session: &session.Session{}, Settings: &settings, Rule: access.RoleRule(&settings, realm.Reader)})
+		if got.Role != tt.want || !errors.Is(err, tt.err) {
+			t.Errorf("%s: %s, %v", name, got.Role, err)
 		}
 	}
 }

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 )
 
 // The audit log records who logged in to which application, and which OAuth client was refused.
 func TestAuditOfApplications(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	s := newTestServer(t, func(c *config.Config) { c.Audit.Dir = folder })

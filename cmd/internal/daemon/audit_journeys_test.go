@@ -11,6 +11,7 @@ import (
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -59,6 +60,7 @@ func TestAuditOfLoginStartAndResume(t *testing.T) {
 // The audit log records the changes that journeys make to users, with the login that made them. A lockout has no
 // acting user, and a write that changes nothing has no event.
 func TestAuditOfChangedUsers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	s := newTestServer(t, func(c *config.Config) { c.Audit.Dir = folder })
@@ -85,9 +87,13 @@ func TestAuditOfChangedUsers(t *testing.T) {
 		append(s.operatorHeader(), "Accept-API-Version", "protocol=2.0,resource=1.1")...); a.status/100 != 2 {
 		t.Fatalf("%d %s", a.status, a.text)
 	}
-	s.addUsernameThenNode("Scripted", "ScriptedDecisionNode", "Mail", `{"script":"`+script+`","outcomes":["true"],"inputs":["*"],"outputs":["*"]}`, `"true":"`+success+`"`)
+	s.defineGraph("Scripted", 1, [3]string{"UsernameCollectorNode", "{}", "outcome=1"}, [3]string{"ExternalAuthenticationNode", "{}", "outcome=2"},
+		[3]string{"ScriptedDecisionNode", `{"script":"` + script + `","outcomes":["true"]}`, "true=success"})
+	if a := s.reply(s.begin("Scripted"), s.demo.User); a.status != http.StatusUnauthorized {
+		t.Fatalf("another user's login changes the address: %d %s", a.status, a.text)
+	}
 	for range 2 {
-		if a := s.reply(s.begin("Scripted"), s.demo.User); a.status != http.StatusOK {
+		if a := s.reply(s.begin("Scripted"), "sam"); a.status != http.StatusOK {
 			t.Fatalf("%d %s", a.status, a.text)
 		}
 	}
@@ -119,7 +125,7 @@ func TestAuditOfChangedUsers(t *testing.T) {
 			t.Errorf("no login has the transaction ID and tracking IDs of this change: %+v", e)
 		}
 	}
-	if want := "CREATE id=sam givenName,inetuserstatus,mail,sn,sojournUnverifiedMail,userpassword by id=sam\nMODIFY id=sam mail,sojournUnverifiedMail by id=demo\n" +
+	if want := "CREATE id=sam givenName,inetuserstatus,mail,sn,sojournUnverifiedMail,userpassword by id=sam\nMODIFY id=sam mail,sojournUnverifiedMail by id=sam\n" +
 		"MODIFY id=demo inetuserstatus by \nMODIFY id=demo sunAMAuthInvalidAttemptsData by \n"; said != want {
 		t.Errorf("changes:\n%s", said)
 	}

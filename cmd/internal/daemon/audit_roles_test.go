@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 )
 
 // The audit log names the user who acts through a role, even if the request is refused. It names the holder of the
 // cluster secret "operator".
 func TestAuditOfRoles(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)
@@ -48,8 +50,8 @@ func TestAuditOfRoles(t *testing.T) {
 			logged = append(logged, by+" "+e.Name+" "+strings.Join(e.ChangedFields, ","))
 		}
 	}
-	const want = "operator AM-IDENTITY-CHANGE webauthnDeviceProfiles; id=sam AM-SESSION-DESTROYED ; id=sam AM-IDENTITY-CHANGE pwdReset; " +
-		"id=sam AM-IDENTITY-CHANGE userpassword; id=sam AM-IDENTITY-CHANGE ; id=sam AM-IDENTITY-CHANGE webauthnDeviceProfiles; operator AM-IDENTITY-CHANGE _admin"
+	const want = "operator AM-IDENTITY-CHANGE webauthnDeviceProfiles; id=sam AM-SESSION-DESTROYED ; " +
+		"id=sam AM-IDENTITY-CHANGE pwdReset,sojournSupportReset,userpassword; id=sam AM-IDENTITY-CHANGE ; id=sam AM-IDENTITY-CHANGE webauthnDeviceProfiles; operator AM-IDENTITY-CHANGE _admin"
 	if got := strings.Join(logged, "; "); got != want {
 		t.Errorf("changes of ann:\n got %s\nwant %s", got, want)
 	}

@@ -19,6 +19,7 @@ import (
 // The audit file has a line for each event in a session's life cycle, with PingAM's event names and without
 // secrets.
 func TestAuditFile(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "audit.jsonl")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.File = file }), nil)
@@ -116,6 +117,7 @@ func TestTimeoutIsAuditedOnce(t *testing.T) {
 // Disabling an account ends all of its sessions, both server-side and client-side. A client-side session can also
 // be ended by its handle.
 func TestDisablingAccountRevokesSessions(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	stored := s.token()

@@ -14,6 +14,7 @@ import (
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // auditEvents returns the audit events of a topic.
@@ -37,6 +38,7 @@ func auditEvents(t *testing.T, folder, topic string) []audit.Event {
 // Logins, logouts and changes appear in PingAM's four audit files, and can be correlated by PingAM's transaction
 // IDs and tracking IDs.
 func TestAuditTopics(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	folder := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = folder }), nil)

@@ -7,17 +7,15 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/cmd/internal/daemon/audit"
-	"sojourn/http/api"
-	"sojourn/http/server"
-	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
-// auditedStore wraps apiStore, and writes changes of users to the audit log and changes of their roles to
-// the change history. userSuffix is the suffix of users' universal IDs.
+// auditedStore wraps apiStore, and writes the creation, replacement and deletion of users to the audit
+// log. userSuffix is the suffix of users' universal IDs.
 type auditedStore struct {
 	apiStore
 
+	accounts   account.Store
 	changes    changeHistory
 	trail      *audit.Trail
 	userSuffix string
@@ -28,32 +26,39 @@ func (a auditedStore) Restore(ctx context.Context, backup io.Reader) error {
 	return a.changes.RecordRestore(ctx, requestOrigin(ctx), func() error { return a.apiStore.Restore(ctx, backup) })
 }
 
-// userForAudit returns the stored user, to be logged as the state before a change. It returns false
-// if the user cannot be read.
-func (a auditedStore) userForAudit(ctx context.Context, realmName realm.Name, name string) (identity.Identity, bool) {
-	user, err := a.Identity(ctx, realmName, name)
-	return user, err == nil
+// Commit creates, replaces or deletes a user exactly as w says.
+func (a auditedStore) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
+	stored, err := a.accounts.Commit(ctx, w)
+	if err == nil && w.User != nil {
+		auditRecordWrite(a.trail, a.userSuffix, w.Before, w.After, requestTrace{By: w.Actor.Cause.By, Transaction: w.Actor.Transaction})
+	}
+	return stored, toAPIError(err)
 }
 
-// logUserChange writes an audit event for the operation CREATE, MODIFY or DELETE on a user, given
-// the user's old and new state. The old state is zero for a creation, and the new state is zero for
-// a deletion.
-func (a auditedStore) logUserChange(ctx context.Context, operation string, before, after identity.Identity) {
-	a.changes.recordRole(ctx, before, after)
-	if !a.trail.Enabled() {
+// auditRecordWrite writes the audit events for the write of a whole user. before is zero for a creation,
+// and after for a deletion. A replacement by another account is a deletion and a creation.
+func auditRecordWrite(trail *audit.Trail, userSuffix string, before, after identity.Identity, trace requestTrace) {
+	if !trail.Enabled() {
 		return
 	}
-	user, fields := after, changedFields(before, after)
-	if user.Name == "" { // the user was deleted
-		user, fields = before, nil
+	user, operation, fields := after, "MODIFY", changedFields(before, after)
+	switch {
+	case before.Name == "":
+		operation = "CREATE"
+	case after.Name == "":
+		user, operation, fields = before, "DELETE", nil
+	case before.AccountID() != after.AccountID():
+		auditRecordWrite(trail, userSuffix, before, identity.Identity{}, trace)
+		auditRecordWrite(trail, userSuffix, identity.Identity{}, after, trace)
+		return
 	}
 	if identity.IsPseudoRealm(user.Realm) { // restoring or deleting a directory record changes an LDAP user
 		user.Realm, user.Name = user.RecordOwner()
 		operation = "MODIFY"
 	}
-	a.trail.LogUserChange(audit.UserChange{
-		RunAs: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Operation: operation,
-		User: user.Realm.UniversalID(user.Name, a.userSuffix), Realm: user.Realm, ChangedFields: fields,
+	trail.LogUserChange(audit.UserChange{
+		RunAs: trace.By, Transaction: trace.Transaction, Operation: operation,
+		User: user.Realm.UniversalID(user.Name, userSuffix), Realm: user.Realm, ChangedFields: fields,
 	})
 }
 
@@ -127,31 +132,4 @@ func changedFields(before, after identity.Identity) []string {
 	}
 	slices.Sort(names)
 	return names
-}
-
-// PutIdentity creates or replaces a user, logs the change to the audit log, and reports whether the
-// user was created.
-func (a auditedStore) PutIdentity(ctx context.Context, user identity.Identity, createOnly bool) (bool, error) {
-	var before identity.Identity
-	if !createOnly {
-		before, _ = a.userForAudit(ctx, user.Realm, user.Name)
-	}
-	created, err := a.apiStore.PutIdentity(ctx, user, createOnly)
-	switch {
-	case err != nil || !created && createOnly: // nothing to audit: the write failed or the user already exists
-	case created:
-		a.logUserChange(ctx, "CREATE", identity.Identity{}, user)
-	default:
-		a.logUserChange(ctx, "MODIFY", before, user)
-	}
-	return created, err
-}
-
-func (a auditedStore) DeleteIdentity(ctx context.Context, realmName realm.Name, name string) error {
-	before, existed := a.userForAudit(ctx, realmName, name)
-	err := a.apiStore.DeleteIdentity(ctx, realmName, name)
-	if err == nil && existed {
-		a.logUserChange(ctx, "DELETE", before, identity.Identity{})
-	}
-	return err
 }

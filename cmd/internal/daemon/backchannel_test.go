@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 func TestBackchannel(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	m := start(t, testConfig(t, nil), nil)
 	t.Run("access token", func(t *testing.T) { testBackchannelToken(t, &testServer{member: m, t: t}) })

@@ -13,7 +13,6 @@ import (
 	"sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/cts/token"
-	"sojourn/http/outbound"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
@@ -37,12 +36,15 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	wg.Go(func() { d.auditSessionEvents(ctx, listener) })
 	endedSessions := d.sessionFeed.Listen()
 	wg.Go(func() { d.followEndedSessions(ctx, endedSessions) })
+	webhookEvents := d.sessionFeed.Listen()
+	wg.Go(func() { d.followWebhookEvents(ctx, webhookEvents) })
 	wg.Go(func() { d.jobs.Run(ctx) })
 	wg.Go(func() { catalog.RunVersionGC(ctx) })
 	wg.Go(func() { d.registry.Run(ctx) })
 	wg.Go(func() { d.recordStandbys(ctx, isLeader) })
 	wg.Go(func() { d.changes.RunTrimmer(ctx, isLeader) })
-	wg.Go(func() { d.finishGroupRemovals(ctx, isLeader) })
+	wg.Go(func() { d.finishOldGroupRemovals(ctx, isLeader) })
+	wg.Go(func() { d.runOrphanSweep(ctx, isLeader) })
 	wg.Go(func() { d.watchCertificateExpiry(ctx) })
 	wg.Go(func() { d.monitoring.latency.Run(ctx) })
 	wg.Go(func() { d.keys.RunKeyGeneration(ctx, isLeader) })
@@ -108,23 +110,18 @@ type storeSubscribers struct {
 	registry *incarnationRegistry
 	keys     *keyManager
 	sessions *sessions.Service
-	webhooks *outbound.Webhooks
 	jobs     *job.Queue
 }
 
-// onSessionEvent publishes a session event from the store to the feed of session changes. On the
-// leader, it also queues the logout webhooks of an ended session. Session creations are skipped,
-// because they are frequent and have no subscriber. onSessionEvent runs on the goroutine that
-// applies the raft log and must not block, so audit logging is left to Daemon.auditSessionEvents,
-// which reads the feed.
+// onSessionEvent publishes a session event from the store to the feed of session changes. Session
+// creations are skipped, because they are frequent and have no subscriber. onSessionEvent runs on the
+// goroutine that applies the raft log and must not block, so audit logging and webhooks are left to the
+// readers of the feed.
 func (d *storeEventDispatcher) onSessionEvent(e session.Event) {
 	if e.Kind == session.EventCreated {
 		return
 	}
 	d.changes.Publish(e)
-	if subs := d.subscribers.Load(); subs != nil && e.Kind == session.EventEnded && e.Local {
-		subs.webhooks.Ended(e.Session, e.Reason)
-	}
 }
 
 // onJobStored passes a new or changed job to the queue.

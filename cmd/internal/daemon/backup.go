@@ -11,7 +11,6 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
 	"sojourn/http/api/admin"
-	"sojourn/internal/users/identity"
 )
 
 // ReencryptBackup copies a backup from src to dst, and changes its encryption from the old cluster
@@ -43,21 +42,6 @@ func (a auditedStore) OpenBackup(ctx context.Context, src io.Reader) (admin.Back
 		return nil, toAPIError(err)
 	}
 	return opened, nil
-}
-
-// RestoreIdentity stores a user from a backup unchanged, replacing any user of the same name, and
-// logs the change to the audit log.
-func (a auditedStore) RestoreIdentity(ctx context.Context, user identity.Identity) error {
-	before, existed := a.userForAudit(ctx, user.Realm, user.Name)
-	err := toAPIError(a.PutRestoredIdentity(ctx, user))
-	switch {
-	case err != nil:
-	case existed:
-		a.logUserChange(ctx, "MODIFY", before, user)
-	default:
-		a.logUserChange(ctx, "CREATE", identity.Identity{}, user)
-	}
-	return err
 }
 
 // BackupDataDir writes a backup of a stopped member's data directory to dst, encrypted with the

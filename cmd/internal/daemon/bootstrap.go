@@ -17,6 +17,7 @@ import (
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 	"sojourn/internal/shellword"
 )
 
@@ -91,10 +92,11 @@ func defaultLockoutSettings() realm.Document {
 		`{"defaults":{"accountlockout":{"loginFailureLockoutMode":true,"lockoutDuration":5,"lockoutDurationMultiplier":2}}}`)}
 }
 
-// defaultAccountSettings returns the global settings that require unique email addresses in a new
-// cluster. Clusters of earlier releases lack this document, and may have duplicates.
-func defaultAccountSettings() realm.Document {
-	return realm.Document{Kind: realm.KindGlobal, Realm: realm.Root, ID: realm.DocumentSojourn, Body: json.RawMessage(`{"defaults":{"account":{"uniqueEmail":true}}}`)}
+// initialSettings returns the writes of a new cluster's global settings.
+func initialSettings() ([]realm.DocumentWrite, error) {
+	body, err := settings.InitialGlobalDocument()
+	baseline := realm.Document{Kind: realm.KindGlobal, Realm: realm.Root, ID: realm.DocumentSojourn, Body: body}
+	return []realm.DocumentWrite{{Document: defaultLockoutSettings()}, {Document: baseline}}, err
 }
 
 // installDefaultJourney stores the default journey and the default settings if the cluster is new and
@@ -107,16 +109,15 @@ func (d *Daemon) installDefaultJourney(ctx context.Context) (installed bool, err
 	if err != nil || len(trees) > 0 {
 		return false, err
 	}
-	export, err := builtin.LoadJourneys(defaultJourney)
-	if err != nil {
-		return false, err
-	}
-	documents, err := export.Journeys[0].Documents(realm.Root, nodes.Builtin())
+	documents, err := defaultJourneyDocuments(realm.Root)
 	if err != nil {
 		return false, err
 	}
 	dependencies, treeDoc := documents[:len(documents)-1], documents[len(documents)-1] // the tree refers to the other documents, so it is stored last
-	writes := []realm.DocumentWrite{{Document: defaultLockoutSettings()}, {Document: defaultAccountSettings()}}
+	writes, err := initialSettings()
+	if err != nil {
+		return false, err
+	}
 	for _, doc := range dependencies {
 		writes = append(writes, realm.DocumentWrite{Document: doc})
 	}
@@ -128,6 +129,14 @@ func (d *Daemon) installDefaultJourney(ctx context.Context) (installed bool, err
 		return false, nil
 	}
 	return installed, err
+}
+
+func defaultJourneyDocuments(r realm.Name) ([]realm.Document, error) {
+	export, err := builtin.LoadJourneys(defaultJourney)
+	if err != nil {
+		return nil, err
+	}
+	return export.Journeys[0].Documents(r, nodes.Builtin())
 }
 
 // addAdminCommand returns the shell command with which an operator on this machine can add the

@@ -26,6 +26,10 @@ func newCaptchaSite(t *testing.T, down *atomic.Bool) *testServer {
 			_, _ = w.Write([]byte(`{"success":true}`))
 			return
 		}
+		if r.PostFormValue("response") == "unlucky" {
+			_, _ = w.Write([]byte(`{"success":false,"error-codes":["internal-error"]}`))
+			return
+		}
 		_, _ = w.Write([]byte(`{"success":false}`))
 	}))
 	t.Cleanup(provider.Close)
@@ -54,6 +58,9 @@ func TestCaptchaIsVerifiedAndAnOutageIsNoRefusal(t *testing.T) {
 	step := s.requireOK(s.begin("Human"))
 	if a := s.reply(step, strings.Repeat("x", 32<<10+1)); a.status != http.StatusBadRequest {
 		t.Errorf("an oversized token: %d %s", a.status, a.text)
+	}
+	if a := s.reply(step, "unlucky"); a.status != http.StatusServiceUnavailable {
+		t.Errorf("after an internal error of the provider: %d %s", a.status, a.text)
 	}
 	down.Store(true)
 	if a := s.reply(step, "a&b"); a.status != http.StatusServiceUnavailable {

@@ -30,7 +30,7 @@ type changeHistory struct {
 }
 
 func (d *Daemon) newChangeHistory(catalog *catalog.Catalog) changeHistory {
-	history := changes.NewHistory(d.store.Configuration, d.clock.Now, d.config.componentLog("changes"))
+	history := changes.NewHistory(d.store, d.clock.Now, d.config.componentLog("changes"))
 	return changeHistory{history, realmsWithFallback{catalog}, d.audit}
 }
 
@@ -84,28 +84,32 @@ func actorOrigin(ctx context.Context, actor account.Actor) changelog.Origin {
 
 // withAuthor returns origin with the author that callerID, a universal ID or api.OperatorID, identifies.
 func withAuthor(origin changelog.Origin, callerID string) changelog.Origin {
-	origin.Author = callerID
-	if username, realmDN, isUser := realm.ParseUniversalID(callerID); isUser {
-		home, _ := realm.ParseDN(realmDN) // the realm stays empty if its DN is invalid
-		origin.Author, origin.AuthorRealm = username, string(home)
-	}
+	author, home := realm.ParseAuthor(callerID)
+	origin.Author = author
+	origin.AuthorRealm = string(home)
 	return origin
 }
 
-// recordGroup records a change that the group service has made.
-func (h changeHistory) recordGroup(ctx context.Context, e groups.Event) {
+// groupEntries returns the history entries for a change of groups, and for the roles that it gives or takes.
+func (h changeHistory) groupEntries(ctx context.Context, c groups.Change) []realm.DocumentWrite {
 	operations := map[string]changelog.Operation{"CREATE": changelog.Created, "MODIFY": changelog.Modified, "DELETE": changelog.Deleted}
-	h.Record(ctx, actorOrigin(ctx, e.Actor), e.Realm, describeValue(string(realm.KindGroup), e.Group, operations[e.Operation], e.Field, e.Before, e.After))
+	var objects []changelog.Object
+	for _, e := range c.Events {
+		objects = append(objects, describeValue(string(realm.KindGroup), e.Group, operations[e.Operation], e.Field, e.Before, e.After))
+	}
+	entries := h.NewEntries(actorOrigin(ctx, c.Actor), c.Realm, objects)
+	var roles []changelog.Object
+	for _, w := range c.Members {
+		roles = append(roles, h.describeRole(ctx, w.Before, w.After)...)
+	}
+	return append(entries, h.NewEntries(actorOrigin(ctx, c.Actor), c.Realm, roles)...)
 }
 
-// groupServiceKey marks the context of a user's edit by the group service, which reports its own changes.
-type groupServiceKey struct{}
-
-// recordAccount records how an edit of an account has changed its role and, if an administrator has edited
-// that one account, its groups.
-func (h changeHistory) recordAccount(ctx context.Context, e account.Event) {
+// accountEntries returns the history entries for how a change of an account affects its role and, if an
+// administrator edits that one account, its groups.
+func (h changeHistory) accountEntries(ctx context.Context, e account.Event) []realm.DocumentWrite {
 	objects := h.describeRole(ctx, e.Before, e.After)
-	isDirectEdit := api.CallerIDFromContext(ctx) != "" && ctx.Value(groupServiceKey{}) == nil && !e.Actor.Bulk && e.Before.Name != ""
+	isDirectEdit := api.CallerIDFromContext(ctx) != "" && !e.Actor.Bulk && e.Before.Name != "" && e.After.Name != ""
 	if isDirectEdit {
 		for _, group := range slices.DeleteFunc(e.Before.Groups(), e.After.InGroup) {
 			objects = append(objects, describeValue(string(realm.KindGroup), group, changelog.Modified, "member", e.Before.Name, ""))
@@ -114,24 +118,17 @@ func (h changeHistory) recordAccount(ctx context.Context, e account.Event) {
 			objects = append(objects, describeValue(string(realm.KindGroup), group, changelog.Modified, "member", "", e.After.Name))
 		}
 	}
-	if len(objects) > 0 {
-		h.Record(ctx, actorOrigin(ctx, e.Actor), e.After.Realm, objects...)
+	if len(objects) == 0 {
+		return nil
 	}
-}
-
-// recordRole records a change of role when a request has created, replaced or deleted a user. before or
-// after is zero if the user did not exist.
-func (h changeHistory) recordRole(ctx context.Context, before, after identity.Identity) {
-	if objects := h.describeRole(ctx, before, after); len(objects) > 0 {
-		h.Record(ctx, requestOrigin(ctx), existingVersion(before, after).Realm, objects...)
-	}
+	return h.NewEntries(actorOrigin(ctx, e.Actor), existingVersion(e.Before, e.After).Realm, objects)
 }
 
 // describeRole returns the change of a user's role, whether assigned or granted by a group, or nothing if
 // the role is the same.
 func (h changeHistory) describeRole(ctx context.Context, before, after identity.Identity) []changelog.Object {
 	user := existingVersion(before, after)
-	if identity.IsPseudoRealm(user.Realm) {
+	if user.Name == "" || identity.IsPseudoRealm(user.Realm) {
 		return nil
 	}
 	var roleGroups realm.RoleGroups

@@ -59,6 +59,7 @@ func (s *testServer) wantChanges(realmPath, query string, want ...string) {
 }
 
 func TestChangeHistory(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	const session, group = alphaPath + "/realm-config/services/session", alphaPath + "/groups/helpers"

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 )
 
 // pair writes a certificate and its key as a Windows editor saves them, with a byte order mark and CRLF.
@@ -47,6 +48,7 @@ func pair(t *testing.T, dir string) (cert, key string) {
 
 // Check reports each configuration problem that makes New fail, with the key that causes it.
 func TestCheckReportsErrorsThatFailNew(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	dir := t.TempDir()
 	cert, key := pair(t, dir)

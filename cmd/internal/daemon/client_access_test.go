@@ -10,9 +10,11 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 func TestApplicationAccessRule(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	auditDir := filepath.Join(t.TempDir(), "audit")
 	s := newTestServer(t, func(c *config.Config) { c.Audit.Dir = auditDir })
@@ -79,6 +81,7 @@ func requestRestrictedApplication(t *testing.T, s *testServer) {
 }
 
 func TestSignedInPageSearchesManyApplications(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	s.configureProvider(`{` + skipConsentSetting + `}`)

@@ -10,6 +10,7 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userstore"
 )
@@ -34,6 +35,7 @@ func (s *testServer) lockAuthenticator(name string, a identity.Authenticator) {
 // Support staff see locked authenticators on the operators' page and unlock them, also if the user is in a
 // read-only LDAP directory.
 func TestSupportUnlocksCodes(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	for _, store := range []string{"embedded", "read-only LDAP"} {
 		t.Run(store, func(t *testing.T) {

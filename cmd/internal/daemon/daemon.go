@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"sojourn/actors"
+	"sojourn/actors/access"
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
 	"sojourn/actors/groups"
@@ -22,6 +23,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/notify"
+	"sojourn/actors/outbox"
 	"sojourn/actors/script/workers"
 	"sojourn/cluster/clock"
 	"sojourn/cmd/internal/config"
@@ -69,6 +71,8 @@ type Config struct {
 	WallClock func() time.Time
 	// BeforeLogFlush, if set, is called before each write to the raft log, to simulate a slow disk.
 	BeforeLogFlush func()
+
+	beforeWrite, afterWrite func(context.Context) error // lets tests interrupt a change: see cts.Config.BeforeWrite
 	// Hashing holds the parameters for hashing new passwords. The zero value selects
 	// password.DefaultParams.
 	Hashing password.Params
@@ -106,7 +110,8 @@ type Daemon struct {
 	traces      *traces.Tracer // nil if no trace collector is configured
 	scripts     *workers.Pool
 	pushes      *effect.Pushes
-	notifier    *notify.Notifier // nil if this member cannot send email
+	notifier    *notify.Notifier
+	outbox      *outbox.Outbox
 	journeys    *actors.Journeys
 	server      *server.Server // nil after Run has stopped the HTTP server
 
@@ -116,6 +121,7 @@ type Daemon struct {
 	groups          *groups.Service
 	changes         changeHistory
 	directories     map[realm.Name]realmDirectory // LDAP directories that hold users, indexed by realm.Name.Key
+	access          *access.Cache                 // shared by forward auth and introspection
 	nodeDirectories *ldap.Directories             // LDAP connections for servers that are configured in journey nodes
 
 	cleanups       []func() error // close functions of the open components, in startup order
@@ -211,6 +217,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	d.registry.epoch = d.store.Site.Epoch
 	d.keys, err = newKeyManager(keysConfig{
 		Documents: d.store.Configuration, CheckQuorum: d.store.AwaitReadLease, Secret: c.Secret, Realms: catalog, Log: c.componentLog("keys"),
+		QueueRotation: d.queueKeyRotation, Supports: d.store.Supports,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("create keys: %w", err)
@@ -218,7 +225,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	d.keys.now = d.clock.Now
 	d.grants = d.newGrantService(catalog)
 	d.webhooks, err = outbound.NewWebhooks(outbound.WebhooksConfig{
-		Documents: d.store.Configuration, Hosts: c.Webhooks.Hosts, Dial: dial, TLS: d.network.TLS, Proxy: d.network.Proxy, Log: c.componentLog("webhooks"),
+		Documents: d.store.Configuration, Hosts: c.Webhooks.Hosts, Dial: dial, TLS: d.network.TLS, Proxy: d.network.Proxy,
 		Resolve: func(webhook json.RawMessage) json.RawMessage {
 			return node.ResolveDocument(webhook, values.resolvePlaceholder)
 		},
@@ -238,7 +245,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if d.sessions, err = sessions.New(d.sessionsConfig(catalog, amTokens, sessionLog)); err != nil {
 		return nil, fmt.Errorf("start session service: %w", err)
 	}
-	events.subscribers.Store(&storeSubscribers{d.changes, catalog, d.registry, d.keys, d.sessions, d.webhooks, d.jobs})
+	events.subscribers.Store(&storeSubscribers{d.changes, catalog, d.registry, d.keys, d.sessions, d.jobs})
 
 	// Build the components that logins need: password hashing, users, email, scripts and the
 	// journey engine.
@@ -301,7 +308,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	d.groups = d.newGroups(d.newEditor(users))
+	d.groups = d.newGroups()
 	d.clients = d.newClientRegistry(catalog)
 	api, err := d.newAPIHandler(catalog, users, transactions, clientIP, listener.Addr())
 	if err != nil {
@@ -315,7 +322,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	serverCfg, err := d.serverConfig(listener, api, pages, oauthHandler, catalog, users)
+	serverCfg, err := d.serverConfig(listener, api, pages, oauthHandler, catalog)
 	if err != nil {
 		return nil, err
 	}

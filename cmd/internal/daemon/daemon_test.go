@@ -217,10 +217,10 @@ func TestStoreFailureShutsDownMember(t *testing.T) {
 	}
 }
 
-// crowded is a fake store that is ready but has no free disk space.
-type crowded struct{ failing }
+// fullStore is a fake store that is ready but has no free disk space.
+type fullStore struct{ failing }
 
-func (crowded) CheckDiskSpace() error { return errFailing }
+func (fullStore) CheckDiskSpace() error { return errFailing }
 
 func TestHealth(t *testing.T) {
 	store := failing{make(chan struct{})}
@@ -229,7 +229,7 @@ func TestHealth(t *testing.T) {
 	if h.Live() != nil || h.Ready() != nil {
 		t.Error("with a healthy store, the member must be live and ready")
 	}
-	if full := (healthChecker{crowded{store}, &leaving}); full.Live() != nil || full.Ready() == nil || full.ReadyForReads() != nil {
+	if full := (healthChecker{fullStore{store}, &leaving}); full.Live() != nil || full.Ready() == nil || full.ReadyForReads() != nil {
 		t.Error("with a full disk, the member must be live and ready only for reads")
 	}
 	leaving.Store(true)

@@ -60,14 +60,26 @@ func (d *Daemon) seed(ctx context.Context, documents []realm.DocumentWrite) (Dem
 		if user.Hash = hash; !user.Admin {
 			user.Attributes = map[string][]string{"mail": {"demo@example.com"}, "givenName": {"Demo"}, "sn": {"User"}}
 		}
-		if err := retryUnavailable(ctx, func() error {
-			_, err := apiStore{normalizingStore: normalizingStore{d.store}, now: d.clock.Now, hashing: d.hashing}.PutIdentity(ctx, user, false)
-			return err
-		}); err != nil {
+		if err := retryUnavailable(ctx, func() error { return d.seedUser(ctx, user) }); err != nil {
 			return Demo{}, fmt.Errorf("store the user %s of realm %s: %w", user.Name, user.Realm, err)
 		}
 	}
 	return demo, nil
+}
+
+// seedUser stores a demo user, who keeps the account ID from an earlier start.
+func (d *Daemon) seedUser(ctx context.Context, user identity.Identity) error {
+	switch existing, err := d.store.Identity(ctx, user.Realm, user.Name); {
+	case err == nil:
+		user = user.InheritID(existing)
+	case !errors.Is(err, identity.ErrNotFound):
+		return err
+	default:
+		if user, err = user.WithNewID(rand.Reader, d.clock.Now()); err != nil {
+			return err
+		}
+	}
+	return d.store.PutIdentity(ctx, user, false)
 }
 
 // seedAttempts is how often Seed tries each write. The leader may change while a member joins.
@@ -124,9 +136,11 @@ func demoDocuments() ([]realm.DocumentWrite, error) {
 		return nil, err
 	}
 	body := json.RawMessage(`{"parentPath":"/","active":true,"name":"` + path.Base(string(demoRealm)) + `","aliases":[]}`) // the same JSON that the REST API stores for a realm
-	writes := []realm.DocumentWrite{
-		{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(demoRealm), Body: body}}, {Document: defaultLockoutSettings()}, {Document: defaultAccountSettings()},
+	writes, err := initialSettings()
+	if err != nil {
+		return nil, err
 	}
+	writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(demoRealm), Body: body}})
 	types := nodes.Builtin()
 	for _, r := range []realm.Name{realm.Root, demoRealm} {
 		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentValidation, Body: json.RawMessage(devGotoSettings)}})

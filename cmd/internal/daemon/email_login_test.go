@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/cmd/internal/builtin/builtintest"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -110,6 +111,7 @@ func TestLoginByEmail(t *testing.T) {
 // A node that treated the email address as a username found no second factor, so a login with the address must
 // fail.
 func TestEmailDoesNotSkipEarlierChecks(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	s.addWithEmail("ann", "ann@example.com")
@@ -151,6 +153,7 @@ func TestLockoutByEmail(t *testing.T) {
 }
 
 func TestResetWithSharedEmail(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	const office = "office@example.com"
 	s, emails := newUpgradedServer(t)
@@ -186,6 +189,7 @@ func TestResetWithSharedEmail(t *testing.T) {
 }
 
 func TestUnverifiedEmailDoesNotBlockRegistration(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	const address = "ann@example.com"
 	s, emails := newUpgradedServer(t)
@@ -212,6 +216,7 @@ func TestRegisteredNameCannotBlockAnAddress(t *testing.T) {
 }
 
 func TestNameFollowsEmail(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	const old, current = "old@example.com", "new@example.com"
 	s, emails := newUpgradedServer(t)
@@ -296,7 +301,7 @@ func showUniqueEmailSetting(t *testing.T, s *testServer) {
 		t.Errorf("in self-service: %d %s", a.status, a.text)
 	}
 	s.requireOK(s.putUser("third", `{"sn":"Lee"}`))
-	report := s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true", `{"username":"third","entryUUID":"other","mail":"unique@example.com"}`,
+	report := s.do(http.MethodPost, alphaPath+"/users?_action=import&overwrite=true&allowDifferentId=true", `{"username":"third","entryUUID":"other","mail":"unique@example.com"}`,
 		append(s.operatorHeader(), "Content-Type", "application/x-ndjson")...)
 	if _, err := s.store.Identity(t.Context(), alphaRealm, "third"); err != nil || !strings.Contains(report.text, "belongs to user holder") {
 		t.Errorf("an import that replaces an account: %s, %v", report.text, err)

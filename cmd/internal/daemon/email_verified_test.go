@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 func TestEmailVerifiedClaim(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	s.configureProvider(`{` + skipConsentSetting + `}`)
@@ -58,6 +60,7 @@ func (s *testServer) defineSequence(name string, nodes ...[3]string) {
 }
 
 func TestJourneysVerifyTheEmailedAddress(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	var (
 		name    = [3]string{"ValidatedUsernameNode", `{"usernameAttribute":"userName"}`, "outcome"}

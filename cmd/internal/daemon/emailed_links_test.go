@@ -11,6 +11,7 @@ import (
 
 	"sojourn/cmd/internal/builtin/builtintest"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -105,6 +106,7 @@ const (
 )
 
 func TestEmailedLinks(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	for name, test := range map[string]func(*testing.T, *testServer){

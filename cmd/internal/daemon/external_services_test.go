@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -51,6 +52,7 @@ func (p *fakeSMTPServer) nextCode(t *testing.T, from string) string {
 // A one-time code is sent through the deployment's SMTP server, or through the journey's own server if the
 // operator has allowed it. A user without an email address is still asked for the code.
 func TestOneTimeCodeByEmail(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	theirs := newFakeSMTPServer(t)
 	s := newTestServer(t, func(c *config.Config) { c.Scripts.Hosts = []string{fmt.Sprintf("127.0.0.1:%d", theirs.port())} })
@@ -120,6 +122,7 @@ func TestCodeByWebhook(t *testing.T) {
 // Nodes can call the servers that the operator has allowed, to check whether a password appears in data breaches
 // or to send a journey's own REST requests.
 func TestNodesCallAllowedExternalServers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	asked := make(chan string, 10)
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -4,26 +4,36 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"slices"
 	"time"
 
 	"sojourn/actors/account"
 	"sojourn/actors/groups"
+	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/daemon/audit"
+	"sojourn/cts/job"
+	"sojourn/cts/record"
 	"sojourn/http/api"
+	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 )
 
-// groupRemovalInterval is how often the leader looks for unfinished deletions and renames of groups.
-const groupRemovalInterval = 30 * time.Second
+// groupRemovalKind is the job that finishes the deletion or rename of the group that is its subject.
+const groupRemovalKind job.Kind = "group-removal"
 
-// newGroups returns the service that manages groups, and changes users' memberships through editor.
-func (d *Daemon) newGroups(editor *account.Editor) *groups.Service {
+const (
+	// groupRemovalDelay gives the request time to finish a removal, before its job joins in.
+	groupRemovalDelay = 5 * time.Second
+	// oldRemovalInterval is how often the leader looks for removals that release 0.4.0 has started.
+	oldRemovalInterval = 30 * time.Second
+)
+
+// newGroups returns the service that manages groups.
+func (d *Daemon) newGroups() *groups.Service {
 	return &groups.Service{
-		Store: normalizingStore{d.store}, Rand: rand.Reader, Now: d.clock.Now,
-		EditUser: func(ctx context.Context, r realm.Name, name string, edit account.Edit, actor account.Actor) (identity.Identity, error) {
-			return editor.Apply(context.WithValue(ctx, groupServiceKey{}, true), r, name, edit, actor)
-		},
+		Store: normalizingStore{d.store}, Commit: d.commitGroupChange, Rand: rand.Reader, Now: d.clock.Now,
 		CheckRealm: func(name realm.Name) error {
 			if directory, isLDAP := d.directories[name.Key()]; isLDAP {
 				return &api.ConflictError{Reason: directory.messagePrefix() +
@@ -31,20 +41,98 @@ func (d *Daemon) newGroups(editor *account.Editor) *groups.Service {
 			}
 			return nil
 		},
-		OnChange: func(ctx context.Context, e groups.Event) {
-			d.changes.recordGroup(ctx, e)
-			d.audit.LogGroupChange(audit.GroupChange{
-				RunAs: e.Actor.Cause.By, Transaction: e.Actor.Transaction, Operation: e.Operation,
-				Realm: e.Realm, Group: e.Group, Field: e.Field, Before: e.Before, After: e.After,
-			})
-		},
 	}
 }
 
-// finishGroupRemovals completes the deletions and renames of groups that no request has finished,
-// while this member is the leader. It returns when ctx is done.
-func (d *Daemon) finishGroupRemovals(ctx context.Context, isLeader func() bool) {
-	tick := time.NewTicker(groupRemovalInterval)
+// commitGroupChange implements groups.Service.Commit.
+func (d *Daemon) commitGroupChange(ctx context.Context, c groups.Change) (rev string, err error) {
+	tx := record.Transaction{Documents: c.Groups, Attached: d.changes.groupEntries(ctx, c), StartsDeletion: c.StartsDeletion}
+	if c.Check != nil {
+		guard := journeyhistory.Guard(c.Realm)
+		stored, err := d.store.Document(ctx, guard.Kind, guard.Realm, guard.ID)
+		if err == nil || errors.Is(err, realm.ErrNoDocument) {
+			err = c.Check(ctx)
+		}
+		if err != nil {
+			return "", err
+		}
+		tx.Documents = append(slices.Clip(tx.Documents), realm.ConditionalWrite{
+			DocumentWrite: realm.DocumentWrite{Document: guard},
+			Precondition:  realm.Precondition{IfMatch: stored.Rev, IfNoneMatch: stored.Rev == ""},
+		})
+	}
+	for _, w := range c.Members {
+		tx.Users = append(tx.Users, *w.User)
+	}
+	if c.Removing != "" {
+		put, err := d.jobs.Prepare(job.Job{
+			Kind: groupRemovalKind, Realm: c.Realm, Destination: string(c.Realm), Subject: c.Removing, Payload: []byte(c.Removing),
+			NextAttempt: d.clock.Now().Add(groupRemovalDelay).UTC(),
+		})
+		if err != nil {
+			return "", err
+		}
+		tx.Jobs = append(tx.Jobs, put)
+	}
+	result, err := d.store.Commit(ctx, tx)
+	if err != nil {
+		return "", err
+	}
+	for _, w := range c.Members {
+		auditAccountChange(d.audit, d.config.UserSuffix, w.Event)
+	}
+	d.auditGroupEvents(c)
+	if result.Document != nil {
+		rev = result.Document.Rev
+	}
+	return rev, nil
+}
+
+// commitWithGroups commits tx, which creates the account of e, together with that account's missing groups.
+func (d *Daemon) commitWithGroups(ctx context.Context, tx record.Transaction, e account.Event) error {
+	accountEntries := tx.Attached
+	for ctx.Err() == nil {
+		c, err := d.groups.PlanGroupsOf(ctx, e.After, e.Actor)
+		if state, isInRemoval := errors.AsType[*groups.StateError](err); isInRemoval {
+			return &api.ConflictError{Reason: state.Reason}
+		} else if errors.Is(err, groups.ErrInvalid) || errors.Is(err, identity.ErrGroupName) {
+			return api.BadRequest(err.Error())
+		} else if err != nil {
+			return err
+		}
+		tx.Documents = c.Groups
+		tx.Attached = slices.Concat(accountEntries, d.changes.groupEntries(ctx, c))
+		if _, err = d.store.Commit(ctx, tx); err == nil {
+			d.auditGroupEvents(c)
+		}
+		if !errors.Is(err, realm.ErrConflict) {
+			return err
+		}
+	}
+	return unavailable.FromContextError(ctx.Err())
+}
+
+func (d *Daemon) auditGroupEvents(c groups.Change) {
+	for _, e := range c.Events {
+		d.audit.LogGroupChange(audit.GroupChange{
+			RunAs: c.Actor.Cause.By, Transaction: c.Actor.Transaction, Operation: e.Operation,
+			Realm: c.Realm, Group: e.Group, Field: e.Field, Before: e.Before, After: e.After,
+		})
+	}
+}
+
+func (d *Daemon) finishGroupRemoval(ctx context.Context, j job.Job) error {
+	err := d.groups.FinishRemoval(ctx, j.Realm, string(j.Payload))
+	if _, isCanceled := errors.AsType[*groups.StateError](err); isCanceled {
+		return job.Permanent(err)
+	}
+	return err
+}
+
+// finishOldGroupRemovals completes the deletions and renames that release 0.4.0 has started, which have no
+// job, while this member is the leader. It returns when no more can exist, or when ctx is done.
+func (d *Daemon) finishOldGroupRemovals(ctx context.Context, isLeader func() bool) {
+	tick := time.NewTicker(oldRemovalInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -55,6 +143,7 @@ func (d *Daemon) finishGroupRemovals(ctx context.Context, isLeader func() bool) 
 		if !isLeader() {
 			continue
 		}
+		isLastPass := d.store.Supports(placement.FeatureJobs)
 		subrealms, err := d.store.Documents(ctx, realm.KindRealm, realm.Root)
 		if err != nil { // the store is unavailable, which is logged elsewhere
 			continue
@@ -62,6 +151,9 @@ func (d *Daemon) finishGroupRemovals(ctx context.Context, isLeader func() bool) 
 		err = d.groups.FinishRemovals(ctx, realm.Root)
 		for _, subrealm := range subrealms {
 			err = errors.Join(err, d.groups.FinishRemovals(ctx, realm.Name(subrealm.ID)))
+		}
+		if err == nil && isLastPass {
+			return
 		}
 		if err != nil && ctx.Err() == nil {
 			d.config.Log.Warn("cannot finish deleting or renaming a group: the leader tries again", "err", err)

@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 )
 
 func TestGroupsAPI(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	auditDir := filepath.Join(t.TempDir(), "audit")
 	m := start(t, testConfig(t, func(c *config.Config) { c.Audit.Dir = auditDir }), nil)
@@ -92,6 +94,7 @@ func TestGroupsAPI(t *testing.T) {
 }
 
 func TestGroupsOfAnLDAPRealmAreRefused(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t, func(c *config.Config) {
 		c.LDAP = []config.LDAP{directoryServer(t, 0)}

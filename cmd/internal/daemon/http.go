@@ -44,7 +44,7 @@ import (
 // serverConfig returns the configuration of the main HTTP server: its limits, TLS settings and
 // routes.
 func (d *Daemon) serverConfig(
-	listener net.Listener, handler *api.Handler, pages *page.Pages, oauthHandler http.Handler, catalog *catalog.Catalog, userStore userstore.ByRealm,
+	listener net.Listener, handler *api.Handler, pages *page.Pages, oauthHandler http.Handler, catalog *catalog.Catalog,
 ) (server.Config, error) {
 	c := d.config
 	limits := server.Limits{
@@ -66,7 +66,7 @@ func (d *Daemon) serverConfig(
 		return server.Config{}, err
 	}
 	guard := &forwardauth.Guard{
-		User: userStore.Lookup, OnAccessDenied: d.recordAccessDenied("ForwardAuth"), ShowAccessDenied: pages.ShowProxyAccessDenied,
+		Access: d.access, OnAccessDenied: d.recordAccessDenied("ForwardAuth"), ShowAccessDenied: pages.ShowProxyAccessDenied,
 	}
 	forward := handler.MountPage(api.AllRealms, guard.Serve)
 	var hsts time.Duration
@@ -179,7 +179,7 @@ func (d *Daemon) newAPIHandler(
 	c := d.config
 	stores, shared := auditedStore{apiStore{
 		normalizingStore{d.store}, d.clock.Now, d.hashing, d.userHMACKey(), c.Argon2.KeepImported, c.RealmsDir, d.changes.recorder(requestOrigin),
-	}, d.changes, d.audit, c.UserSuffix}, deploymentSettings(c.Config)
+	}, accountWriter{d}, d.changes, d.audit, c.UserSuffix}, deploymentSettings(c.Config)
 	allUsers := accountStore{stores, d.directories, userStore, d.newEditor(userStore)}
 	var operatorTokens [2]api.OperatorToken // the second token is set only during a rotation of the cluster secret
 	for i, s := range c.Secret.Accepted() {
@@ -195,8 +195,8 @@ func (d *Daemon) newAPIHandler(
 			Sessions:           d.sessions,
 			Realms:             catalog,
 			Alias:              catalog.ResolveAlias,
-			Role:               newRoleLookup(userStore, catalog),
 			User:               userStore.Lookup,
+			Service:            d.authenticateService,
 			OperatorToken:      operatorTokens[0],
 			OtherOperatorToken: operatorTokens[1],
 			OpenToken:          d.keys.Codec().Open,
@@ -222,6 +222,8 @@ func (d *Daemon) newAPIHandler(
 			EnsureKeysCurrent: d.keys.Sync,
 			Sealer:            d.keys.Codec(),
 			AdmitLogin:        server.AdmitNewWork,
+
+			SessionIgnoringCutoff: d.sessions.SessionIgnoringCutoff,
 		},
 		session.Config{
 			Store:       d.sessions,
@@ -248,11 +250,14 @@ func (d *Daemon) newAPIHandler(
 			Documents:          stores,
 			Attachments:        attachmentStore{d.store.Configuration, d.audit},
 			Users:              stores,
-			Sessions:           d.sessions,
+			Realms:             realmDeleter{d},
 			Archive:            stores,
+			Jobs:               d.jobs,
 			Logouts:            logoutReporter{catalog, d.logouts, d.webhooks},
 			Clients:            clientStatuses{catalog, d.newMemberAdmin()},
 			Changes:            d.changes,
+			DefaultJourney:     defaultJourneyDocuments,
+			InitialKeys:        d.keys.InitialKeys,
 			ProcessSettings:    shared,
 			NodeTypes:          nodes.Builtin(),
 			DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr),
@@ -273,6 +278,8 @@ func (d *Daemon) newAPIHandler(
 			Logins:  d.logins,
 			Traffic: d.newMemberAdmin().countTraffic,
 			Build:   c.Build,
+
+			RealmCreated: d.changes.RealmCreated,
 		},
 	)
 	if err != nil {

@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 // If two administrators update the same revision of a user concurrently, one gets 412. A delete with an outdated
 // revision also gets 412.
 func TestIfMatchOnUsers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	path := alphaPath + "/users/" + s.demo.User

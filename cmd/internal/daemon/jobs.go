@@ -3,19 +3,34 @@ package daemon
 import (
 	"crypto/rand"
 	"fmt"
+	"maps"
 
+	"sojourn/actors/outbox"
 	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts/job"
 	"sojourn/cts/logout"
+	"sojourn/http/outbound"
 )
 
 // jobHandlers returns the handler of every kind of job. The queue runs jobs only once all components
 // exist, so a handler's methods may use those that New creates after the queue.
 func (d *Daemon) jobHandlers() map[job.Kind]job.Handler {
-	return map[job.Kind]job.Handler{
-		logout.JobKind: d.logouts.NewHandler(d.sendLogoutToken, d.reportLogoutAttempt),
+	handlers := map[job.Kind]job.Handler{
+		outbound.LogoutJobKind: d.webhookHandler(),
+		logout.JobKind:         d.logouts.NewHandler(d.sendLogoutToken, d.reportLogoutAttempt),
+		sessionCleanupKind:     {Run: d.cleanUpSessions, Workers: concurrentDeletions},
+		groupRemovalKind:       {Run: d.finishGroupRemoval},
+		keyRotationKind:        {Run: d.finishKeyRotation},
+		realmDeletionKind:      {Run: realmDeleter{d}.run},
 	}
+	maps.Copy(handlers, outbox.Handlers(d.sendMessage, d.config.Mail.MaxPerMinute, d.config.componentLog("mail")))
+	if d.config.Mail.Host == "" { // printed notifications keep their order
+		printing := handlers[outbox.Notification]
+		printing.Workers = 1
+		handlers[outbox.Notification] = printing
+	}
+	return handlers
 }
 
 // openJobs creates the replicated job queue.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 )
 
 func (s *testServer) wantAttachments(when string, draftStatus, testsStatus int) {
@@ -21,6 +22,7 @@ func (s *testServer) wantAttachments(when string, draftStatus, testsStatus int) 
 }
 
 func TestJourneyAttachmentsFollowTheirRealm(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	s.changeAs(http.MethodPut, journeysPath+"Verdict/draft", `{"content":{}}`)

@@ -15,6 +15,7 @@ import (
 	"sojourn/http/changelog"
 	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 const (
@@ -51,6 +52,7 @@ func (s *testServer) journeyRevision(journey string) string {
 }
 
 func TestJourneyRollbackDuringALogin(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	s.changeAs(http.MethodPut, journeysPath+"Verdict?note=closed", verdictJourney("Verdict", 1, "false"))
@@ -96,6 +98,7 @@ func TestJourneyIfMatchIsAtomic(t *testing.T) {
 }
 
 func TestJourneyVersionsOfEveryPath(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	putIfMatch := func(revision string, want int) apiResponse {

@@ -53,9 +53,9 @@ journeys:
   Loop: # inside a built-in function, which only killing a worker process can stop
     nodes:
       Script: {type: ScriptedDecisionNode, outcomes: [done], script: "new Array(4294967295).indexOf(1)", then: success}
-  Allocate:
+  Allocate: # in large steps, because a script that computes for long gets no CPU on a busy machine
     nodes:
-      Script: {type: ScriptedDecisionNode, outcomes: [done], script: "var a = []; for (;;) a.push(new Array(1e5).fill(1))", then: success}
+      Script: {type: ScriptedDecisionNode, outcomes: [done], script: "var a = []; for (;;) a.push(new ArrayBuffer(1 << 30))", then: success}
 `
 
 // The administrator of a sub-realm tries journeys on a member that could send emails and HTTP requests.
@@ -123,7 +123,7 @@ func TestTryingAJourneyHasNoRealEffects(t *testing.T) {
 	expectPage(http.MethodGet, "tests/download?name=Effects&file=journeys", nil, "Authorization")
 	expectPage(http.MethodGet, "tests/download?name=Social&file=journeys", nil, "clientId")
 	expectPage(http.MethodGet, "try?name=Loop", nil, "time limit")
-	expectPage(http.MethodGet, "try?name=Allocate", nil, "The login has failed", "Error: ")
+	expectPage(http.MethodGet, "try?name=Allocate", nil, "The login has failed", "Error: ", "memory")
 	expectPage(http.MethodPost, "try?name=Login", url.Values{
 		"state": {"{}"}, "do": {"answer"}, "authId": {"test"}, "t": {"Name,Password"}, "IDToken1": {"plain"}, "IDToken2": {"Try-it-2468"},
 	}, "The login has succeeded")

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/go-jose/go-jose/v4"
-
+	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts/clientside"
 	"sojourn/cts/grant"
@@ -39,7 +39,11 @@ type keysConfig struct {
 	// Realms provides each realm's settings, which determine the signing and encryption keys that
 	// must exist, and how long a key stays valid after it is rotated out.
 	Realms realmSettings
-	Log    *slog.Logger
+	// QueueRotation stores a job that calls finishRotation.
+	QueueRotation func(context.Context, []rotation) error
+	// Supports reports whether the cluster may use a feature.
+	Supports func(placement.Feature) bool
+	Log      *slog.Logger
 }
 
 // documentStore reads and writes configuration documents in the replicated store.
@@ -73,6 +77,9 @@ type keyManager struct {
 	reloadLock      chan struct{} // cancelable mutex, held while the keys are reloaded
 	settingsChanged chan struct{} // signals that realm settings may require keys that do not exist yet
 	generateLock    chan struct{} // cancelable mutex, held while ID token signing keys are generated
+
+	realmChanges atomic.Uint64 // like changes, for the keys of sub-realms
+	realmKeys    sync.Map      // the *realmKeySet of each realm.Name that has needed one
 }
 
 // keySet is an immutable snapshot of the key rings and of the keys derived from them.
@@ -86,8 +93,7 @@ type keySet struct {
 	sessionKeys    session.TokenKeys
 	clientSideKeys *clientside.Keys
 	grants         *grant.Keys
-	signers        map[signerID]jose.Signer // signers of ID tokens and JWT access tokens
-	jwks           *jose.JSONWebKeySet
+	signing        tokenSigners // those of the top-level realm
 }
 
 // newKeyManager returns a keyManager for this member's signing and encryption keys. It starts with
@@ -159,7 +165,7 @@ func (k *keyManager) buildKeySet(rings map[clientside.RingID]clientside.Ring, ch
 		case clientside.GrantEncryption:
 			keys.grants, err = grant.NewKeys(ring.DeriveSecrets(purpose, k.derive, now))
 		case clientside.GrantSigning:
-			keys.signers, keys.jwks, err = buildIDTokenSigners(ring, k.derive, now)
+			keys.signing, err = buildTokenSigners(ring, k.derive, now)
 		default:
 			var more []clientside.Key
 			more, err = ring.ClientSideKeys(purpose, k.derive, now)

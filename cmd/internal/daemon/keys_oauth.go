@@ -38,30 +38,19 @@ type signerID struct {
 	typ       jose.ContentType
 }
 
-const idTokenType = "JWT"
+// tokenSigners holds one realm's signers of ID tokens, JWT access tokens and logout tokens, and its public keys.
+type tokenSigners struct {
+	signers map[signerID]jose.Signer
+	jwks    *jose.JSONWebKeySet
+}
 
 // GrantKeys returns the keys that encrypt OAuth authorization codes, access tokens and refresh
 // tokens.
 func (k *keyManager) GrantKeys() *grant.Keys { return k.currentKeys().grants }
 
-// Sign returns claims as a compact JWT, signed with the current ID token key for the algorithm. It
-// implements oauth2.Signer.
-func (k *keyManager) Sign(ctx context.Context, algorithm string, claims []byte) (string, error) {
-	return k.signWithType(ctx, idTokenType, algorithm, claims)
-}
-
-// SignAccessToken is like Sign, for a JWT access token. It implements oauth2.Signer.
-func (k *keyManager) SignAccessToken(ctx context.Context, algorithm string, claims []byte) (string, error) {
-	return k.signWithType(ctx, oauth2.AccessTokenType, algorithm, claims)
-}
-
-// SignLogoutToken is like Sign, for a back-channel logout token. It implements oauth2.Signer.
-func (k *keyManager) SignLogoutToken(ctx context.Context, algorithm string, claims []byte) (string, error) {
-	return k.signWithType(ctx, oauth2.LogoutTokenType, algorithm, claims)
-}
-
-func (k *keyManager) signWithType(ctx context.Context, typ jose.ContentType, algorithm string, claims []byte) (string, error) {
-	keys, err := k.ensureSigningKeys(ctx)
+// Sign implements oauth2.Signer.
+func (k *keyManager) Sign(ctx context.Context, r realm.Name, typ jose.ContentType, algorithm string, claims []byte) (string, error) {
+	keys, err := k.signersOf(ctx, r, false)
 	if err != nil {
 		return "", err
 	}
@@ -76,14 +65,10 @@ func (k *keyManager) signWithType(ctx context.Context, typ jose.ContentType, alg
 	return signed.CompactSerialize()
 }
 
-// Public returns the JWK set with the public keys that verify ID tokens. It implements
-// oauth2.Signer.
-func (k *keyManager) Public(ctx context.Context) (*jose.JSONWebKeySet, error) {
-	keys, err := k.ensureSigningKeys(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return keys.jwks, nil
+// Public implements oauth2.Signer.
+func (k *keyManager) Public(ctx context.Context, r realm.Name) (*jose.JSONWebKeySet, error) {
+	keys, err := k.signersOf(ctx, r, true)
+	return keys.jwks, err
 }
 
 // ensureSigningKeys returns the current key set, and first generates the ID token signing keys if
@@ -94,47 +79,56 @@ func (k *keyManager) ensureSigningKeys(ctx context.Context) (*keySet, error) {
 	if keys := k.currentKeys(); hasAllAlgorithms(keys.rings[clientside.GrantSigning], algorithms) {
 		return keys, nil
 	}
-	select {
-	case k.generateLock <- struct{}{}:
-		defer func() { <-k.generateLock }()
-	case <-ctx.Done():
-		return nil, &unavailable.Error{Reason: "the keys are still being generated", RetryAfter: keyRetryInterval}
+	unlock, err := k.lockGeneration(ctx)
+	if err != nil {
+		return nil, err
 	}
+	defer unlock()
 	if err := k.Sync(ctx); err != nil {
 		return nil, err
 	}
-	if _, err := k.rotateRing(ctx, clientside.GrantSigning, clientside.GrantSigning.DefaultRetention(), algorithms...); err != nil {
+	if err := k.rotateRing(ctx, rotation{Purpose: clientside.GrantSigning, AcceptFor: clientside.GrantSigning.DefaultRetention()}, algorithms...); err != nil {
 		return nil, err
 	}
 	return k.current.Load(), nil
 }
 
-// buildIDTokenSigners returns the token signers and the public JWK set for a key
+// lockGeneration waits until no other call is generating signing keys.
+func (k *keyManager) lockGeneration(ctx context.Context) (unlock func(), err error) {
+	select {
+	case k.generateLock <- struct{}{}:
+		return func() { <-k.generateLock }, nil
+	case <-ctx.Done():
+		return nil, &unavailable.Error{Reason: "the keys are still being generated", RetryAfter: keyRetryInterval}
+	}
+}
+
+// buildTokenSigners returns the token signers and the public JWK set for a key
 // ring. Each key ID is the key's thumbprint (RFC 7638), so it stays unique even after a backup is
 // restored.
-func buildIDTokenSigners(ring clientside.Ring, derive clientside.DeriveFunc, now time.Time) (map[signerID]jose.Signer, *jose.JSONWebKeySet, error) {
+func buildTokenSigners(ring clientside.Ring, derive clientside.DeriveFunc, now time.Time) (tokenSigners, error) {
 	all, err := ring.SigningKeys(derive, now)
 	if err != nil {
-		return nil, nil, err
+		return tokenSigners{}, err
 	}
 	signers, jwks := map[signerID]jose.Signer{}, &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
 	for _, signingKey := range all {
 		key := jose.JSONWebKey{Key: signingKey.Private, Algorithm: string(signingKey.Algorithm), Use: "sig"}
 		thumbprint, err := key.Thumbprint(crypto.SHA256)
 		if err != nil {
-			return nil, nil, fmt.Errorf("compute key ID: %w", err)
+			return tokenSigners{}, fmt.Errorf("compute key ID: %w", err)
 		}
 		key.KeyID = base64.RawURLEncoding.EncodeToString(thumbprint)
 		jwks.Keys = append(jwks.Keys, key.Public())
 		if !signingKey.Active {
 			continue
 		}
-		for _, typ := range []jose.ContentType{idTokenType, oauth2.AccessTokenType, oauth2.LogoutTokenType} {
+		for _, typ := range []jose.ContentType{oauth2.IDTokenType, oauth2.AccessTokenType, oauth2.LogoutTokenType} {
 			signers[signerID{signingKey.Algorithm, typ}], err = jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(signingKey.Algorithm), Key: key}, new(jose.SignerOptions).WithType(typ))
 			if err != nil {
-				return nil, nil, fmt.Errorf("prepare key for %s: %w", signingKey.Algorithm, err)
+				return tokenSigners{}, fmt.Errorf("prepare key for %s: %w", signingKey.Algorithm, err)
 			}
 		}
 	}
-	return signers, jwks, nil
+	return tokenSigners{signers: signers, jwks: jwks}, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"sojourn/cts/clientside"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // verifyJWS verifies a JWS with a key set, and returns the ID of the signing key.
@@ -33,6 +34,7 @@ func verifyJWS(t *testing.T, text string, set *jose.JSONWebKeySet) string {
 // The first sign-ins reach two members at once, before any signing key exists. All of them succeed, and each
 // member's public keys verify the tokens of both.
 func TestConcurrentSignInsBeforeFirstSigningKey(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	managers := twoManagers(t)
 	var all sync.WaitGroup
 	texts := make([]string, 12)
@@ -40,14 +42,14 @@ func TestConcurrentSignInsBeforeFirstSigningKey(t *testing.T) {
 		all.Go(func() {
 			var err error
 			algorithm := clientside.GrantAlgorithms()[i%3]
-			if texts[i], err = managers[i%2].Sign(t.Context(), string(algorithm), []byte(`{"sub":"ann"}`)); err != nil {
+			if texts[i], err = managers[i%2].Sign(t.Context(), realm.Root, "JWT", string(algorithm), []byte(`{"sub":"ann"}`)); err != nil {
 				t.Errorf("%s: %v", algorithm, err)
 			}
 		})
 	}
 	all.Wait()
 	for _, k := range managers {
-		set, err := k.Public(t.Context())
+		set, err := k.Public(t.Context(), realm.Root)
 		if err != nil || len(set.Keys) != 3 {
 			t.Fatalf("%d keys are public, %v", len(set.Keys), err)
 		}
@@ -55,7 +57,7 @@ func TestConcurrentSignInsBeforeFirstSigningKey(t *testing.T) {
 			verifyJWS(t, text, set)
 		}
 	}
-	if _, err := managers[0].Sign(t.Context(), "none", nil); err == nil {
+	if _, err := managers[0].Sign(t.Context(), realm.Root, "JWT", "none", nil); err == nil {
 		t.Error("Sign accepted the algorithm \"none\"")
 	}
 }
@@ -63,11 +65,12 @@ func TestConcurrentSignInsBeforeFirstSigningKey(t *testing.T) {
 // A client that fetched the public keys just before a rotation can verify new tokens until the publication delay
 // has passed. An old ID token can still be verified long after the rotation.
 func TestSigningKeysRotate(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	synctest.Test(t, func(t *testing.T) {
 		k := newLaggingStore(t, 1).managers[0]
 		k.cfg.Realms.(*oneRealm).settings.Provider = &realm.Provider{}
 		sign := func() string {
-			text, err := k.Sign(t.Context(), "ES256", []byte(`{}`))
+			text, err := k.Sign(t.Context(), realm.Root, "JWT", "ES256", []byte(`{}`))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -77,7 +80,7 @@ func TestSigningKeysRotate(t *testing.T) {
 			t.Fatal(err)
 		}
 		old := sign()
-		before, err := k.Public(t.Context())
+		before, err := k.Public(t.Context(), realm.Root)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -87,7 +90,7 @@ func TestSigningKeysRotate(t *testing.T) {
 		time.Sleep(clientside.PublicationDelay - time.Second)
 		first := verifyJWS(t, sign(), before)
 		time.Sleep(time.Second)
-		now, err := k.Public(t.Context())
+		now, err := k.Public(t.Context(), realm.Root)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -95,7 +98,7 @@ func TestSigningKeysRotate(t *testing.T) {
 			t.Error("the new key does not sign")
 		}
 		time.Sleep(300 * 24 * time.Hour)
-		if now, err = k.Public(t.Context()); err != nil {
+		if now, err = k.Public(t.Context(), realm.Root); err != nil {
 			t.Fatal(err)
 		}
 		verifyJWS(t, old, now)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"sojourn/actors/journey"
+	"sojourn/cluster/placement"
 	"sojourn/cts/clientside"
 	"sojourn/http/api"
 	"sojourn/http/wire"
@@ -56,6 +57,7 @@ func describeRing(purpose clientside.RingID, r clientside.Ring, now time.Time) w
 // Rotate switches to a new key for each of the named key purposes, such as session-signing, or for
 // all purposes if none is given. It returns the resulting state of those keys. The old keys stay
 // valid for the duration acceptFor or, if that is nil, for the longest lifetime of their tokens.
+// If the call is interrupted, either no key changes or a job finishes the rotation.
 func (k *keyManager) Rotate(ctx context.Context, purposes []string, acceptFor *time.Duration) ([]wire.KeyRing, error) {
 	var all []clientside.RingID
 	for _, name := range purposes {
@@ -68,19 +70,84 @@ func (k *keyManager) Rotate(ctx context.Context, purposes []string, acceptFor *t
 	if len(all) == 0 {
 		all = clientside.RingIDs()
 	}
-	var rotated []wire.KeyRing
-	for _, purpose := range all {
-		lifetime, err := k.oldKeyLifetime(ctx, purpose, acceptFor)
+	planned := make([]rotation, len(all))
+	for i, purpose := range all {
+		var err error
+		if planned[i], err = k.planRotation(ctx, purpose, acceptFor); err != nil {
+			return nil, err
+		}
+	}
+	if err := k.cfg.QueueRotation(ctx, planned); err != nil {
+		return nil, err
+	}
+	return k.finishRotation(ctx, planned)
+}
+
+// rotation is the switch of one key purpose to a new generation. A list of them is the payload of a job.
+type rotation struct {
+	Purpose clientside.RingID `json:"purpose"`
+	// Generation is the one to activate, or zero for the next one.
+	Generation uint32 `json:"generation"`
+	// AcceptFor is how long the old key stays valid.
+	AcceptFor time.Duration `json:"acceptFor"`
+}
+
+// planRotation returns the next rotation of a purpose, or a conflict if its ring is full.
+func (k *keyManager) planRotation(ctx context.Context, purpose clientside.RingID, acceptFor *time.Duration) (rotation, error) {
+	ring, _, err := k.readRing(ctx, purpose)
+	if err == nil {
+		ring, err = k.makeRoom(ctx, purpose, ring)
+	}
+	if err != nil {
+		return rotation{}, err
+	}
+	if _, err := ring.Announce(k.now(), k.currentSecretID(), nil); err != nil {
+		return rotation{}, &api.ConflictError{Reason: err.Error()}
+	}
+	lifetime, err := k.oldKeyLifetime(ctx, purpose, acceptFor)
+	return rotation{Purpose: purpose, Generation: ring.NextGeneration(), AcceptFor: lifetime}, err
+}
+
+// makeRoom drops the oldest key of a full ring of ID token signing keys, unless tokens may still need it.
+func (k *keyManager) makeRoom(ctx context.Context, purpose clientside.RingID, ring clientside.Ring) (clientside.Ring, error) {
+	if purpose != clientside.GrantSigning {
+		return ring, nil
+	}
+	period, err := k.verificationPeriod(ctx)
+	if err != nil {
+		return ring, err
+	}
+	return ring.DropOldestIfFull(k.now(), period), nil
+}
+
+// finishRotation activates the planned generations that are not active yet, and returns their rings.
+func (k *keyManager) finishRotation(ctx context.Context, planned []rotation) (rotated []wire.KeyRing, _ error) {
+	for _, r := range planned {
+		if err := k.rotateRing(ctx, r); err != nil {
+			return rotated, err
+		}
+		ring, err := k.retireOldKeys(ctx, r)
 		if err != nil {
 			return rotated, err
 		}
-		r, err := k.rotateRing(ctx, purpose, lifetime)
-		if err != nil {
-			return rotated, err
-		}
-		rotated = append(rotated, describeRing(purpose, r, k.now()))
+		rotated = append(rotated, describeRing(r.Purpose, ring, k.now()))
 	}
 	return rotated, nil
+}
+
+// retireOldKeys applies r.AcceptFor if a concurrent rotation has activated the generation with a longer time,
+// so that a revocation is not lost. It returns the ring.
+func (k *keyManager) retireOldKeys(ctx context.Context, r rotation) (clientside.Ring, error) {
+	for {
+		ring, rev, err := k.readRing(ctx, r.Purpose)
+		ring, changed := ring.Retire(min(r.Generation, ring.Active), k.now(), r.AcceptFor)
+		if changed {
+			_, err = k.writeRing(ctx, r.Purpose, ring, rev)
+		}
+		if !errors.Is(err, realm.ErrConflict) {
+			return ring, err
+		}
+	}
 }
 
 // oldKeyLifetime returns how long the previous keys of a purpose stay valid after a rotation: the
@@ -134,37 +201,38 @@ func (k *keyManager) forEachRealm(ctx context.Context, fn func(realm.Name, *real
 }
 
 // rotateRing switches one key purpose to a new key version (generation) in two writes: the first
-// distributes the key to all members, and the second puts it into use. The old key stays valid for
-// the duration acceptFor. The new generation has private keys for the algorithms in use and for
-// extraAlgorithms. Concurrent rotations activate the same generation.
-func (k *keyManager) rotateRing(ctx context.Context, purpose clientside.RingID, acceptFor time.Duration, extraAlgorithms ...clientside.Algorithm) (clientside.Ring, error) {
+// distributes the key to all members, and the second puts it into use. The new generation has private
+// keys for the algorithms in use and for extraAlgorithms.
+// Concurrent rotations activate the same generation.
+func (k *keyManager) rotateRing(ctx context.Context, r rotation, extraAlgorithms ...clientside.Algorithm) error {
 	var private map[clientside.Algorithm][]byte
-	var target uint32
+	purpose := r.Purpose
+	target := r.Generation
 	for {
 		ring, rev, err := k.readRing(ctx, purpose)
 		if err != nil {
-			return clientside.Ring{}, err
+			return err
 		}
 		if target == 0 {
 			target = ring.NextGeneration()
 		}
 		if ring.Active >= target || len(extraAlgorithms) > 0 && hasAllAlgorithms(ring.WithoutUnreadableKeys(purpose, k.derive), extraAlgorithms) {
-			return ring, k.reloadIfStale(ctx)
+			return k.reloadIfStale(ctx)
 		}
-		if purpose == clientside.GrantSigning {
-			period, err := k.verificationPeriod(ctx)
-			if err != nil {
-				return clientside.Ring{}, err
-			}
-			ring = ring.DropOldestIfFull(k.now(), period)
+		if ring, err = k.makeRoom(ctx, purpose, ring); err != nil {
+			return err
 		}
-		if _, ok := ring.Announced(); !ok && private == nil {
+		_, wasAnnounced := ring.Announced()
+		if !wasAnnounced && private == nil {
 			if private, err = k.generatePrivateKeys(purpose, ring, extraAlgorithms); err != nil {
-				return clientside.Ring{}, err
+				return err
 			}
 		}
 		ring, err = ring.Announce(k.now(), k.currentSecretID(), private)
 		if err == nil {
+			if purpose == clientside.GrantSigning && !wasAnnounced && k.cfg.Supports(placement.FeatureRealmKeys) {
+				ring = ring.WithNewestPerRealm()
+			}
 			// Rotation takes two writes of the key ring (the stored list of key versions): this one
 			// publishes the new key, and the next one activates it. Write even if the ring already
 			// lists the new key, because only a successful write proves that all members have the
@@ -172,15 +240,15 @@ func (k *keyManager) rotateRing(ctx context.Context, purpose clientside.RingID, 
 			rev, err = k.writeRing(ctx, purpose, ring, rev)
 		}
 		if err == nil {
-			_, err = k.writeRing(ctx, purpose, ring.Activate(k.now(), acceptFor), rev)
+			_, err = k.writeRing(ctx, purpose, ring.Activate(k.now(), r.AcceptFor), rev)
 		}
 		switch {
 		case errors.Is(err, clientside.ErrRingFull):
-			return clientside.Ring{}, &api.ConflictError{Reason: err.Error()}
+			return &api.ConflictError{Reason: err.Error()}
 		case err != nil && !errors.Is(err, realm.ErrConflict):
-			return clientside.Ring{}, fmt.Errorf("rotate the keys for %s: %w", purpose, err)
+			return fmt.Errorf("rotate the keys for %s: %w", purpose, err)
 		case err == nil:
-			k.cfg.Log.Info("keys rotated", "purpose", purpose, "generation", target, "before", "accepted for "+acceptFor.String())
+			k.cfg.Log.Info("keys rotated", "purpose", purpose, "generation", target, "before", "accepted for "+r.AcceptFor.String())
 		}
 	}
 }
@@ -230,95 +298,4 @@ func (k *keyManager) writeRing(ctx context.Context, purpose clientside.RingID, r
 		realm.Document{Kind: realm.KindKeys, Realm: realm.Root, ID: string(purpose), Body: r.Encode()},
 		realm.Precondition{IfMatch: rev, IfNoneMatch: rev == ""})
 	return d.Rev, err
-}
-
-// OnDocumentChange notifies the key manager that documents of the given kind have changed. An empty
-// kind means any kind. It does not block.
-func (k *keyManager) OnDocumentChange(kind realm.DocumentKind) {
-	if kind == realm.KindKeys || kind == "" {
-		k.changes.Add(1)
-	}
-	if !slices.Contains([]realm.DocumentKind{realm.KindSettings, realm.KindGlobal, realm.KindRealm, ""}, kind) {
-		return
-	}
-	select {
-	case k.settingsChanged <- struct{}{}:
-	default:
-	}
-}
-
-// keyGenerationRetryInterval is how often RunKeyGeneration retries when it could not generate the
-// required keys.
-const keyGenerationRetryInterval = 5 * time.Second
-
-// RunKeyGeneration generates the private keys that the realm settings require, whenever the
-// settings change and this member is the leader. It returns when ctx is canceled.
-func (k *keyManager) RunKeyGeneration(ctx context.Context, isLeader func() bool) {
-	tick := time.NewTicker(keyGenerationRetryInterval)
-	defer tick.Stop()
-	pending := true
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-k.settingsChanged:
-			pending = true
-		case <-tick.C:
-		}
-		if !pending || !isLeader() {
-			continue
-		}
-		if err := k.generateMissingKeys(ctx); err != nil {
-			k.cfg.Log.Info("cannot yet create the keys that a realm's settings require", "err", err)
-			continue
-		}
-		pending = false
-	}
-}
-
-// generateMissingKeys generates the private keys that realms need for client-side sessions,
-// client-side login state and ID tokens, if they do not exist yet.
-func (k *keyManager) generateMissingKeys(ctx context.Context) error {
-	missing := map[clientside.RingID][]clientside.Algorithm{}
-	want := func(tokens clientside.Purpose, a clientside.Algorithm) {
-		purpose, ok := clientside.RingFor(tokens, a)
-		if ok && !slices.Contains(missing[purpose], a) && !k.current.Load().rings[purpose].HasPrivateKey(a) {
-			missing[purpose] = append(missing[purpose], a)
-		}
-	}
-	if err := k.Sync(ctx); err != nil {
-		return err
-	}
-	issuesTokens := false
-	err := k.forEachRealm(ctx, func(_ realm.Name, s *realm.Settings) error {
-		issuesTokens = issuesTokens || s.Provider != nil
-		for _, a := range clientside.RequiredAlgorithms(s.ClientSide) {
-			if a.Symmetric() {
-				continue
-			}
-			if s.ClientSideSessions {
-				want(clientside.Session, a)
-			}
-			if s.JourneyStore == realm.JWT {
-				want(clientside.Journey, a)
-			}
-		}
-		return nil
-	})
-	if err == nil && issuesTokens {
-		_, err = k.ensureSigningKeys(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	for purpose, algorithms := range missing {
-		acceptFor, err := k.oldKeyLifetime(ctx, purpose, nil)
-		if err != nil {
-			return err
-		}
-		if _, err := k.rotateRing(ctx, purpose, acceptFor, algorithms...); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/actors/journey"
+	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
 	"sojourn/cts/clientside"
@@ -151,7 +152,8 @@ func testManager(t *testing.T, d documentStore, s secret.Secret, log *slog.Logge
 	t.Helper()
 	k, err := newKeyManager(keysConfig{
 		Documents: d, CheckQuorum: func(context.Context) error { return nil }, Secret: s, Log: log,
-		Realms: &oneRealm{realm.DefaultSettings()},
+		Realms: &oneRealm{realm.DefaultSettings()}, QueueRotation: func(context.Context, []rotation) error { return nil },
+		Supports: func(placement.Feature) bool { return true },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -471,5 +473,17 @@ func TestFirstGenerationMatchesLegacyDerivedKeys(t *testing.T) {
 	}
 	if want := session.NewTokenKeys(s.Derive(secret.TokenSecret), s.Derive(secret.TokenMark)); k.SessionKeys().NewToken([16]byte{1}, 7, "01") != want.NewToken([16]byte{1}, 7, "01") {
 		t.Error("the session token keys are not the ones that are derived from the secret")
+	}
+}
+
+// An operator revokes the keys while an ordinary rotation activates the same generation.
+func TestRevocationSurvivesAConcurrentRotation(t *testing.T) {
+	t.Parallel()
+	k := newLaggingStore(t, 1).managers[0]
+	leaked := k.AuthIDKeys().Active
+	revocation := must(k.planRotation(t.Context(), clientside.AuthID, new(time.Duration(0))))
+	must(k.Rotate(t.Context(), []string{string(clientside.AuthID)}, nil))
+	if must(k.finishRotation(t.Context(), []rotation{revocation})); accepts(k.AuthIDKeys(), leaked) {
+		t.Error("the revoked key is still accepted")
 	}
 }

@@ -22,12 +22,6 @@ import (
 	"sojourn/internal/textfile"
 )
 
-// The oldest and newest versions of the protocol between members that this binary supports.
-const (
-	oldestProtocol = placement.OldestProtocol
-	protocol       = placement.Protocol
-)
-
 // Service numbers, which route a call between members to its handler.
 const (
 	serviceStore    byte = 1
@@ -99,6 +93,7 @@ type memberLinks struct {
 
 	mu       sync.Mutex                    // guards changes to the fields below
 	self     placement.Member              // this member's state, as announced to the other members
+	level    int                           // the cluster's feature level, which is the oldest protocol that this member accepts
 	lastSeen cache.Map[string, seenMember] // last known state of each member, by store ID
 }
 
@@ -115,12 +110,12 @@ var errStandalone = &link.DownError{Err: errors.New("this member has no cluster 
 // openLinks creates a random ID for this process and binds the cluster port, if one is configured.
 // The member stays unknown to the cluster until Join is called.
 func openLinks(c linksConfig) (_ *memberLinks, err error) {
-	l := &memberLinks{config: c, refused: make(chan error, 1)}
+	l := &memberLinks{config: c, level: placement.OldestProtocol, refused: make(chan error, 1)}
 	l.config.Log = slog.New(memberLogHandler{c.Log.Handler(), l.findMemberName})
 	id := make([]byte, 16)
 	_, _ = rand.Read(id) // crypto/rand.Read never fails
 	l.self = placement.Member{
-		ID: placement.MemberID(fmt.Sprintf("%x", id)), Name: c.Name, Expect: c.Expect, Protocol: protocol,
+		ID: placement.MemberID(fmt.Sprintf("%x", id)), Name: c.Name, Expect: c.Expect, Protocol: placement.Protocol,
 		Zone: c.Zone, Standby: c.Standby, Starting: true,
 	}
 	if c.Addr != "" {
@@ -226,7 +221,7 @@ func (l *memberLinks) Join(ctx context.Context, httpAddr net.Addr, storeID strin
 	}
 	m, err := cluster.Join(ctx, cluster.Config{
 		Self:           l.self,
-		OldestProtocol: oldestProtocol,
+		OldestProtocol: l.level,
 		Keys:           l.acceptedKeys(secret.Gossip),
 		Seeds:          l.config.Join,
 		FormerPeers:    formerAddrs,
@@ -435,14 +430,14 @@ var errUnknownAddress = &link.DownError{Err: errors.New("the member's address is
 
 // memberForStore returns the live member whose data directory has the ID storeID. It falls back to
 // the last member seen with that ID, because gossip may have dropped a member that is only slow or
-// partitioned.
+// partitioned. A member that is too old for the feature level is never returned.
 func (l storeNetwork) memberForStore(storeID string) (placement.Member, error) {
 	for _, m := range l.View().Members() {
 		if m.Store == storeID {
 			return m, nil
 		}
 	}
-	if m, _, ok := l.LastSeen(storeID); ok {
+	if m, _, ok := l.LastSeen(storeID); ok && m.Protocol >= l.featureLevel() {
 		return m, nil
 	}
 	return placement.Member{}, errUnknownAddress
@@ -459,6 +454,24 @@ func (l storeNetwork) AnnounceClusterID(id [16]byte) {
 
 func (l storeNetwork) AnnounceDiskLevel(disk int) {
 	l.Announce(func(m *placement.Member) { m.Disk = disk })
+}
+
+func (l storeNetwork) AnnounceLevel(level, held int) {
+	l.mu.Lock()
+	l.level = max(l.level, level)
+	l.mu.Unlock()
+	l.Announce(func(m *placement.Member) { m.HeldLevel = held })
+	if m := l.membership.Load(); m != nil {
+		if err := m.RequireProtocol(level); err != nil {
+			l.config.Log.Error("cannot announce the feature level to the other members", "err", err)
+		}
+	}
+}
+
+func (l storeNetwork) featureLevel() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.level
 }
 
 // AnnounceEpoch also contacts each member directly. Gossip sends an update only a few times, to

@@ -39,6 +39,7 @@ func (s *testServer) addUsernameThenNode(tree, kind, title, config, connections 
 
 // For each way in which a login can fail, the login history gives the operator the reason.
 func TestWhyLoginsFail(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	const trueFalse = `"true":"` + success + `","false":"` + failure + `"`
@@ -203,5 +204,25 @@ func TestLoginsOfARealm(t *testing.T) {
 	var f logbook.Figures
 	if err := json.Unmarshal([]byte(s.do(http.MethodGet, alphaPath+"/realm-config/sojourn/figures", "", "iPlanetDirectoryPro", token).text), &f); err != nil || !slices.Equal(f.Journeys, []logbook.Count{alpha}) || f.Reasons["wrong password"] != 1 {
 		t.Errorf("figures %+v, %v", f, err)
+	}
+}
+
+func TestNewRealmHasNoLoginsOfItsPredecessor(t *testing.T) {
+	t.Parallel()
+	const realms, shop = "/global-config/realms", "/realms/root/realms/shop"
+	s := newTestServer(t)
+	for _, user := range []string{"former", "next"} {
+		s.do(http.MethodDelete, realms+"/L3Nob3A", "", s.operatorHeader()...)
+		s.requireOK(s.do(http.MethodPost, realms+"?_action=create", `{"name":"shop","parentPath":"/"}`, s.operatorHeader()...))
+		s.do(http.MethodPost, shop+"/authenticate", "", "X-OpenAM-Username", user, "X-OpenAM-Password", "wrong")
+	}
+	for path, wantsFormer := range map[string]bool{
+		shop + "/realm-config/sojourn/logins": false,
+		"/realm-config/sojourn/logins":        true,
+	} {
+		got := s.requireOK(s.do(http.MethodGet, path, "", s.operatorHeader()...)).text
+		if !strings.Contains(got, `"next"`) || strings.Contains(got, `"former"`) != wantsFormer {
+			t.Errorf("%s: %s; want the former realm's user: %t", path, got, wantsFormer)
+		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -14,32 +13,51 @@ import (
 	"sync"
 
 	"sojourn/actors/effect"
+	"sojourn/actors/outbox"
 	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
+	"sojourn/cts/job"
 	"sojourn/http/outbound"
 	"sojourn/internal/mail"
 	"sojourn/internal/mail/smtp"
 	"sojourn/internal/textfile"
 )
 
-// openMailer starts the email sender for journeys. nodeServers connects to SMTP servers that are
-// configured in journey nodes.
+// openMailer starts the outbox, which sends emails and SMS messages. nodeServers connects to SMTP servers
+// that are configured in journey nodes.
 func (d *Daemon) openMailer(nodeServers smtp.AllowlistDialer) (effect.Mailer, error) {
 	settings, err := loadSMTPConfig(d.config.Config)
 	if err != nil {
 		return nil, err
 	}
-	settings.JourneyDialer, settings.Gateway = nodeServers, d.webhooks
+	settings.JourneyDialer = nodeServers
+	settings.Gateway = d.webhooks
 	settings.Log = d.config.componentLog("mail")
-	settings.MemberCount = func() int { return len(d.links.View().Members()) }
+	if _, isSystem := d.config.Net.(systemNet); !isSystem {
+		settings.Dial = func(ctx context.Context, _, addr string) (net.Conn, error) { return d.config.Net.Dial(ctx, addr) }
+	}
 	sender, err := smtp.New(settings)
 	if err != nil {
 		return nil, fmt.Errorf("start email sender: %w", err)
 	}
-	d.addCleanup(withNilError(sender.Close))
-	d.monitoring.senders = append(d.monitoring.senders, sender)
-	return d.config.printUnsent(sender), nil
+	c := outbox.Config{
+		Jobs:        d.jobs,
+		Transport:   sender,
+		Compose:     d.composeEmail,
+		MemberCount: func() int { return len(d.links.View().Members()) },
+		Now:         d.clock.Now,
+		Log:         settings.Log,
+	}
+	if out := d.config.MailOutput; out != nil {
+		c.Print = func(m mail.Message) error { return printEmail(out, m) }
+	}
+	d.outbox = outbox.New(c)
+	d.addCleanup(withNilError(d.outbox.Close))
+	return d.outbox, nil
 }
+
+// sendMessage runs a job that sends an email or SMS.
+func (d *Daemon) sendMessage(ctx context.Context, j job.Job) error { return d.outbox.Run(ctx, j) }
 
 // newTemplateUpgrader returns the function that replaces an unedited built-in email template of an
 // earlier release with the current one. It loads the built-in journeys on its first call.
@@ -54,39 +72,9 @@ func newTemplateUpgrader() func(string, json.RawMessage) json.RawMessage {
 	}
 }
 
-// printUnsent wraps sender in a mailer that prints an email to c.MailOutput if no SMTP server is
-// configured for it. If MailOutput is nil, as it is outside development mode, printUnsent returns
-// sender itself.
-func (c Config) printUnsent(sender *smtp.Sender) effect.Mailer {
-	if c.MailOutput == nil {
-		return sender
-	}
-	return printingMailer{sender, c.MailOutput}
-}
-
 // canSendEmail reports whether this member has an SMTP server, or prints emails in development
 // mode.
 func (c Config) canSendEmail() bool { return c.Mail.Host != "" || c.MailOutput != nil }
-
-// printingMailer wraps a mailer for development mode, and prints the emails for which there is no
-// SMTP server.
-type printingMailer struct {
-	effect.Mailer
-
-	out io.Writer
-}
-
-// Send queues an email, or prints it if no SMTP server is configured for it.
-func (p printingMailer) Send(m mail.Message) error {
-	err := p.Mailer.Send(m)
-	if _, unsent := errors.AsType[*mail.PermanentError](err); !unsent {
-		return err
-	}
-	if m.To == "" {
-		return nil
-	}
-	return printEmail(p.out, m)
-}
 
 func printEmail(out io.Writer, m mail.Message) error {
 	_, err := fmt.Fprintf(out, "\n--- mail to %s\n%s\n\n%s\n---\n", m.To, m.Subject, strings.TrimSpace(m.Body))

@@ -10,9 +10,11 @@ import (
 
 	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 )
 
 func TestLogLinesNameTheMember(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "log")
 	file, err := os.Create(path)

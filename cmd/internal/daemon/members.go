@@ -70,7 +70,9 @@ func (m memberAdmin) Members(ctx context.Context) ([]wire.ClusterMember, error) 
 			member.Zone = previous.Zone
 		}
 		member.Standby = m.store.Site.IsStandbyStore(s.ID)
+		member.BlocksFeatureLevel = s.LevelBlocker
 		if s.Self {
+			member.FeatureLevel = m.store.FeatureLevel()
 			member.Disk, member.Mail = diskLevelName(m.store.Metrics().DiskLevel), &m.canSendEmail
 		}
 		if s.Responded {

@@ -12,7 +12,6 @@ import (
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/daemon/metrics"
 	"sojourn/http/server"
-	"sojourn/internal/mail/smtp"
 	"sojourn/internal/textfile"
 	"sojourn/internal/users/ldap"
 )
@@ -21,21 +20,9 @@ import (
 type monitoring struct {
 	logins      metrics.LoginCounter
 	meters      effect.Meters
-	senders     []*smtp.Sender
 	latency     metrics.LatencyTracker
 	server      *server.Server // unlike Daemon.server, stays set after the HTTP server has stopped
 	metricsAddr net.Addr       // address of the dedicated metrics port; nil if there is none
-}
-
-// countEmails adds up the counters of all SMTP senders.
-func (m *monitoring) countEmails() (total smtp.Metrics) {
-	for _, sender := range m.senders {
-		counts := sender.Metrics()
-		total.Waiting += counts.Waiting
-		total.Sent += counts.Sent
-		total.Failed += counts.Failed
-	}
-	return total
 }
 
 // sampleMetrics collects the current counters of all components for a scrape.
@@ -45,10 +32,11 @@ func (d *Daemon) sampleMetrics() metrics.Sample {
 		Store: d.store.Metrics(), StoreWork: d.store.WorkStats(), Sessions: d.sessions.Metrics(), Grants: d.grants.Metrics(),
 		Journeys: d.journeys.Metrics(), Logins: d.monitoring.logins.Counts(), ByJourney: d.logins.History.JourneyCounts(),
 		Hashing: d.hashing.Metrics(), PasswordChecks: d.passwords.Metrics(),
-		Server: d.monitoring.server.Metrics(), Requests: d.monitoring.server.RouteStats(), Webhooks: d.webhooks.Metrics(), Mail: d.monitoring.countEmails(),
+		Server: d.monitoring.server.Metrics(), Requests: d.monitoring.server.RouteStats(), Mail: d.outbox.Metrics(),
 		Directories: map[string]ldap.Metrics{}, CertificateExpiry: certificateExpiries(d.config.Config),
 	}
 	s.Jobs = d.jobs.Metrics()
+	s.FeatureLevel = d.store.FeatureLevel()
 	s.Standby = d.sampleStandby()
 	s.LoginMedian, _ = d.monitoring.latency.Medians()
 	s.Meters, s.MetersDropped = d.monitoring.meters.Metrics()

@@ -11,6 +11,7 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -128,6 +129,7 @@ func passwordFile(t *testing.T) string {
 }
 
 func TestMetricsAccessControl(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	paths := []string{"/metrics", "/metrics/prometheus", "/metrics/prometheus/0.0.4", "/json/metrics/prometheus"}
 	file := passwordFile(t)

@@ -10,11 +10,13 @@ import (
 
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // Every way to write a node keeps a secret that it omits, but not for another server. No
 // response contains the secret unless the request asks for it.
 func TestNodeSecretsSurviveWrites(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	const (
 		nodes = alphaPath + "/realm-config/authentication/authenticationtrees/nodes"

@@ -1,54 +1,76 @@
 package daemon
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
+	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/catalog"
 	"sojourn/actors/notify"
+	"sojourn/actors/outbox"
+	"sojourn/cts/job"
+	"sojourn/cts/token"
 	"sojourn/http/api/users"
-	"sojourn/internal/mail/smtp"
+	"sojourn/http/wire"
+	"sojourn/internal/mail"
+	"sojourn/internal/users/identity"
 )
 
-// openNotifier starts the service that emails users about security-relevant changes to their
-// accounts, unless this member cannot send email. The service has its own SMTP queue and hourly
-// limit, so that login codes and links, which anyone can request, cannot crowd out a notification.
-// Each member gets the full hourly limit, because only someone who can change an account can use it
-// up.
+// openNotifier creates the service that emails users about security-relevant changes to their accounts,
+// and about invitations. Call it after openMailer.
 func (d *Daemon) openNotifier(catalog *catalog.Catalog, listenAddr net.Addr) error {
 	c := d.config
-	if !c.canSendEmail() {
-		return nil
-	}
-	settings, err := loadSMTPConfig(c.Config)
-	if err != nil {
-		return err
-	}
-	settings.Log = notify.ThrottleLog(c.componentLog("notifications"))
-	sender, err := smtp.New(settings)
-	if err != nil {
-		return fmt.Errorf("start security notifications: %w", err)
-	}
-	d.addCleanup(withNilError(sender.Close))
-	d.monitoring.senders = append(d.monitoring.senders, sender)
+	destination, _ := d.outbox.Route(mail.Message{}) // empty if there is no SMTP server
 	_, site, _ := strings.Cut(serverBaseURL(c.HTTP, listenAddr, hostname()), "://")
+	var err error
 	d.notifier, err = notify.New(notify.Config{
-		Send: c.printUnsent(sender).Send, Settings: catalog.SettingsIncludingInactive, Document: d.store.Document, Value: catalog.LookupPlaceholder,
-		Site: site, UserSuffix: c.UserSuffix, Log: settings.Log,
+		Prepare: d.jobs.Prepare, Destination: destination, Now: d.clock.Now,
+		Settings: catalog.SettingsIncludingInactive, Document: d.store.Document, Value: catalog.LookupPlaceholder,
+		Site: site, UserSuffix: c.UserSuffix, Log: c.componentLog("notifications"),
 	})
 	if err != nil {
 		return fmt.Errorf("start security notifications: %w", err)
 	}
-	d.addCleanup(withNilError(d.notifier.Close))
 	return nil
 }
 
-// invitationsConfig returns what the REST API needs to invite users. Call it after openNotifier.
+// composeEmail implements outbox.Config.Compose. An invitation that has been revoked or replaced, or
+// whose user is gone, is not sent.
+func (d *Daemon) composeEmail(ctx context.Context, j job.Job) (mail.Message, error) {
+	if j.Kind == outbox.Invitation {
+		user, err := d.store.Identity(ctx, j.Realm, j.Subject)
+		if err != nil && !errors.Is(err, identity.ErrNotFound) {
+			return mail.Message{}, err
+		}
+		if stored, _ := account.StoredInvitation(user); token.ID(stored.Secret) != j.ID {
+			return mail.Message{}, job.ErrObsolete
+		}
+	}
+	return d.notifier.Compose(ctx, j)
+}
+
+// invitationsConfig returns what the REST API needs to invite users.
 func (d *Daemon) invitationsConfig(listenAddr net.Addr) users.Invitations {
-	c := users.Invitations{LoginPage: loginPageURL(d.config.HTTP, listenAddr)}
-	if d.notifier != nil {
-		c.Send = d.notifier.SendInvitation
+	c := users.Invitations{LoginPage: loginPageURL(d.config.HTTP, listenAddr), Delivery: d.findInvitationDelivery}
+	if d.config.canSendEmail() {
+		c.PrepareEmail = d.prepareInvitation
 	}
 	return c
+}
+
+func (d *Daemon) prepareInvitation(user identity.Identity, invitation account.Invitation, link mail.Secret, lifetime time.Duration, locale string) (token.Put, error) {
+	return d.notifier.PrepareInvitation(notify.InvitationEmail{User: user, Invitation: invitation, Link: link, Lifetime: lifetime, Locale: locale})
+}
+
+func (d *Daemon) findInvitationDelivery(ctx context.Context, invitation account.Invitation) (state wire.EmailState, reason string, err error) {
+	j, err := d.jobs.Find(ctx, token.ID(invitation.Secret))
+	if errors.Is(err, token.ErrNotFound) {
+		return "", "", nil
+	}
+	states := map[job.State]wire.EmailState{job.Pending: wire.EmailQueued, job.Done: wire.EmailSent, job.Failed: wire.EmailFailed}
+	return states[j.State], j.Error, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/password"
 )
 
@@ -110,6 +111,7 @@ func TestNotificationsOverREST(t *testing.T) {
 }
 
 func TestUpdateMailJourneySendsOneNotification(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s, emails := newPrintingServer(t, nil)
 	s.addWithEmail("ann", "ann@example.com")
@@ -145,6 +147,7 @@ func showNotificationsSetting(t *testing.T, _ *testServer) {
 }
 
 func TestNotificationsHaveTheirOwnHourlyLimit(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	const limit = 18
 	s := newTestServer(t)
@@ -168,9 +171,9 @@ func TestNotificationsHaveTheirOwnHourlyLimit(t *testing.T) {
 	changePassword("eve", limit+3)
 	expectNotifications("eve", limit)
 
-	// The demo user still gets every login link, until strangers have used up that limit too.
+	// The demo user still gets every login link, until one address has used up its share of that limit too.
 	s.suspend()
-	for range limit - 1 {
+	for range limit*2/3 - 1 {
 		s.requireOK(s.begin("Suspending", "X-OpenAM-Username", s.demo.User))
 		receiveEmail(t, s.emails.emails)
 	}

@@ -20,7 +20,7 @@ func (d *Daemon) newOAuthHandler(
 ) (http.Handler, error) {
 	provider, err := oauth2.New(oauth2.Config{
 		Site: issuerBaseURL(d.config.Config, listenAddr), Clients: allClients{catalog, d.clients}, Grants: d.grants, Logouts: d.logouts, Signer: d.keys, Sessions: d.sessions, Pages: pages, Activity: d.logins.Clients, Call: client.Call,
-		User: users.Lookup, Revocation: users.Revocation, OnAccessDenied: d.recordAccessDenied("OAuth"),
+		User: users.Lookup, Access: d.access, OnAccessDenied: d.recordAccessDenied("OAuth"),
 		Dynamic: d.clients, OnRegistered: d.recordRegistration,
 		Claims: effect.ClaimsRunner{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.LoadScript}.Claims,
 	})
@@ -35,6 +35,15 @@ func (d *Daemon) newOAuthHandler(
 // OAuth server, so it cannot refer to that server's method directly.
 func (d *Daemon) authorizeService(r *api.Request, scope string) (clientID string, err error) {
 	return d.oauth.AuthorizeService(r, scope)
+}
+
+// authenticateService returns the service client whose admin token a REST request has.
+func (d *Daemon) authenticateService(r *api.Request) (api.Service, error) {
+	c, home, err := d.oauth.AuthenticateAdmin(r)
+	if err != nil {
+		return api.Service{}, err
+	}
+	return api.Service{CallerID: home.ClientUniversalID(c.ID, d.config.UserSuffix), Realm: home, Role: c.ServiceRole()}, nil
 }
 
 // issuerBaseURL returns the base URL of the OpenID Connect issuer. It returns "" for a cluster

@@ -27,19 +27,23 @@ import (
 //	  header NAME: VALUE
 //	  body LINE
 //	  capture VARIABLE REGEXP
+//	  press BUTTON
 //
 // CALLER is anonymous, operator, or user for the session in the variable "token". A capture stores
 // the first group of REGEXP, which is matched against the Location header and the response body.
 // ${VARIABLE} is replaced everywhere; "user" and "password" are those of the demo user.
+//
+// The CALLER browser sends that session as a cookie, and the body as a form. For press, see fillForm.
 type exchange struct {
 	position                     string
 	caller, method, path, status string
 	headers, body, captures      []string
+	button                       string
 }
 
-func readExchanges(t *testing.T) (all []exchange) {
+func readExchanges(t *testing.T, dir string) (all []exchange) {
 	t.Helper()
-	files, err := filepath.Glob("testdata/openapi/*.txt")
+	files, err := filepath.Glob(filepath.Join("testdata", dir, "*.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,9 +61,11 @@ func readExchanges(t *testing.T) (all []exchange) {
 				all[last].headers = append(all[last].headers, rest)
 			case keyword == "body":
 				all[last].body = append(all[last].body, rest)
+			case keyword == "press":
+				all[last].button = rest
 			case keyword == "capture":
 				all[last].captures = append(all[last].captures, rest)
-			case len(fields) == 4 && slices.Contains([]string{"anonymous", "user", "operator"}, keyword):
+			case len(fields) == 4 && slices.Contains([]string{"anonymous", "user", "browser", "operator"}, keyword):
 				all = append(all, exchange{position: position, caller: keyword, method: fields[1], path: fields[2], status: fields[3]})
 			default:
 				t.Fatalf("%s: invalid line", position)
@@ -77,11 +83,12 @@ func runExchanges(t *testing.T, m *member, doc *openapi3.T) {
 	}
 	described, untested := listDescribedRoutes(doc), listDescribedRoutes(doc)
 	variables := map[string]string{"user": m.demo.User, "password": m.demo.Password}
-	for _, e := range readExchanges(t) {
-		got := sendExchange(t, m, e, variables)
+	for _, e := range readExchanges(t, "openapi") {
+		got := sendRequest(t, m, e, variables)
 		if strconv.Itoa(got.status) != e.status {
 			t.Fatalf("%s: status %d, want %s: %.500s", e.position, got.status, e.status, got.body)
 		}
+		capture(t, e, got, variables)
 		path := findPath(doc, strings.TrimPrefix(got.request.URL.Path, m.config.HTTP.Path))
 		r := route{e.method, path, got.request.URL.Query().Get("_action")}
 		if _, ok := described[r]; !ok {
@@ -122,22 +129,34 @@ type recording struct {
 	body        string
 }
 
-// sendExchange sends the request and stores the captures in variables.
-func sendExchange(t *testing.T, m *member, e exchange, variables map[string]string) recording {
+// sendRequest sends the request of an exchange.
+func sendRequest(t *testing.T, m *member, e exchange, variables map[string]string) recording {
 	t.Helper()
+	got, err := e.send(t.Context(), http.DefaultTransport, m, variables)
+	if err != nil {
+		t.Fatalf("%s: %v", e.position, err)
+	}
+	return got
+}
+
+// send sends the request of e to m, and does not follow redirects.
+func (e exchange) send(ctx context.Context, transport http.RoundTripper, m *member, variables map[string]string) (recording, error) {
 	expand := func(text string) string { return os.Expand(text, func(name string) string { return variables[name] }) }
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	sent := expand(strings.Join(e.body, "\n"))
 	request, err := http.NewRequestWithContext(ctx, e.method, m.base+expand(e.path), strings.NewReader(sent))
 	if err != nil {
-		t.Fatalf("%s: %v", e.position, err)
+		return recording{}, err
 	}
 	request.Close = true
 	request.Header.Set("Content-Type", "application/json")
 	switch e.caller {
 	case "operator":
 		request.Header.Set(m.operatorHeader()[0], m.operatorHeader()[1])
+	case "browser":
+		request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		request.Header.Set("Cookie", m.config.Cookie.Name+"="+variables["token"])
 	case "user":
 		request.Header.Set(m.config.Cookie.Name, variables["token"])
 	}
@@ -145,26 +164,29 @@ func sendExchange(t *testing.T, m *member, e exchange, variables map[string]stri
 		name, value, _ := strings.Cut(expand(line), ": ")
 		request.Header.Set(name, value)
 	}
-	response, err := http.DefaultTransport.RoundTrip(request) // does not follow redirects
+	response, err := transport.RoundTrip(request)
 	if err != nil {
-		t.Fatalf("%s: %v", e.position, err)
+		return recording{}, err
 	}
 	defer response.Body.Close()
 	var body []byte
 	if response.Header.Get("Content-Type") != "text/event-stream" { // which does not end
-		if body, err = io.ReadAll(response.Body); err != nil {
-			t.Fatalf("%s: %v", e.position, err)
-		}
+		body, err = io.ReadAll(response.Body)
 	}
-	for _, capture := range e.captures {
-		name, pattern, _ := strings.Cut(capture, " ")
-		match := regexp.MustCompile(pattern).FindStringSubmatch(response.Header.Get("Location") + string(body))
+	return recording{request, sent, response.StatusCode, response.Header, string(body)}, err
+}
+
+// capture stores the captures of an exchange in variables.
+func capture(t *testing.T, e exchange, got recording, variables map[string]string) {
+	t.Helper()
+	for _, line := range e.captures {
+		name, pattern, _ := strings.Cut(line, " ")
+		match := regexp.MustCompile(pattern).FindStringSubmatch(got.header.Get("Location") + got.body)
 		if match == nil {
-			t.Fatalf("%s: no %s in response %d: %.500s", e.position, name, response.StatusCode, body)
+			t.Fatalf("%s: no %s in response %d: %.500s", e.position, name, got.status, got.body)
 		}
 		variables[name] = match[1]
 	}
-	return recording{request, sent, response.StatusCode, response.Header, string(body)}
 }
 
 // findPath returns the path of the document that matches a request, or "". It prefers literal

@@ -95,8 +95,10 @@ func listServedRoutes(m *member) map[route]bool {
 		case forwardauth.Path + "/":
 			get(mount.Path + "nginx")
 			get(mount.Path + "envoy/{path}")
-		default:
+		case forwardauth.Path, "/isAlive.jsp", "/metrics", "/metrics/prometheus", "/metrics/prometheus/0.0.4", "/json/metrics/prometheus":
 			get(mount.Path)
+		default:
+			add(mount.Path, api.Route{Method: "unknown: list the mount's methods in listServedRoutes", Scope: api.AllRealms})
 		}
 	}
 	return served

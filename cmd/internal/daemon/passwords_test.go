@@ -2,10 +2,12 @@ package daemon
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // addUser creates a user with a password in the realm.
@@ -55,6 +57,7 @@ func passwordEffects() map[string]func(*testing.T, *testServer) {
 	return map[string]func(*testing.T, *testServer){
 		"sojourn passwords.minimumLength": refuses(`{"passwords":{"minimumLength":6}}`, "7Horses", "at least 8 characters"),
 		"sojourn passwords.refuseCommon":  refuses(`{"passwords":{"refuseCommon":false}}`, "trustno1", "common password"),
+		"sojourn passwords.restrictFirst": showFirstPasswordSetting,
 		"sojourn passwords.keepSessions": func(t *testing.T, s *testServer) {
 			s.set(realm.DocumentSojourn, `{"passwords":{"keepSessions":true}}`)
 			s.addUser("stays", firstPassword)
@@ -108,6 +111,7 @@ func (s *testServer) addRememberMeJourneys() {
 // Every action that ends a user's sessions also revokes the remember-me cookie. A later login gets a new, valid
 // cookie.
 func TestRememberMeCookieIsRevokedWithSessions(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	s.addRememberMeJourneys()
@@ -128,7 +132,9 @@ func TestRememberMeCookieIsRevokedWithSessions(t *testing.T) {
 	}{
 		"password": {func(name string) apiResponse { return s.putUser(name, `{"userpassword":"`+secondPassword+`"}`) }, secondPassword, false},
 		"changed":  {own, secondPassword, false},
-		"journey":  {func(name string) apiResponse { return s.reply(s.reply(s.begin("Renew"), name), secondPassword) }, secondPassword, false},
+		"journey": {func(name string) apiResponse {
+			return s.reply(s.reply(s.reply(s.begin("Renew"), name), secondPassword), firstPassword)
+		}, secondPassword, false},
 		"ended": {func(name string) apiResponse {
 			return s.do(http.MethodPost, alphaPath+"/sessions?_action=logoutByUser", `{"username":"`+name+`"}`, operator...)
 		}, firstPassword, false},
@@ -199,4 +205,17 @@ func TestChangePasswordCountsTowardLockout(t *testing.T) {
 	if a := change(firstPassword); a.status != http.StatusForbidden || !strings.Contains(a.text, "locked") {
 		t.Errorf("the correct password after three wrong ones: %d %s, want 403 and a locked account", a.status, a.text)
 	}
+}
+
+func TestOpenIDLogoutRevokesTheRememberMeCookie(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "generates RSA keys")
+	t.Parallel()
+	s := newTestServer(t)
+	s.configureProvider(`{` + skipConsentSetting + `}`)
+	token, cookie := s.loginWithCookie("ann")
+	issued := s.exchange(url.Values{"grant_type": {"authorization_code"}, "redirect_uri": {appRedirectURI}, "code": s.authorize(token).Query()["code"]})
+	logout := must(http.NewRequestWithContext(t.Context(), http.MethodGet, s.base+"/oauth2/alpha/connect/endSession?id_token_hint="+issued.field(t, "id_token"), nil))
+	logout.Header.Set("Cookie", cookie+"; iPlanetDirectoryPro="+token)
+	wantResponse(t, "the logout", s.send(logout), http.StatusNoContent, "")
+	wantResponse(t, "a copy of the cookie", s.begin("Remember", "Cookie", cookie), http.StatusOK, "NameCallback")
 }

@@ -14,6 +14,7 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // newOAuthProvider starts an identity provider that returns the code as the user's ID, and counts the
@@ -34,6 +35,7 @@ func newOAuthProvider(t *testing.T, redeemed *atomic.Int32) *httptest.Server {
 }
 
 func TestProviderTrialChangesNoUser(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	var redeemed atomic.Int32
 	provider := newOAuthProvider(t, &redeemed)

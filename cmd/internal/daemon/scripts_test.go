@@ -5,10 +5,13 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"sojourn/internal/testenv"
 )
 
 // ConfigProviderNode configures a journey's node with a script that is stored in the realm.
 func TestConfigProvider(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	const script = "5e771265-0000-4000-8000-000000000021"
 	s := newTestServer(t)

@@ -78,6 +78,7 @@ func accessTokenEffects() map[string]func(*testing.T, *testServer) {
 
 // A realm's scripts do not see the JWT access tokens of other realms.
 func TestScriptsSeeNoForeignJWTAccessTokens(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	s.configureProvider(`{` + jwtAccessTokens + `}`)
@@ -96,12 +97,12 @@ func TestSigningKeysOutliveAccessTokens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newLaggingStore(t, 1).managers[0]
 		k.cfg.Realms.(*oneRealm).settings.Provider = &realm.Provider{AccessTokenLifetime: 30 * 24 * time.Hour}
-		token, err := k.SignAccessToken(t.Context(), "ES256", []byte(`{}`))
+		token, err := k.Sign(t.Context(), realm.Root, "at+jwt", "ES256", []byte(`{}`))
 		for rotations := 0; err == nil && rotations <= clientside.MaxGenerations; rotations++ {
 			time.Sleep(48 * time.Hour)
 			_, err = k.Rotate(t.Context(), []string{string(clientside.GrantSigning)}, nil)
 		}
-		keys, publicErr := k.Public(t.Context())
+		keys, publicErr := k.Public(t.Context(), realm.Root)
 		if err == nil || publicErr != nil {
 			t.Fatalf("the rotation of a full ring returned %v, and reading the keys %v", err, publicErr)
 		}

@@ -99,7 +99,7 @@ func mfaEffects() map[string]func(*testing.T, *testServer) {
 			s.addUserWithApp("enrolled")
 			s.addTemporaryUser("plain", "{}")
 			for _, want := range []struct{ mode, builtIn, custom, plain string }{
-				{"", "code", "session", "session"},
+				{"", "code", "code", "session"},
 				{"journey", "session", "session", "session"},
 				{"builtIn", "code", "session", "session"},
 				{"enrolled", "code", "code", "session"},
@@ -118,6 +118,7 @@ func mfaEffects() map[string]func(*testing.T, *testServer) {
 			}
 		},
 		"sojourn account.strongestLogin": func(t *testing.T, s *testServer) {
+			s.set(realm.DocumentSojourn, `{"mfa":{"mode":"builtIn"}}`)
 			s.addRememberMeJourneys()
 			s.addPasswordJourney(custom)
 			s.addUserWithApp("enrolled")
@@ -129,11 +130,11 @@ func mfaEffects() map[string]func(*testing.T, *testServer) {
 			if a := resetPassword(); !strings.Contains(a.text, "Enter verification code") {
 				t.Errorf("a journey by default: %d %s", a.status, a.text)
 			}
-			s.set(realm.DocumentSojourn, `{"account":{"strongestLogin":false}}`)
+			s.set(realm.DocumentSojourn, `{"account":{"strongestLogin":false},"mfa":{"mode":"builtIn"}}`)
 			if a := s.resetPasskeys("enrolled", token); a.status != http.StatusOK {
 				t.Errorf("REST with the setting: %d %s", a.status, a.text)
 			}
-			if a := resetPassword(); a.field(t, "tokenId") == "" {
+			if a := s.reply(resetPassword(), firstPassword); a.field(t, "tokenId") == "" {
 				t.Errorf("a journey with the setting: %d %s", a.status, a.text)
 			}
 		},

@@ -119,6 +119,9 @@ func dynamicClientEffects() map[string]func(*testing.T, *testServer) {
 		"oauth-oidc sojournConfig.dynamicClientGroups": registered(`"dynamicClientGroups":["staff"]`, func(c *realm.Client) bool {
 			return slices.Equal(c.AllowedGroups, realm.AllowedGroups{"staff"})
 		}),
+		"oauth-oidc sojournConfig.dynamicClientRequireMfa": registered(`"dynamicClientRequireMfa":true`, func(c *realm.Client) bool {
+			return c.RequireMFA
+		}),
 		"oauth-oidc sojournConfig.dynamicClientJourney": registered(`"dynamicClientJourney":"Passkey"`, func(c *realm.Client) bool {
 			return c.Journey == "Passkey"
 		}),

@@ -101,7 +101,7 @@ func termsAndQuestionsEffects() map[string]func(*testing.T, *testServer) {
 			s.user(func(*identity.Identity) {}) // restores the user when the test ends
 			s.addQuestionJourneys()
 			a := s.reply(s.reply(s.begin("Defining"), s.demo.User), "Who was your first employer?", "Acme Ltd", "My dog?", "Rex")
-			if a.status != http.StatusOK || a.field(t, "tokenId") == "" {
+			if a = s.reply(a, s.demo.Password); a.status != http.StatusOK || a.field(t, "tokenId") == "" {
 				t.Fatalf("defined: %d %s", a.status, a.text)
 			}
 			kept := s.user(nil).Attributes["kbaInfo"]

@@ -34,6 +34,7 @@ func TestStepUpDoesNotRenewASession(t *testing.T) {
 func TestStepUpNeedsItsSession(t *testing.T) {
 	t.Parallel()
 	s := newTestServer(t)
+	s.set(realm.DocumentSojourn, `{"mfa":{"mode":"builtIn"}}`)
 	s.addPasswordJourney("PasswordOnly")
 	s.addUserWithApp("enrolled")
 	token := s.loginAs("PasswordOnly", "enrolled", firstPassword).field(t, "tokenId")

@@ -132,6 +132,7 @@ func scriptOutput(response string) string {
 
 // Scripts cannot read what continues another login, but do read tokens of other servers.
 func TestScriptsSeeNoOtherLogins(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	s := newTestServer(t)
 	s.installEcho(alphaPath)
@@ -148,6 +149,7 @@ func TestScriptsSeeNoOtherLogins(t *testing.T) {
 
 // A claims script cannot read the operator token in a header that a proxy has added.
 func TestClaimsScriptsSeeNoForeignCredentials(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	const id = "5e771265-0000-4000-8000-000000000032"
 	s := newTestServer(t)

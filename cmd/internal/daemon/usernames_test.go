@@ -11,6 +11,7 @@ import (
 
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/argon2"
 	"sojourn/internal/users/identity"
 )
@@ -121,6 +122,7 @@ func TestRealmNamesAreUnicodeNormalized(t *testing.T) {
 // TestArgon2KernelsProduceCompatibleHashes checks that a member with all Argon2 kernels disabled and a member with
 // the default kernels verify each other's hashes.
 func TestArgon2KernelsProduceCompatibleHashes(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
 	t.Parallel()
 	with := start(t, testConfig(t, nil), nil)
 	without := start(t, testConfig(t, func(c *config.Config) { c.Argon2.DisabledKernels = argon2.Kernels() }), nil)

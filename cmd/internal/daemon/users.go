@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 
+	"sojourn/actors/access"
 	"sojourn/actors/account"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
@@ -42,19 +43,16 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, Log: d.config.Log}
 		d.directories[name.Key()] = realmDirectory{opened, name, c.Servers, users.Realms[name.Key()]}
 	}
+	d.access = &access.Cache{Lookup: users.Lookup, Revocation: users.Revocation}
 	return users, nil
 }
 
 // newEditor returns the editor through which journeys and the REST API change accounts.
 func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
 	return &account.Editor{
-		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Sessions: d.sessions, Now: d.clock.Now,
-		OnChange: func(ctx context.Context, e account.Event) {
-			d.changes.recordAccount(ctx, e)
+		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Store: accountWriter{d}, Now: d.clock.Now,
+		OnChange: func(_ context.Context, e account.Event) {
 			auditAccountChange(d.audit, d.config.UserSuffix, e)
-			if d.notifier != nil {
-				d.notifier.Notify(e)
-			}
 		},
 	}
 }

@@ -89,6 +89,28 @@ func CheckVersions(members []wire.ClusterMember) Finding {
 	return newFinding(check, "members run different versions: %s", strings.Join(descriptions, ", ")).withRemedy(Warning, "finish the rolling upgrade")
 }
 
+// CheckFeatureLevel reports the cluster's feature level, and warns if members keep it from rising. It
+// returns no finding for a server that has no feature level.
+func CheckFeatureLevel(members []wire.ClusterMember) []Finding {
+	const check = "feature level"
+	level := 0
+	var blockers []string
+	for _, m := range members {
+		level = max(level, m.FeatureLevel)
+		if m.BlocksFeatureLevel != "" {
+			blockers = append(blockers, cmp.Or(m.Name, m.ID)+" "+m.BlocksFeatureLevel)
+		}
+	}
+	switch {
+	case level == 0:
+		return nil
+	case len(blockers) == 0:
+		return []Finding{newFinding(check, "the cluster has feature level %d", level)}
+	}
+	return []Finding{newFinding(check, "the cluster stays at feature level %d, so the features of the new release are off: %s", level, strings.Join(blockers, ", ")).
+		withRemedy(Warning, "when you no longer need a rollback, run the new release without cluster.compatibleWith on every member, and remove members that are gone")}
+}
+
 // A member counts as slow if a login or disk flush takes slowFactor times as long as on the other
 // members, and the difference is large enough for users to notice.
 const (

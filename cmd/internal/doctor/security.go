@@ -4,6 +4,9 @@ import (
 	"encoding/json"
 	"strconv"
 	"strings"
+
+	"sojourn/http/wire"
+	"sojourn/internal/realm/settings"
 )
 
 // CheckSubjectClaim warns if a realm's OpenID provider uses user names instead of user IDs as the
@@ -37,4 +40,28 @@ func DuplicateEmails(realm string, count int, truncated bool) Finding {
 	}
 	return newFinding("email", "realm %s has duplicate email addresses (%s), with which their users may be unable to log in", realm, amount).
 		withRemedy(Warning, `list them with "sojourn users duplicates --realm `+realm+`"`)
+}
+
+// CheckBaseline warns if a realm has weaker security settings than a new realm.
+func CheckBaseline(realm string, inForce []wire.SettingInForce) []Finding {
+	var risks, assignments []string
+	for _, s := range inForce {
+		if gap, isBelow := settings.BelowBaseline(s.Document, s.Setting, s.Value); isBelow {
+			risks = append(risks, gap.Risk)
+			assignments = append(assignments, gap.Path+"="+strings.Trim(gap.Value, `"`))
+		}
+	}
+	if len(risks) == 0 {
+		return nil
+	}
+	return []Finding{
+		newFinding("baseline", "realm %s has weaker settings than a new realm: %s", realm, strings.Join(risks, "; ")).
+			withRemedy(Warning, `run "sojourn realms set `+realm+" sojourn "+strings.Join(assignments, " ")+`"`),
+	}
+}
+
+// BaselineCheckFailed returns the warning that CheckBaseline could not run, because reading a realm's
+// settings failed with err.
+func BaselineCheckFailed(realm string, err error) Finding {
+	return newFinding("baseline", "cannot read the settings of realm %s: %v", realm, err).withRemedy(Warning, "run doctor when the cluster is available")
 }

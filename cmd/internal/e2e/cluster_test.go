@@ -41,13 +41,19 @@ func checkReport(t *testing.T, report *chaos.Report) {
 // chaosReport runs a scenario with this load and prints its report.
 func chaosReport(t *testing.T, s chaos.Scenario, of load.Config) *chaos.Report {
 	t.Helper()
+	return chaosReportOf(t, build, s, of)
+}
+
+// chaosReportOf is like chaosReport, for members that run the binary that buildBinary returns.
+func chaosReportOf(t *testing.T, buildBinary func() (string, error), s chaos.Scenario, of load.Config) *chaos.Report {
+	t.Helper()
 	if s.NeedsRoot() {
 		needsMachine(t)
 	}
 	if s.ShiftsClocks() && !fleet.CanShiftClocks {
 		t.Skip("clocks cannot be shifted on this platform")
 	}
-	binary, err := build()
+	binary, err := buildBinary()
 	must(t, err)
 	dir := t.TempDir()
 	text, err := secret.Generate(rand.Reader)
@@ -116,9 +122,9 @@ func needsMachine(t *testing.T) {
 func TestOneMemberUnderLoad(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "kills real members")
 	report := runChaos(t, chaos.Scenario{Name: "one member", Members: 1, Steps: []chaos.Step{
-		{Action: chaos.NoAction, Hold: time.Second, MaxGap: time.Second, ForbidFailures: true},
+		{Action: chaos.NoAction, Hold: 3 * time.Second, MaxGap: time.Second, ForbidFailures: true},
 		{Action: chaos.Kill, Target: chaos.Leader, Hold: 200 * time.Millisecond},
-		{Action: chaos.Restart, Target: chaos.SameMembers, Hold: time.Second},
+		{Action: chaos.Restart, Target: chaos.SameMembers, Hold: 3 * time.Second},
 	}})
 	if report.Sessions.Acknowledged < 20 || report.Sessions.LoggedOut < 10 {
 		t.Errorf("only %d sessions and %d logouts were acknowledged, want at least 20 and 10", report.Sessions.Acknowledged, report.Sessions.LoggedOut)

@@ -32,6 +32,7 @@ func TestFullDisk(t *testing.T) {
 	alive := tokens[100:]
 
 	begun := time.Now()
+	logOffset := len(m.log.String())
 
 	// The harness sets limits.minFreeDisk to 64 MiB. The member treats half of that as full.
 	fillDiskLeaving(t, disk, 48<<20)
@@ -68,9 +69,9 @@ func TestFullDisk(t *testing.T) {
 		t.Fatalf("the process exited on a full disk\n%s", m.log)
 	}
 	// Rejected requests are logged at a limited rate, because the log may be on the same disk.
-	lines, seconds := strings.Count(m.log.String(), "request refused"), int(time.Since(begun)/time.Second)
+	lines, seconds := strings.Count(m.log.String()[logOffset:], "request refused"), int(time.Since(begun)/time.Second)
 	if lines == 0 || lines > seconds+2 {
-		t.Errorf("%d log lines about refused requests in %d seconds, want at least one and at most about one per second", lines, seconds)
+		t.Errorf("%d log lines about refused requests in %d seconds, want at least one and at most about one per second\n%s", lines, seconds, m.log)
 	}
 
 	must(t, os.Remove(filepath.Join(disk, "filler")))

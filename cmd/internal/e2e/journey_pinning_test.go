@@ -121,7 +121,7 @@ func TestLoginsStayPinnedToJourneyVersion(t *testing.T) {
 	publish("two")
 	for i, m := range members {
 		m.terminate(t)
-		members[i] = m.restartWith(t, "", members[(i+1)%3], members[(i+2)%3])
+		members[i] = m.restartWith(t, "", []*member{members[(i+1)%3], members[(i+2)%3]})
 		members[i].waitHealthy(t, len(members))
 		publish([]string{"one", "two", "two"}[i])
 	}

@@ -50,8 +50,8 @@ func TestOneReplicaLosesJourneys(t *testing.T) {
 	if report.Journeys.Count(history.Lost) == 0 {
 		t.Error("no login was reported lost, want some with only one replica")
 	}
-	for _, p := range report.Guarantees {
-		if p.Name > "P3" && !p.OK() {
+	for _, p := range report.Guarantees[3:] {
+		if !p.OK() {
 			t.Errorf("%s: %q", p.Name, p.Violations)
 		}
 	}

@@ -220,7 +220,7 @@ func TestKeyRotationFailsNoRequests(t *testing.T) {
 	}
 	var starts sync.WaitGroup
 	for i, m := range members {
-		starts.Go(func() { members[i] = m.restartWith(t, "", members[(i+1)%3], members[(i+2)%3]) })
+		starts.Go(func() { members[i] = m.restartWith(t, "", []*member{members[(i+1)%3], members[(i+2)%3]}) })
 	}
 	starts.Wait()
 	for i, m := range members {

@@ -73,9 +73,6 @@ func TestDocumentedCommands(t *testing.T) {
 			})
 		}
 		t.Run(filepath.Base(page), func(t *testing.T) {
-			if filepath.Base(page) != "README.md" {
-				testenv.SkipUnlessSlow(t, "starts a server for each page")
-			}
 			t.Parallel()
 			reader := newManualShell(t)
 			if strings.Contains(string(text), "\n<!-- with its own addresses -->\n") {
@@ -215,8 +212,7 @@ type manualShell struct {
 func newManualShell(t *testing.T) *manualShell {
 	t.Helper()
 	r := &manualShell{dir: t.TempDir(), address: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))}
-	program, err := build()
-	must(t, err)
+	program := builtBinary(t)
 	clone, err := filepath.Abs("../../..")
 	must(t, err)
 	for _, name := range []string{"actors", "cluster", "cmd", "cts", "docs", "go.mod", "go.sum", "http", "internal"} {

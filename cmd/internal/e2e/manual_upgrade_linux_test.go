@@ -35,9 +35,9 @@ func splitSection(page, marker string, all []block) (rest, section []block) {
 }
 
 // atTheReleaseBefore holds the commands that the upgrade section assumes the reader has already run. Members of
-// the previous release use protocol 5.
+// the previous release use protocol 9.
 const atTheReleaseBefore = `export SOJOURN_SECRET_FILE=secret SOJOURN_SERVER=http://127.0.0.1:8081/am
-until [ "$(./sojourn members --json | grep -c '"protocol": 5')" = 3 ]; do sleep 0.2; done
+until [ "$(./sojourn members --json | grep -c '"protocol": 9')" = 3 ]; do sleep 0.2; done
 echo Correct-Horse-7 | ./sojourn users add alice --password-stdin
 ./sojourn journeys import cmd/internal/e2e/testdata/steps.json
 until TOKEN=$(curl -s -X POST -H 'X-OpenAM-Username: alice' -H 'X-OpenAM-Password: Correct-Horse-7' \

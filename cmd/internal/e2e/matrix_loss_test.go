@@ -119,7 +119,7 @@ func (s *matrixCluster) loseOne(t, whole *testing.T) {
 		}
 		r.look(t, a)
 	}
-	s.members[1] = lost.restartWith(whole, "", others...)
+	s.members[1] = lost.restartWith(whole, "", others)
 	s.members[0].waitHealthy(t, len(s.members))
 	s.createClients(whole)
 	for _, r := range all {

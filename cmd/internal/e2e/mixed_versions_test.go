@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/cluster/placement"
 	"sojourn/http/client"
 	"sojourn/http/wire"
 	"sojourn/internal/testenv"
@@ -25,8 +26,9 @@ import (
 // The commits of earlier releases. Current members can run in one cluster with members of the previous release.
 const (
 	firstReleaseCommit    = "ad181d6"
-	previousReleaseCommit = "46cf014"
+	release020            = "46cf014"
 	release030            = "afa48a9e"
+	previousReleaseCommit = "844e8709"
 )
 
 // previousBinary provides a prebuilt binary of the previous release, so that the tests need not build it.
@@ -43,8 +45,24 @@ var (
 	})
 )
 
-// buildRelease030 builds release 0.3.0, once.
-var buildRelease030 = sync.OnceValues(func() (string, error) { return buildRelease(release030) })
+// buildRelease020 and buildRelease030 build releases 0.2.0 and 0.3.0, once.
+var (
+	buildRelease020 = sync.OnceValues(func() (string, error) { return buildRelease(release020) })
+	buildRelease030 = sync.OnceValues(func() (string, error) { return buildRelease(release030) })
+)
+
+// requireRelease returns the binary of an earlier release. It also builds the current one, so that the
+// build time does not count against a timeout.
+func requireRelease(t *testing.T, buildOld func() (string, error)) string {
+	t.Helper()
+	old, err := buildOld()
+	if errors.Is(err, errNoHistory) {
+		testenv.Missing(t, "git and the repository's history")
+	}
+	must(t, err)
+	builtBinary(t)
+	return old
+}
 
 // buildRelease builds the binary of a commit from the repository's history.
 func buildRelease(commit string) (string, error) {
@@ -75,29 +93,15 @@ func buildRelease(commit string) (string, error) {
 
 var errNoHistory = errors.New("the repository's history is not here")
 
-// TestMixedVersions performs a rolling upgrade from earlier releases under load, and then rolls one member back.
-// No acknowledged session may be lost and no logout undone. No login may have a wrong outcome or create two
-// sessions. Logins that an old member held when it stopped may have to start over, as they did in that release,
-// but none may once all members are upgraded. The test also administers users through each member at every stage.
+// TestMixedVersions performs a rolling upgrade from the previous release under load, with the feature level held.
+// It rolls one member back, upgrades it again, and lets the level rise. No acknowledged session may be lost and no
+// logout undone. No login may fail, have to start over or create two sessions. The test also administers users
+// through each member at every stage. Afterward, processes of earlier releases must be refused.
 func TestMixedVersions(t *testing.T) {
-	testenv.SkipUnlessLong(t, "builds another version and starts three members of it")
+	testenv.SkipUnlessLong(t, "builds other versions and starts three members")
 	hold := time.Duration(pick(20, 1, 0)) * time.Second
-	for commit, build := range map[string]func() (string, error){previousReleaseCommit: buildPrevious, release030: buildRelease030} {
-		t.Run(commit, func(t *testing.T) {
-			old, err := build()
-			if errors.Is(err, errNoHistory) {
-				testenv.Missing(t, "git and the repository's history")
-			}
-			must(t, err)
-			upgradeUnderLoad(t, old, hold)
-		})
-	}
-}
-
-// upgradeUnderLoad is TestMixedVersions for one earlier binary. Each phase lasts for hold.
-func upgradeUnderLoad(t *testing.T, old string, hold time.Duration) {
-	_, err := build() // build now, so that the build time does not count against a timeout
-	must(t, err)
+	old := requireRelease(t, buildPrevious)
+	older := requireRelease(t, buildRelease030)
 	const workers = 6
 	members := startVoters(t, old, 3)
 	importUsers(t, members[0].client(t), "user", workers)
@@ -131,13 +135,11 @@ func upgradeUnderLoad(t *testing.T, old string, hold time.Duration) {
 		}
 	}
 	waiting := &mixedVersionHistory{lb: lb, user: "user0", phase: &phase}
-	replace := func(i int, binary string) {
+	replace := func(i int, binary string, flags ...string) {
 		steps, begun := waiting.startPendingLogins(t, 12), time.Now()
 		members[i].terminate(t)
-		members[i] = members[i].restartWith(t, binary, members[(i+1)%3], members[(i+2)%3])
-		if binary == "" {
-			members[i].waitHealthy(t, len(members))
-		}
+		members[i] = members[i].restartWith(t, binary, members, flags...)
+		members[i].waitHealthy(t, len(members))
 		replaced := time.Since(begun)
 		pause()
 		exerciseUserAdmin(t, lb.clients, fmt.Sprintf("-%d-%d", phase.Load(), i))
@@ -148,14 +150,18 @@ func upgradeUnderLoad(t *testing.T, old string, hold time.Duration) {
 	}
 	pause()
 	phase.Store(phaseMixed)
-	for i := range members {
-		replace(i, "")
-	}
-	phase.Store(phaseNew)
-	pause()
-	replace(0, "")
+	replace(0, "", "--set", "cluster.compatibleWith="+placement.PreviousRelease)
+	replace(1, "")
+	replace(2, "")
+	requireLevel(t, members, placement.OldestProtocol)
+	requireRefused(t, older, members[0], "upgrade its cluster to 0.4.0 first")
 	phase.Store(phaseBack)
 	replace(1, old)
+	phase.Store(phaseNew)
+	replace(1, "")
+	replace(0, "")
+	requireLevel(t, members, placement.Protocol)
+	requireRefused(t, old, members[0], "the cluster's feature level has risen")
 	stop()
 	load.Wait()
 
@@ -171,25 +177,27 @@ func upgradeUnderLoad(t *testing.T, old string, hold time.Duration) {
 	t.Logf("%d logins, %d wrong passwords rejected, %d logouts, %d validations; %d last steps repeated; %d requests retried",
 		sum.logins, sum.wrong, sum.logouts, sum.validations, sum.repeats, lb.refused.Load())
 	for p, lost := range sum.lost {
-		t.Logf("logins that had to start over, %s: %d", phases[p], lost)
-	}
-	if sum.lost[phaseNew] > 0 {
-		t.Errorf("%d logins in progress were lost after all members were upgraded", sum.lost[phaseNew])
+		if lost > 0 {
+			t.Errorf("%s: %d logins in progress had to start over", phases[p], lost)
+		}
 	}
 	if sum.logins < 100 || sum.logouts < 20 || sum.wrong == 0 || sum.repeats == 0 {
 		t.Error("too little load: want at least 100 logins, 20 logouts, one wrong password and one repeated step")
 	}
+	members[1].terminate(t)
+	requireDataRefused(t, old, members[1])
+	requireLevel(t, []*member{members[1].restartWith(t, "", members)}, placement.Protocol)
 }
 
 // The phases of an upgrade.
 const (
 	phaseOld = iota
 	phaseMixed
-	phaseNew
 	phaseBack
+	phaseNew
 )
 
-var phases = [...]string{phaseOld: "all previous", phaseMixed: "mixed", phaseNew: "all new", phaseBack: "one gone back"}
+var phases = [...]string{phaseOld: "all previous", phaseMixed: "mixed", phaseBack: "one rolled back", phaseNew: "upgrade completed"}
 
 type mixedCounts struct {
 	logins, wrong, logouts, validations, repeats int

@@ -37,8 +37,7 @@ type oauthCluster struct {
 // newOAuthCluster starts three members. The second one runs the binary second, unless that is empty.
 func newOAuthCluster(t *testing.T, second string, flags ...string) *oauthCluster {
 	t.Helper()
-	binary, err := build()
-	must(t, err)
+	binary := builtBinary(t)
 	dir := t.TempDir()
 	text, err := secret.Generate(rand.Reader)
 	must(t, err)
@@ -71,9 +70,7 @@ func newOAuthCluster(t *testing.T, second string, flags ...string) *oauthCluster
 func (o *oauthCluster) setSecondBinary(program string) {
 	o.Helper()
 	if program == "" {
-		var err error
-		program, err = build()
-		must(o.T, err)
+		program = builtBinary(o.T)
 	}
 	if err := os.Remove(o.program); err != nil && !errors.Is(err, os.ErrNotExist) {
 		o.Fatal(err)

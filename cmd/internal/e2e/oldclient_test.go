@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,14 +13,9 @@ import (
 // with the commands that the first release had.
 func TestEarlierCLIsAdministerCurrentServer(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds other versions")
-	for commit, build := range map[string]func() (string, error){firstReleaseCommit: buildFirst, previousReleaseCommit: buildPrevious, release030: buildRelease030} {
+	for commit, build := range map[string]func() (string, error){firstReleaseCommit: buildFirst, release020: buildRelease020, release030: buildRelease030, previousReleaseCommit: buildPrevious} {
 		t.Run(commit, func(t *testing.T) {
-			old, err := build()
-			if errors.Is(err, errNoHistory) {
-				testenv.Missing(t, "git and the repository's history")
-			}
-			must(t, err)
-			administers(t, old)
+			administers(t, requireRelease(t, build))
 		})
 	}
 }

@@ -73,6 +73,15 @@ var build = sync.OnceValues(func() (string, error) {
 	return binary, nil
 })
 
+// builtBinary returns the path of the binary. Linking it takes seconds, so every test that needs it is slow.
+func builtBinary(t *testing.T) string {
+	t.Helper()
+	testenv.SkipUnlessSlow(t, "builds and runs the binary")
+	binary, err := build()
+	must(t, err)
+	return binary
+}
+
 // Timeouts and the polling interval. A passing test never waits for a timeout to expire.
 const (
 	readyLimit = 30 * time.Second // from exec to the ready line
@@ -94,9 +103,7 @@ func (e *memberEnv) binaryPath(t *testing.T) string {
 	if e.binary != "" {
 		return e.binary
 	}
-	binary, err := build()
-	must(t, err)
-	return binary
+	return builtBinary(t)
 }
 
 // newMemberEnv creates a data directory with the journeys of --dev and the user demo.

@@ -59,3 +59,52 @@ func TestRepeatedPasswordStep(t *testing.T) {
 		}
 	})
 }
+
+// A password change revokes the client-side session that makes it. The login that made the change must
+// still accept that session, in a later step as in a repeated one. It must accept no other revoked token.
+func TestLoginOutlivesItsOwnRevocation(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts a real member")
+	r := newTestRealm("In-Memory", true)
+	c := startTestCluster(t, "", 1)
+	c.createRealm(t, r, 0)
+	for name, interfere := range map[string]func(t *testing.T, run *loginRun, earlier, other *userAgent){
+		"same session": nil,
+		"earlier token of the session": func(_ *testing.T, run *loginRun, earlier, _ *userAgent) {
+			run.agent.cookies = earlier.cookies
+		},
+		"another session": func(_ *testing.T, run *loginRun, _, other *userAgent) {
+			run.agent.cookies = other.cookies
+		},
+		"logout": func(t *testing.T, run *loginRun, _, _ *userAgent) {
+			run.agent.cloneAt().postJSON(t, publicURL+"/am/json/realms/root/realms"+r.path+"/sessions?_action=logout", struct{}{})
+		},
+		"later revocation": func(t *testing.T, run *loginRun, _, _ *userAgent) {
+			c.runCommand(t, 0, "sessions", "end", "--realm", r.path, "--user", run.agent.user.name)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := c.createUser(t, r.path, "user", 0)
+			agent := c.newAgent(u).logIn(t, "Login", promptCredentials)
+			earlier := agent.cloneAt()
+			if status := agent.postJSON(t, publicURL+"/am/json/realms/root/realms"+r.path+"/users/"+u.name+"?_action=logoutOthers", struct{}{}); status != http.StatusOK {
+				t.Fatalf("logoutOthers: status %d", status)
+			}
+			other := c.newAgent(u).logIn(t, "Login", promptCredentials)
+			waiting := agent.cloneAt().startJourney(t, "UpdatePasswordAndAsk").advanceTo(t, promptNewPassword)
+			run := agent.startJourney(t, "UpdatePasswordAndAsk").advanceTo(t, promptName)
+			if agent.hasValidSession(t, 0) {
+				t.Error("the session is valid outside the login that revoked it")
+			}
+			waiting.requireRevoked(t)
+			if interfere != nil {
+				interfere(t, run, earlier, other)
+				run.requireRevoked(t)
+				return
+			}
+			run.requireSuccess(t, promptName)
+			if !agent.hasValidSession(t, 0) {
+				t.Error("the login has left the user without a session")
+			}
+		})
+	}
+}

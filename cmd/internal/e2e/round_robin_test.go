@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -90,7 +89,7 @@ func (m *member) waitHealthy(t *testing.T, n int) {
 		all, err := c.Members(t.Context())
 		alive := 0
 		for _, o := range all {
-			if o.State == "alive" && (o.Protocol < 2 || o.Outstanding != nil && *o.Outstanding == 0) {
+			if o.State == "alive" && o.Outstanding != nil && *o.Outstanding == 0 {
 				alive++
 			}
 		}
@@ -99,13 +98,15 @@ func (m *member) waitHealthy(t *testing.T, n int) {
 }
 
 // restartWith restarts a stopped member with the given binary, on the same addresses and data directory.
-func (m *member) restartWith(t *testing.T, binary string, others ...*member) *member {
+func (m *member) restartWith(t *testing.T, binary string, cluster []*member, flags ...string) *member {
 	t.Helper()
-	join := make([]string, len(others))
-	for i, o := range others {
-		join[i] = o.Cluster
+	args := []string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster}
+	for _, other := range cluster {
+		if other.Cluster != m.Cluster {
+			args = append(args, "--join", other.Cluster)
+		}
 	}
 	p := *m.env
 	p.binary = binary
-	return p.start(t, "--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster, "--join", strings.Join(join, ","))
+	return p.start(t, append(args, flags...)...)
 }

@@ -4,10 +4,10 @@ func httpRules() importRules {
 	return importRules{
 		imports: map[string][]string{
 			"http/wire":             {"internal/amjson", "actors/callback", "actors/realm"},
-			"http/api":              {"internal/amjson", "internal/filter", "internal/telemetry", "internal/mail", "internal/users/password", "http/wire", "cts/session", "cts/clientside", "actors/account", "actors/callback", "internal/users/identity", "actors/journey", "internal/realm"},
-			"http/api/*":            append(pureCore(), "http/adminlockout", "internal/ratelimit", "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/clientstatus", "http/changelog", "http/journeyhistory", "http/logbook", "cts/grant", "cts/session", "cts/clientside", "cts/sessions"),
+			"http/api":              {"actors/access", "internal/amjson", "internal/filter", "internal/telemetry", "internal/mail", "internal/users/password", "http/wire", "cts/session", "cts/clientside", "actors/account", "actors/callback", "internal/users/identity", "actors/journey", "internal/realm"},
+			"http/api/*":            append(pureCore(), "http/adminlockout", "internal/ratelimit", "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/clientstatus", "http/changelog", "http/journeyhistory", "http/logbook", "cts/grant", "cts/job", "cts/token", "cts/session", "cts/clientside", "cts/sessions"),
 			"http/api/groups":       {"actors/groups", "actors/node", "http/api", "http/wire", "internal/amjson", "internal/filter", "internal/realm", "internal/users/identity"},
-			"http/api/apitest":      append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/groups", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/clientstatus", "http/server", "http/wire", "http/changelog", "http/journeyhistory", "http/logbook", "cts/grant", "cts/session", "cts/sessions"),
+			"http/api/apitest":      append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/groups", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/clientstatus", "http/server", "http/wire", "http/changelog", "http/journeyhistory", "http/logbook", "cts/grant", "cts/job", "cts/token", "cts/session", "cts/sessions"),
 			"http/client":           {"internal/amjson", "http/wire", "http/clientstatus", "http/changelog", "http/logbook"},
 			"http/manage/clients":   {"http/client", "http/clientstatus", "http/wire", "internal/realm", "internal/realm/settings"},
 			"http/manage/journeys":  {"http/changelog", "http/client", "http/journeyhistory", "http/wire", "actors/analysis", "actors/catalog", "actors/nodes", "actors/script", "actors/tree", "internal/realm"},
@@ -23,8 +23,8 @@ func httpRules() importRules {
 			"http/journeytest":      append(pureCore(), "actors/catalog", "actors/effect", "internal/users/factor", "internal/users/factor/phonetest", "actors/idp", "internal/users/passkey", "internal/users/passkey/passkeytest", "actors/nodes", "actors/script", "actors/script/machine", "cts/clientside", "cts/session", "cts/token", "http/client", "http/wire", "internal/amjson", "internal/realm/settings", "internal/textfile"),
 			"http/logbook":          {},
 			"http/server":           {"internal/telemetry", "http/wire"},
-			"http/forwardauth":      {"http/api", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "cts/session"},
-			"http/oauth2":           {"http/oauth2/dynamic", "internal/amjson", "http/api", "http/wire", "http/clientstatus", "cts/grant", "cts/logout", "cts/session", "cts/token", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "actors/script", "internal/ratelimit"},
+			"http/forwardauth":      {"actors/access", "http/api", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "internal/textfile", "cts/session"},
+			"http/oauth2":           {"actors/access", "http/oauth2/dynamic", "internal/amjson", "http/api", "http/wire", "http/clientstatus", "cts/grant", "cts/logout", "cts/session", "cts/token", "actors/account", "internal/users/identity", "actors/journey", "internal/realm", "actors/script", "internal/ratelimit"},
 			"http/page":             {"http/page/*", "internal/language", "http/api", "http/logbook", "http/wire", "actors/account", "actors/callback", "actors/journey", "actors/node", "internal/realm", "cts/session"},
 			"http/page/form":        {"internal/language", "http/wire", "actors/callback", "actors/node"},
 			"http/outbound":         {"internal/mail", "internal/realm", "actors/script", "cts/session"},
@@ -35,7 +35,7 @@ func httpRules() importRules {
 				"http/console/*", "http/manage/*", "http/api", "http/client", "http/logbook", "http/wire", "cts/session",
 				"internal/realm", "internal/users/factor", "internal/users/identity", "internal/users/userfile",
 			},
-			"http/manage/userimport": {"http/client", "http/wire", "internal/mail", "internal/textencoding", "internal/users/identity", "internal/users/userfile"},
+			"http/manage/userimport": {"http/client", "http/wire", "internal/mail", "internal/realm", "internal/textencoding", "internal/users/identity", "internal/users/userfile"},
 
 			"http/console":             {"actors/tree", "http/journeytest", "http/console/*", "http/manage/journeys"},
 			"http/console/*":           {"http/console/*", "http/manage/*", "http/api", "http/client", "http/clientstatus", "http/logbook", "http/wire", "internal/realm", "cts/session"},

@@ -44,8 +44,7 @@ func (s *supportTerminal) run(stdin string, args ...string) string {
 
 func (s *supportTerminal) runAt(m *member, stdin string, args ...string) string {
 	s.t.Helper()
-	binary, err := build()
-	must(s.t, err)
+	binary := builtBinary(s.t)
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, args...)
@@ -70,12 +69,11 @@ func TestSupportDesk(t *testing.T) {
 		testenv.Missing(t, "git and the repository's history")
 	}
 	must(t, err)
-	_, err = build() // build now, so that the build time does not count against a timeout
-	must(t, err)
+	builtBinary(t) // build now, so that the build time does not count against a timeout
 	members := startVoters(t, old, 3)
 	restart := func(i int) {
 		t.Helper()
-		members[i] = members[i].restartWith(t, "", members[(i+1)%3], members[(i+2)%3])
+		members[i] = members[i].restartWith(t, "", []*member{members[(i+1)%3], members[(i+2)%3]})
 		members[i].waitHealthy(t, 3)
 	}
 	for i := range 2 {

@@ -103,7 +103,7 @@ func TestLoginsResumeAfterAllMembersAreKilled(t *testing.T) {
 	}
 	var starts sync.WaitGroup
 	for i, m := range members {
-		starts.Go(func() { members[i] = m.restartWith(t, "", members[(i+1)%3], members[(i+2)%3]) })
+		starts.Go(func() { members[i] = m.restartWith(t, "", []*member{members[(i+1)%3], members[(i+2)%3]}) })
 	}
 	starts.Wait()
 	lb := newRoundRobin(t, members)

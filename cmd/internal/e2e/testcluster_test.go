@@ -34,6 +34,8 @@ type testCluster struct {
 	mailbox   *mailbox
 	gateway   *pushGateway
 	routes    atomic.Uint32
+	// reauthentication is what a credential change also prompts for if it began before an upgrade.
+	reauthentication []prompt
 }
 
 // startTestCluster starts size members of a binary, or of the current source if binary is empty.
@@ -106,14 +108,7 @@ func (c *testCluster) serverFlags(at int) []string {
 // startMember starts a stopped member with a binary, and returns as soon as it is ready.
 func (c *testCluster) startMember(t *testing.T, i int, binary string) {
 	t.Helper()
-	m := c.members[i]
-	args := append([]string{"--name", m.Name, "--http", m.HTTP, "--cluster", m.Cluster}, c.flags...)
-	for _, other := range c.listOthers(i) {
-		args = append(args, "--join", c.members[other].Cluster)
-	}
-	p := *m.env
-	p.binary = binary
-	c.members[i] = p.start(t, args...)
+	c.members[i] = c.members[i].restartWith(t, binary, c.members, c.flags...)
 }
 
 // restartMember is one step of a rolling restart or upgrade.

@@ -3,6 +3,7 @@ package e2e
 import (
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"testing"
 )
 
@@ -107,8 +108,8 @@ func createWaitingProbe(t *testing.T, c *testCluster, realm string) func(*testin
 	return func(t *testing.T, at int) {
 		atStart.moveTo(at).requireSuccess(t, promptCredentials, promptTOTP)
 		atCode.moveTo(at).requireSuccess(t, promptTOTP)
-		atNewPassword.moveTo(at).requireSuccess(t, promptNewPassword)
-		atNewApp.moveTo(at).requireSuccess(t, promptTOTP, promptRecoveryCodes)
+		atNewPassword.moveTo(at).requireSuccess(t, slices.Concat([]prompt{promptNewPassword}, c.reauthentication)...)
+		atNewApp.moveTo(at).requireSuccess(t, slices.Concat([]prompt{promptTOTP}, c.reauthentication, []prompt{promptRecoveryCodes})...)
 	}
 }
 
@@ -128,7 +129,7 @@ func createAddressLinkProbe(t *testing.T, c *testCluster, realm string) func(*te
 	agent.startJourney(t, "UpdateMail").advanceTo(t, promptOpenLink)
 	link := c.mailbox.takeLink(t, u.newEmail)
 	return func(t *testing.T, at int) {
-		agent.cloneAt(at).openLink(t, link).requireSuccess(t)
+		agent.cloneAt(at).openLink(t, link).requireSuccess(t, c.reauthentication...)
 		stored, err := c.newOperatorClient(t).User(t.Context(), realm, u.name)
 		must(t, err)
 		if got := fmt.Sprint(stored.Attributes["mail"]); got != "["+u.newEmail+"]" {

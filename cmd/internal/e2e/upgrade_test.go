@@ -1,12 +1,13 @@
 package e2e
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 
+	"sojourn/cluster/placement"
 	"sojourn/internal/testenv"
 )
 
@@ -16,7 +17,7 @@ var upgradeRealms = []testRealm{newTestRealm("In-Memory", false), newTestRealm("
 // ldapRealm has its users in an LDAP directory.
 var ldapRealm = testRealm{path: "/ldap", journeyStore: "CTS"}
 
-// upgradeTest is a cluster that release 0.3.0 has set up.
+// upgradeTest is a cluster that an earlier release has set up.
 type upgradeTest struct {
 	*testCluster
 
@@ -24,15 +25,9 @@ type upgradeTest struct {
 	ldapUser  *testUser
 }
 
-func startOldCluster(t *testing.T, size int) *upgradeTest {
+func startOldCluster(t *testing.T, buildOld func() (string, error), size int) *upgradeTest {
 	t.Helper()
-	oldBinary, err := buildRelease030()
-	if errors.Is(err, errNoHistory) {
-		testenv.Missing(t, "git and the repository's history")
-	}
-	must(t, err)
-	_, err = build()
-	must(t, err)
+	oldBinary := requireRelease(t, buildOld)
 	u := &upgradeTest{oldBinary: oldBinary, ldapUser: newTestUser(ldapRealm.path, "ldap")}
 	u.testCluster = startTestCluster(t, oldBinary, size, startLDAPServer(t, []*testUser{u.ldapUser})...)
 	u.createRealm(t, ldapRealm, 0)
@@ -41,6 +36,15 @@ func startOldCluster(t *testing.T, size int) *upgradeTest {
 		u.createRealm(t, r, upgradeLockoutLimit)
 		u.registerOAuthClient(t, r.path)
 	}
+	return u
+}
+
+// startRelease030 starts a release that records no authentication methods, so after the upgrade its logins
+// must verify the password again before they change a credential.
+func startRelease030(t *testing.T, size int) *upgradeTest {
+	t.Helper()
+	u := startOldCluster(t, buildRelease030, size)
+	u.reauthentication = []prompt{promptPassword}
 	return u
 }
 
@@ -116,19 +120,14 @@ func (u *upgradeTest) electLeader(t *testing.T, wanted ...int) {
 	t.Fatalf("none of the members %v becomes the leader", wanted)
 }
 
-// TestUpgradeCluster upgrades three members from release 0.3.0 one at a time, and rolls one back on the
-// way. At each stage, every member must accept what 0.3.0 has issued and what the stage before has issued,
-// with no additional prompt. Logins and enrollments go to old and new members in turn. As soon as the last
-// member is upgraded, the new rules must apply to the journeys that 0.3.0 has stored.
+// TestUpgradeCluster upgrades three members from the previous release one at a time, and rolls one back on
+// the way. At each stage, every member must accept what that release has issued and what the stage before has
+// issued, with no additional prompt. Logins and enrollments go to old and new members in turn.
 func TestUpgradeCluster(t *testing.T) {
-	testenv.SkipUnlessLong(t, "builds release 0.3.0")
-	u := startOldCluster(t, 3)
+	testenv.SkipUnlessLong(t, "builds the previous release")
+	u := startOldCluster(t, buildPrevious, 3)
 	last := u.findLeader(t)
 	a, b := u.listOthers(last)[0], u.listOthers(last)[1]
-	var rules []*upgradeCheck
-	for at := range u.members {
-		rules = append(rules, u.createProbes(t, upgradeRealms[at], at, ruleProbes)...)
-	}
 	stages := []struct {
 		name  string
 		enter func()
@@ -150,7 +149,7 @@ func TestUpgradeCluster(t *testing.T) {
 		{"all upgraded", func() {
 			u.restartMember(t, a, "")
 			u.restartMember(t, last, "")
-			runChecks(t, "at once", rules)
+			requireLevel(t, u.members, placement.Protocol)
 		}},
 	}
 	fromOldRelease := make([][]*upgradeCheck, len(stages))
@@ -160,7 +159,7 @@ func TestUpgradeCluster(t *testing.T) {
 	var fromStageBefore []*upgradeCheck
 	for i, stage := range stages {
 		stage.enter()
-		runChecks(t, stage.name+", issued by 0.3.0", fromOldRelease[i])
+		runChecks(t, stage.name+", issued by the previous release", fromOldRelease[i])
 		runChecks(t, stage.name+", issued one stage earlier", fromStageBefore)
 		runChecks(t, stage.name, u.listAccountChecks(i))
 		if i < len(stages)-1 {
@@ -169,46 +168,39 @@ func TestUpgradeCluster(t *testing.T) {
 	}
 }
 
-// TestUpgradeWithMemberDown restarts a member while another one is down, so that the restarted member
-// cannot ask it for its release. It must write nothing that an absent 0.3.0 member cannot read, and must
-// not suspend the new rules for an absent member that was upgraded.
-func TestUpgradeWithMemberDown(t *testing.T) {
+// TestUpgradeStoppedCluster stops all members of release 0.3.0, which cannot run together with this one, and
+// starts them upgraded. The process registry then still describes the old processes. The members must accept
+// what 0.3.0 has issued, and apply the new rules even while the last member is down.
+func TestUpgradeStoppedCluster(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds release 0.3.0")
-	u := startOldCluster(t, 3)
-	const restarted, other, absent = 0, 1, 2
-	r := upgradeRealms[1] // its waiting logins are in the token store, and outlive any member
-	var afterKill []*upgradeCheck
-	for at := range u.members {
-		afterKill = append(afterKill, u.createProbes(t, r, at, ruleProbes)...)
+	u := startRelease030(t, 3)
+	r := upgradeRealms[1] // its waiting logins are in the token store, and outlive all members
+	rules := u.createProbes(t, r, 0, ruleProbes)
+	issued := slices.Concat(u.createProbes(t, r, 2, upgradeProbes), u.createLDAPProbe(t, 1))
+	for _, m := range u.members {
+		m.kill(t)
 	}
-	afterRestart := u.createProbes(t, r, restarted, ruleProbes)
-	user := u.createUser(t, r.path, "user", 1)
+	var quorum sync.WaitGroup
+	stopped := slices.Clone(u.members)
+	for i := range 2 {
+		quorum.Go(func() { u.members[i] = stopped[i].restartWith(t, "", stopped, u.flags...) })
+	}
+	if quorum.Wait(); t.Failed() {
+		return
+	}
+	runChecks(t, "one member down", rules)
+	requireLevel(t, u.members[:2], placement.OldestProtocol)
 
-	u.restartMember(t, other, "")
-	u.awaitReplicas(t)
-	u.members[absent].terminate(t)
-	u.members[restarted].terminate(t)
-	u.startMember(t, restarted, "")
-	waiting := u.newAgent(user, restarted).startJourney(t, "Login").advanceTo(t, promptTOTP)
-	u.startMember(t, absent, u.oldBinary)
-	waiting.moveTo(absent).requireSuccess(t, promptTOTP)
-
-	u.awaitReplicas(t)
-	u.members[absent].kill(t) // the others still list its process for some seconds
-	u.startMember(t, absent, "")
-	runChecks(t, "last member killed and upgraded", afterKill)
-
-	u.members[absent].terminate(t)
-	u.members[restarted].terminate(t)
-	u.startMember(t, restarted, "")
-	runChecks(t, "restarted", afterRestart)
+	u.startMember(t, 2, "")
+	requireLevel(t, u.members, placement.Protocol)
+	runChecks(t, "all upgraded", slices.Concat(issued, u.listAccountChecks(0)))
 }
 
 // TestUpgradeSingleServer upgrades a server of release 0.3.0, and restores its backup on a new server.
 // Both must accept what 0.3.0 has issued, and apply the new rules from their first request on.
 func TestUpgradeSingleServer(t *testing.T) {
 	testenv.SkipUnlessLong(t, "builds release 0.3.0")
-	u := startOldCluster(t, 1)
+	u := startRelease030(t, 1)
 	// survive lists the journey stores whose waiting logins must continue.
 	createAll := func(survive ...string) (rules, others []*upgradeCheck) {
 		for _, r := range upgradeRealms {
@@ -230,6 +222,7 @@ func TestUpgradeSingleServer(t *testing.T) {
 	u.members[0].env.data = filepath.Join(t.TempDir(), "data")
 	u.startMember(t, 0, "")
 	u.members[0].env.run(t, 0, "", append([]string{"restore", backup, "--yes"}, u.serverFlags(0)...)...)
+	requireLevel(t, u.members, placement.Protocol)
 	runChecks(t, "restored", rulesAfterRestore)
 	runChecks(t, "restored", slices.Concat(afterRestore, u.listAccountChecks(1)))
 }

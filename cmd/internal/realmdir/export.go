@@ -58,7 +58,7 @@ func Export(ctx context.Context, c *client.Client, dir string, opts ExportOption
 	if err != nil {
 		return fmt.Errorf("list realms: %w", err)
 	}
-	global, err := buildSettingsFile(ctx, c, client.Global, "/", settings.FromGlobal, settings.GlobalDocumentIDs())
+	global, err := buildSettingsFile(ctx, c, client.Global, settings.FromGlobal, settings.GlobalDocumentIDs())
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func buildRealmFiles(ctx context.Context, c *client.Client, name string, include
 	if err != nil {
 		return nil, nil, err
 	}
-	files, err = buildSettingsFile(ctx, c, name, name, settings.FromRealm, settings.RealmDocumentIDs())
+	files, err = buildSettingsFile(ctx, c, name, settings.FromRealm, settings.RealmDocumentIDs())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -166,11 +166,11 @@ func FetchClients(ctx context.Context, c *client.Client, realmName string) (map[
 // buildSettingsFile builds the export file settings.json for the global settings or for one realm,
 // without inherited values. It returns a map from that file name to the content, which is empty if
 // nothing is set. The argument target is the realm to export or client.Global, and layer is the
-// matching level. The effective settings of viewRealm show at which level each value was set.
-func buildSettingsFile(ctx context.Context, c *client.Client, target, viewRealm string, layer settings.Origin, documentIDs []string) (map[string]any, error) {
-	all, err := c.SettingsInForce(ctx, viewRealm)
+// matching level.
+func buildSettingsFile(ctx context.Context, c *client.Client, target string, layer settings.Origin, documentIDs []string) (map[string]any, error) {
+	all, err := c.SettingsInForce(ctx, target)
 	if err != nil {
-		return nil, fmt.Errorf("list the settings of %s: %w", viewRealm, err)
+		return nil, fmt.Errorf("list the settings of %s: %w", target, err)
 	}
 	set, inherited := map[string]bool{}, map[string]bool{}
 	for _, s := range all {

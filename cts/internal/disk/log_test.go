@@ -158,6 +158,7 @@ func TestWrongKey(t *testing.T) {
 // No corruption of the files silently loses entries, except those of the last batch. A corrupt last batch cannot be
 // distinguished from a torn write, which was never acknowledged.
 func TestLogCorruptionIsDetected(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "reopens the log many times")
 	const batches, perBatch = 12, 4
 	source := t.TempDir()
 	s := open(t, options(t, source, 0))
@@ -248,6 +249,7 @@ func TestLogCorruptionIsDetected(t *testing.T) {
 
 // If the last batch is torn at any byte, all earlier batches stay readable and the log accepts new entries.
 func TestTornLastBatch(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "reopens the log many times")
 	source := t.TempDir()
 	o := options(t, source, 0)
 	o.SegmentSize = 1 << 20

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"sojourn/internal/testenv"
 )
 
 // TestLeaseHoldersKnowAllLogouts checks that every member that may serve reads knows all acknowledged logouts, and that
@@ -12,6 +14,7 @@ import (
 // messages, elections at any time, pauses, restarts that lose memory, partitions, and members that are added,
 // promoted, demoted and removed.
 func TestLeaseHoldersKnowAllLogouts(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	var elections, acked, reads, passed, partings, extended int
 	rapid.Check(t, func(rt *rapid.T) {
 		of := func(name string, d ...time.Duration) time.Duration { return rapid.SampledFrom(d).Draw(rt, name) }
@@ -47,6 +50,7 @@ func TestLeaseHoldersKnowAllLogouts(t *testing.T) {
 
 // TestSimulationDetectsProtocolMutations removes one rule of the protocol at a time, and expects the simulation to find a violation.
 func TestSimulationDetectsProtocolMutations(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	rough := profile{
 		members: 4, length: 5 * time.Second, delay: 2 * ms, slow: 0.02, loss: 0.02,
 		campaign: 300 * ms, fault: 300 * ms, change: 200 * ms, logout: 10 * ms,

@@ -229,13 +229,13 @@ func (c *Cluster) finishForming(applied raft.Configuration) {
 }
 
 // RestoreStartupState keeps the store unavailable if a restart interrupted the cluster's bootstrap
-// or a restore from backup. It also refreshes the members' protocol versions. Raft must already be
+// or a restore from backup. It also records which members have exited. Raft must already be
 // started.
 func (c *Cluster) RestoreStartupState() error {
 	if c.opts.Raft.InCluster() && c.vote.promise.To == c.opts.RPC.Self {
 		c.beginForming()
 	}
-	c.refreshProtocols()
+	c.refreshPeers()
 	return c.checkRestore()
 }
 

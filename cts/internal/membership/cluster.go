@@ -38,6 +38,8 @@ type Options struct {
 	// is the number of members that bootstrap a new cluster together. See cts.Config.
 	Join   bool
 	Expect int
+	// HeldLevel is the feature level above which this member keeps the cluster from rising, or 0.
+	HeldLevel int
 	// UnansweredSeeds returns the addresses that this member was configured to join (its seeds) and
 	// at which no member has responded.
 	UnansweredSeeds func() []string
@@ -73,6 +75,7 @@ type Cluster struct {
 	// ID may have changed.
 	id             atomic.Pointer[[16]byte]
 	idChanged      chan struct{}
+	levelRaised    chan struct{} // receives a signal when the applied feature level has risen
 	electedAt      atomic.Int64  // when this member became the leader, on Options.Clock
 	challengedTerm atomic.Uint64 // the last term whose leader this member tried to replace with an early election
 	fitnessChanged chan struct{} // receives a signal when this member may have become unfit to lead
@@ -105,12 +108,12 @@ type Cluster struct {
 	ballotSince time.Time
 }
 
-// New returns a Cluster. Call LoadBootstrapVote and RestoreStartupState before Run.
+// New returns a Cluster. Call LoadBootstrapVote, LoadLevel and RestoreStartupState before Run.
 func New(opts Options) *Cluster {
 	return &Cluster{
 		opts: opts, policy: roster.DefaultPolicy(), vote: bootstrapVote{path: opts.VoteFile}, lastSeen: map[string]time.Duration{},
 		idChanged: make(chan struct{}, 1), fitnessChanged: make(chan struct{}, 1), reconcileNow: make(chan struct{}, 1),
-		transferLock: make(chan struct{}, 1),
+		transferLock: make(chan struct{}, 1), levelRaised: make(chan struct{}, 1),
 	}
 }
 
@@ -122,7 +125,7 @@ func (c *Cluster) BootstrapsAlone() bool { return !c.opts.Join && c.opts.Expect 
 // the store shuts down. Raft must already be started.
 func (c *Cluster) Run() {
 	var wg sync.WaitGroup
-	for _, run := range []func(){c.leadershipLoop, c.failoverLoop, c.fitnessLoop, c.announceClusterIDLoop, c.bootstrapLoop, c.reconcileLoop} {
+	for _, run := range []func(){c.leadershipLoop, c.failoverLoop, c.fitnessLoop, c.announceClusterIDLoop, c.announceLevelLoop, c.bootstrapLoop, c.reconcileLoop} {
 		wg.Go(run)
 	}
 	wg.Wait()

@@ -71,7 +71,14 @@ func (c *Cluster) becomeLeader(term uint64) error {
 	if err := c.checkRestore(); err != nil {
 		return err
 	}
-	c.refreshProtocols()
+	// A new cluster starts with one member. It and a single server thus reach their feature level
+	// before they serve. Larger clusters leave that to reconcileOnce, so that a failover never waits.
+	if configured, _ := c.ConfiguredStores(); len(configured) == 1 {
+		if err := c.raiseLevel(term); err != nil {
+			return err
+		}
+	}
+	c.refreshPeers()
 	c.opts.Leases.BecomeLeader(term)
 	c.opts.Writes.SetLeaderTerm(term)
 	c.startGrantingLeases()

@@ -38,6 +38,8 @@ type Member struct {
 	Lease time.Duration
 	// LivePeers lists the store IDs that the member considers alive, including its own.
 	LivePeers []string
+	// LevelBlocker is the reason why the member keeps the feature level from rising, or empty.
+	LevelBlocker string
 }
 
 // ConfiguredStores returns the store IDs of all members and of the voters in the latest raft
@@ -76,7 +78,9 @@ func (c *Cluster) Members(ctx context.Context) ([]Member, error) {
 		m := member(string(server.ID))
 		m.InConfiguration, m.Voter, m.Address = true, server.Suffrage == raft.Voter, string(server.Address)
 	}
-	for _, p := range c.opts.RPC.Peers() {
+	peers := c.opts.RPC.Peers()
+	blockers := c.levelBlockers(peers)
+	for _, p := range peers {
 		m := member(p.Store)
 		m.Alive, m.Address, m.Name = true, p.Address, p.Name
 	}
@@ -86,6 +90,7 @@ func (c *Cluster) Members(ctx context.Context) ([]Member, error) {
 	var wg sync.WaitGroup
 	for _, m := range found {
 		m.Leader = m.ID == string(leader)
+		m.LevelBlocker = blockers[m.ID]
 		if m.Self {
 			m.applyStatus(c.localStatus())
 			continue

@@ -16,8 +16,8 @@ import (
 )
 
 // reconcileLoop periodically updates the raft configuration to match the live members, one change
-// at a time, while this member is the leader. On every member, it also refreshes the peers'
-// protocol versions.
+// at a time, while this member is the leader. On every member, it also records which peers
+// are alive.
 func (c *Cluster) reconcileLoop() {
 	tick := time.NewTicker(c.opts.RPC.Scale(reconcileInterval))
 	defer tick.Stop()
@@ -39,14 +39,15 @@ func (c *Cluster) reconcileLoop() {
 }
 
 // reconcileOnce makes the next automatic membership change, if this member is the leader and one is
-// due. If a member was being denied read leases ahead of a removal that is no longer needed, it
-// lets that member get leases again.
+// due. Otherwise it raises the feature level, if that is due. If a member was being denied read
+// leases ahead of a removal that is no longer needed, it lets that member get leases again.
 func (c *Cluster) reconcileOnce() error {
 	if !c.changeMu.TryLock() {
 		return nil // skip this round, because an operator's membership change is in progress
 	}
 	defer c.changeMu.Unlock()
-	if c.opts.Writes.LeaderTerm() == 0 {
+	term := c.opts.Writes.LeaderTerm()
+	if term == 0 {
 		clear(c.lastSeen)
 		return nil
 	}
@@ -58,7 +59,7 @@ func (c *Cluster) reconcileOnce() error {
 		c.cancelEviction()
 	}
 	if !ok {
-		return nil
+		return c.raiseLevel(term)
 	}
 	return c.applyChange(change, index)
 }
@@ -85,6 +86,9 @@ func (c *Cluster) rosterState() (roster.State, uint64) {
 		OperatorPromoted: c.operatorTerm.Load() == c.opts.Raft.CurrentTerm(),
 	}
 	for _, p := range c.opts.RPC.Peers() {
+		if p.Protocol < c.opts.RPC.Level() { // gossip refuses it a moment after the level has risen
+			continue
+		}
 		if p.Cluster == [16]byte{} || cluster != nil && p.Cluster == *cluster {
 			p.Draining = p.Draining || c.isDeparting(p)
 			state.Peers = append(state.Peers, p)

@@ -10,6 +10,7 @@ import (
 
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/testenv"
 )
 
 // Every compressed record decompresses correctly, even after the dictionary has grown.
@@ -59,6 +60,7 @@ func TestDictionaryStaysSmall(t *testing.T) {
 
 // In a full cache, a session uses at most BytesPerSession, including its index entry.
 func TestBytesPerSession(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	const sessions = 20_000
 	now := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	m := NewSessionCache(sessions, func(session.ID, time.Time) {})

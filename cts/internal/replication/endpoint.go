@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"sojourn/cluster/placement"
@@ -26,6 +27,7 @@ type Endpoint struct {
 
 	slow       time.Duration
 	clock      func() time.Duration
+	level      atomic.Int64 // the applied feature level
 	peerInfo   peerTracker
 	roundTrips roundTrips
 
@@ -40,10 +42,10 @@ type Endpoint struct {
 func NewEndpoint(ctx context.Context, network Network, self string, slow int, clock func() time.Duration) *Endpoint {
 	e := &Endpoint{
 		Network: network, Self: self, Ctx: ctx, slow: time.Duration(slow), clock: clock,
-		peerInfo:   peerTracker{protocols: map[string]int{}, lastSeen: map[string]time.Duration{}, startedAt: clock()},
+		peerInfo:   peerTracker{lastSeen: map[string]time.Duration{}, startedAt: clock()},
 		roundTrips: roundTrips{windows: map[string]*latency.Window{}},
 	}
-	e.peerInfo.minProtocol.Store(placement.Protocol)
+	e.level.Store(placement.OldestProtocol)
 	return e
 }
 

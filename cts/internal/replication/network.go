@@ -43,6 +43,10 @@ type Network interface {
 	// AnnounceDiskLevel reports a change of this member's disk space level (see
 	// placement.Member.Disk) to the network.
 	AnnounceDiskLevel(level int)
+	// AnnounceLevel reports the cluster's feature level, and the level at which this member holds
+	// it, or 0. From then on, the network must refuse members whose protocol is below level. The
+	// store calls it before Start returns, and whenever the level rises.
+	AnnounceLevel(level, held int)
 	// AnnounceEpoch publishes this member's epoch, a number that increases with each promotion of a
 	// standby site, to the other members. The network retains the highest value. If promoted is
 	// true, the member has stopped being a standby member.
@@ -80,6 +84,9 @@ func (StandaloneNetwork) AnnounceClusterID([16]byte) {}
 
 // AnnounceDiskLevel implements Network. It does nothing, because there are no members to notify.
 func (StandaloneNetwork) AnnounceDiskLevel(int) {}
+
+// AnnounceLevel implements Network. It does nothing, because there are no members to notify.
+func (StandaloneNetwork) AnnounceLevel(int, int) {}
 
 // AnnounceEpoch implements Network. It does nothing, because there are no members to notify.
 func (StandaloneNetwork) AnnounceEpoch(uint64, bool) {}

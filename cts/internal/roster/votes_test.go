@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"sojourn/cluster/placement"
+	"sojourn/internal/testenv"
 )
 
 // model is a cluster whose members join, shut down, crash and return. It checks every change that
@@ -182,6 +183,7 @@ func (m *model) checkZones() {
 // Graceful shutdowns never cost the quorum while two eligible members stay. Within seconds of any
 // event, the cluster survives one more failure and the loss of a zone, if its members allow that.
 func TestVotesFollowMembers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
 		m.checkZones()

@@ -153,6 +153,11 @@ func (b *batch) applyCommands(l *raft.Log, e record.Entry) (any, error) {
 		if err != nil {
 			return nil, err
 		}
+		if raise, ok := c.(record.RaiseLevel); ok {
+			if err := b.fsm.beforeLevel(int(raise.Level)); err != nil {
+				return nil, err
+			}
+		}
 		results[i], err = record.Apply(b.tx, l.Index, c, func(e record.Effect) { b.effects = append(b.effects, e) })
 		if err = errors.Join(err, b.tx.err); err != nil {
 			return nil, err

@@ -66,6 +66,7 @@ func copyFile(from, to string) error {
 // Replaying the log from the checkpoint must give the same store for every subset. If recovery first tries the
 // newest state, as it does after a process crash, it may use that state only if it is complete.
 func TestPowerFailureRecovery(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const entries, page = 600, 4096
 	for seed := range uint64(12) {

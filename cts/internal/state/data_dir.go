@@ -37,7 +37,10 @@ const (
 	formatFile = "FORMAT"
 	runFile    = "RUN"
 
-	formatVersion = 1
+	// A data directory has formatVersion until the feature level rises. It then has formatWithLevel,
+	// which release 0.4.0 refuses to open.
+	formatVersion   = 1
+	formatWithLevel = 2
 )
 
 // isKnownFile reports whether a file with this name belongs in a data directory.
@@ -50,8 +53,8 @@ func isKnownFile(name string) bool {
 	}
 }
 
-// dirFormat is the JSON content of the FORMAT file, which is written once when the data directory
-// is created.
+// dirFormat is the JSON content of the FORMAT file, which is written when the data directory is
+// created and when the feature level rises.
 type dirFormat struct {
 	Version int
 	// Member is the ID of the member that owns this data directory (its store ID). A member that
@@ -60,6 +63,8 @@ type dirFormat struct {
 	// KeyCheck is derived from the encryption key, and detects a wrong key at startup. It is empty
 	// if the directory is not encrypted.
 	KeyCheck string
+	// Level is the cluster's feature level. It is 0 in version 1.
+	Level int `json:",omitempty"`
 	// Sum is the CRC-32C of the other fields, and detects corruption of the file that holds the
 	// member's ID. A member that started with a corrupt ID would wait for a cluster that does not
 	// know it.
@@ -68,6 +73,9 @@ type dirFormat struct {
 
 func (df dirFormat) checksum() uint32 {
 	fields := fmt.Sprintf("%d %q %q", df.Version, df.Member, df.KeyCheck)
+	if df.Level != 0 {
+		fields += fmt.Sprintf(" %d", df.Level)
+	}
 	return crc32.Checksum([]byte(fields), crc32.MakeTable(crc32.Castagnoli))
 }
 
@@ -77,7 +85,7 @@ type dataDir struct {
 	lock   *os.File
 	format dirFormat
 
-	mu              sync.Mutex // guards the RUN file and integrityFailed
+	mu              sync.Mutex // guards the RUN and FORMAT files, format.Level and integrityFailed
 	integrityFailed bool
 }
 
@@ -193,7 +201,7 @@ func (d *dataDir) loadFormat(names []string, keyCheck string) error {
 	if err := json.Unmarshal(data, &d.format); err != nil {
 		return disk.WrapDamaged(path, fmt.Errorf("read: %w", err))
 	}
-	if err := record.CheckVersion("the data directory", d.format.Version, formatVersion); err != nil {
+	if err := record.CheckVersion("the data directory", d.format.Version, formatWithLevel); err != nil {
 		return disk.WrapDamaged(path, err)
 	}
 	switch {
@@ -213,7 +221,7 @@ func (d *dataDir) loadFormat(names []string, keyCheck string) error {
 			return disk.WrapDamaged(d.path(name), errors.New("is missing"))
 		}
 	}
-	return nil
+	return checkLevel(d.format.Level)
 }
 
 func (d *dataDir) keyMismatchError(problem, remedy string) error {
@@ -229,15 +237,20 @@ func (d *dataDir) createFormat(names []string, keyCheck string) error {
 		}
 	}
 	d.format = dirFormat{Version: formatVersion, Member: rand.Text(), KeyCheck: keyCheck}
-	d.format.Sum = d.format.checksum()
-	data, err := json.Marshal(d.format)
-	if err != nil {
-		return fmt.Errorf("encode %s: %w", formatFile, err)
-	}
-	if err := WriteFileAtomic(d.path(formatFile), data); err != nil {
+	if err := d.writeFormat(d.format); err != nil {
 		return fmt.Errorf("create data directory: %w", err)
 	}
 	return nil
+}
+
+// writeFormat replaces the FORMAT file, and computes its checksum.
+func (d *dataDir) writeFormat(format dirFormat) error {
+	format.Sum = format.checksum()
+	data, err := json.Marshal(format)
+	if err != nil {
+		return fmt.Errorf("encode %s: %w", formatFile, err)
+	}
+	return WriteFileAtomic(d.path(formatFile), data)
 }
 
 // deriveKeyCheck returns a key check value, which identifies an encryption key without revealing

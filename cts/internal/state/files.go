@@ -122,6 +122,7 @@ func (f *Files) openState() (err error) {
 	state.Dir, state.Log, state.Checkpoints = f.Path(StateDir), log, f.Checkpoints
 	state.WaitForSpace = func() bool { return f.SpaceMonitor.WaitForSpace(f.stopWaiting) }
 	state.CheckInstallSpace = func() error { return f.requireSpace(MinFreeToOpen / 2) }
+	state.BeforeLevel = f.dataDir.requireLevel
 	state.OnFailure = func(err error) { f.opts.State.OnFailure(f.handleFailure(err)) }
 	f.State, err = OpenMachine(state)
 	return err

@@ -75,6 +75,7 @@ func TestReplacedDocumentSpaceIsReclaimed(t *testing.T) {
 // Earlier releases never reclaimed the space of old versions of a large document. Opening such a data directory
 // rewrites it, if there is enough free space for a copy.
 func TestOpenRewritesBloatedDataDirectory(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	dir := t.TempDir()
 	m := mustOpen(t, dir, false)
 	m.Apply(entry(t, 1, record.PutIdentity{Identity: identity.Identity{Realm: "/", Name: "demo"}}, putLarge(realm.MaxDocumentBytes, 1)))
@@ -141,6 +142,7 @@ func fillValueLog(t *testing.T, dir string, key []byte, all map[string]string, t
 // A document that shrinks, grows or is deleted leaves nothing of its earlier versions, whether the changes are in
 // one log entry or in several.
 func TestResizedDocumentsLeaveNoOldData(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	testenv.SkipInRaceRun(t, "the goroutines are those of every open store")
 	const long, short = realm.MaxDocumentBytes, 100
 	for _, tt := range []struct {

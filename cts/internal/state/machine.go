@@ -63,6 +63,9 @@ type MachineOptions struct {
 	// Observe receives the changes that each transaction made, such as stored or ended sessions. It
 	// is called after the commit and before the applied index advances, and must not block.
 	Observe func([]record.Effect)
+	// BeforeLevel, if not nil, is called before a feature level is written to the database. An error
+	// stops the state machine.
+	BeforeLevel func(level int) error
 	// OnInstall is called with true before a snapshot from another member replaces the data, and
 	// with false afterward. Reads block in between.
 	OnInstall func(running bool)

@@ -393,6 +393,7 @@ func TestInterruptedInstallIsRefused(t *testing.T) {
 // A Wipe that needs several transactions deletes everything before it and nothing after it, even within the same
 // batch and the same entry.
 func TestWipe(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	m := mustOpen(t, t.TempDir(), false)
 	put := func(name string) record.Command {
 		return record.PutIdentity{Identity: identity.Identity{Realm: "/", Name: name}}

@@ -139,6 +139,7 @@ func (f *Machine) restore(src io.Reader) error {
 // the latest checkpoint.
 func (f *Machine) install(src io.Reader) error {
 	l := snapshotLoader{batchWriter: batchWriter{db: f.db, waitForSpace: func() bool { return true }}} // never pause for disk space, because raft is waiting for the installation
+	l.beforeLevel = f.beforeLevel
 	header, want, err := ReadStream(src, nil, func(h StreamHeader, pairs []record.KeyValue) error {
 		if f.opts.CheckInstallSpace != nil {
 			if err := f.opts.CheckInstallSpace(); err != nil {
@@ -179,7 +180,7 @@ func (f *Machine) install(src io.Reader) error {
 	f.metaMu.Unlock()
 	f.recent.restart(Summary{Applied: next.Applied, Totals: next.Totals})
 	f.committed.Store(next.Applied)
-	f.opts.Observe([]record.Effect{l.effect()})
+	f.opts.Observe(append(l.effects, l.effect()))
 	f.applied.publish(next.Applied)
 	return nil
 }
@@ -188,7 +189,9 @@ func (f *Machine) install(src io.Reader) error {
 // log index as their version.
 type snapshotLoader struct {
 	batchWriter
-	totals record.Totals
+	beforeLevel func(level int) error
+	totals      record.Totals
+	effects     []record.Effect // of the metadata in the snapshot
 	// restoring is true if the snapshot was taken during an unfinished restore from backup.
 	restoring bool
 }
@@ -209,6 +212,16 @@ func (l *snapshotLoader) load(h StreamHeader, pairs []record.KeyValue) error {
 	l.version = h.Index
 	for _, p := range pairs {
 		l.restoring = l.restoring || bytes.Equal(p.Key, record.RestoreKey())
+		if bytes.Equal(p.Key, record.LevelKey()) {
+			level, err := record.DecodeLevel(p.Value)
+			if err == nil {
+				err = l.beforeLevel(level)
+			}
+			if err != nil {
+				return err
+			}
+			l.effects = append(l.effects, record.LevelRaised{Level: level})
+		}
 		if !record.IsMetadataKey(p.Key) {
 			AddToTotals(&l.totals, p.Key, p.Value)
 		}

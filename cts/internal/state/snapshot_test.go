@@ -10,6 +10,7 @@ import (
 
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -41,6 +42,7 @@ func wide(t *testing.T) (m *member, last uint64) {
 // A snapshot contains the store as of one instant, however long it takes and whatever changes meanwhile. It does
 // not block writes or checkpoints.
 func TestSnapshotIsPointInTime(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	m, last := wide(t)
 	want := m.content(t)
 	var got bytes.Buffer

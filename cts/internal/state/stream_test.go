@@ -11,6 +11,7 @@ import (
 	"sojourn/cts/internal/disk"
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/testenv"
 )
 
 func box(t testing.TB, secret byte) *disk.Cipher {
@@ -77,6 +78,7 @@ func TestStream(t *testing.T) {
 }
 
 func TestReadRefuses(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "writes many megabytes")
 	for name, secret := range map[string]byte{"plain": 0, "sealed": 1} {
 		data, _ := write(t, secret, 40)
 		t.Run(name+" cut", func(t *testing.T) {

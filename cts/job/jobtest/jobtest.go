@@ -74,7 +74,7 @@ func (s *Store) PutToken(_ context.Context, put token.Put) (token.Token, bool, e
 	s.tokens[key] = t
 	for _, q := range s.queues {
 		if put.Kind.IsJob() {
-			q.Observe(t)
+			q.Observe(t) //nolint:contextcheck // attempts run under the context of Run
 		}
 	}
 	return t, true, nil

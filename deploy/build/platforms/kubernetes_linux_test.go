@@ -18,8 +18,8 @@ import (
 
 const (
 	chartDir = "../../chart"
-	// previousRelease is the commit of release 0.3.0.
-	previousRelease = "afa48a9e"
+	// previousRelease is the commit of release 0.4.0.
+	previousRelease = "844e8709"
 )
 
 // TestKubernetes installs and upgrades the chart on a real API server. It runs in a network

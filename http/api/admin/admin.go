@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
+	"sojourn/actors/account"
 	"sojourn/actors/node"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
-	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
@@ -26,6 +26,8 @@ type Documents interface {
 	// PutDocument stores d and returns it with its new revision. The boolean reports whether the
 	// document was created.
 	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error)
+	// PutDocumentWith is like PutDocument, and applies other writes in the same transaction.
+	PutDocumentWith(ctx context.Context, d realm.Document, p realm.Precondition, others []realm.DocumentWrite) (realm.Document, bool, error)
 	// WriteDocuments applies a batch of writes, atomically if possible, and reports for each write
 	// whether the document already existed.
 	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error)
@@ -35,36 +37,42 @@ type Documents interface {
 	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
 }
 
-// Users is the part of the user store that deleting and restoring a realm needs. Package users has
-// the endpoints for managing users.
+// Users is the part of the user store that restoring a realm needs. Package users has the endpoints
+// for managing users.
 type Users interface {
 	Identities(ctx context.Context, r realm.Name, after string, limit int) ([]identity.Identity, error)
-	DeleteIdentity(ctx context.Context, r realm.Name, name string) error
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// RestoreIdentity restores a user from a backup, replacing any existing user with the same
-	// name.
-	RestoreIdentity(ctx context.Context, user identity.Identity) error
+	// SearchIdentity returns the only user whose attribute has the value.
+	SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error)
+	// Commit creates, replaces or deletes a user exactly as given: see account.Store.
+	Commit(ctx context.Context, w account.Write) (identity.Identity, error)
 }
 
-// Sessions is the part of the session store that deleting and restoring a realm needs.
-type Sessions interface {
-	ListByRealm(ctx context.Context, r realm.Name, after session.ID, limit int) ([]session.Session, error)
-	// EndForDeletedAccounts ends all sessions of users whose accounts are being deleted.
-	EndForDeletedAccounts(ctx context.Context, cause session.Cause, r realm.Name, usernames ...string) error
-	// EndAllForUser ends all sessions of a user, except the session with the given ID. Later logins
-	// are not affected.
-	EndAllForUser(ctx context.Context, cause session.Cause, r realm.Name, username string, except session.ID) error
+// Realms deletes realms.
+type Realms interface {
+	// Delete closes the realm that d declares, unless it has changed, and waits until a job has deleted
+	// it with all its contents. If ctx is about to end first, it returns ErrStillDeleting.
+	Delete(ctx context.Context, d realm.Document) error
 }
 
-// Config holds the dependencies of the configuration endpoints. All fields are required.
+// ErrStillDeleting means that the deletion of a realm has started, and continues after the request.
+var ErrStillDeleting = errors.New("the realm is still being deleted")
+
+// Config holds the dependencies of the configuration endpoints. All fields but DefaultJourney and
+// InitialKeys are required.
 type Config struct {
 	Documents Documents
 	Users     Users
-	Sessions  Sessions
+	Realms    Realms
 	Archive   Archive
 	Logouts   Logouts
+	Jobs      Jobs
 	Clients   ClientStatuses
 	Changes   Changes
+	// DefaultJourney returns the documents of the built-in journey Login, for a new realm.
+	DefaultJourney func(realm.Name) ([]realm.Document, error)
+	// InitialKeys returns the writes that give a new realm signing keys of its own.
+	InitialKeys func(realm.Name) []realm.DocumentWrite
 	// Attachments stores the drafts and tests of journeys.
 	Attachments Attachments
 	// ProcessSettings are the global settings from this process's configuration file. Stored
@@ -101,7 +109,7 @@ const treesPath = "authentication/authenticationtrees/"
 // settings operations of global-config. All operations except listing realms require an
 // administrator.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Documents == nil || c.Attachments == nil || c.Users == nil || c.Sessions == nil || c.Archive == nil || c.Logouts == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
+	if c.Documents == nil || c.Attachments == nil || c.Users == nil || c.Realms == nil || c.Archive == nil || c.Logouts == nil || c.Jobs == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
 		return api.RouteTable{}, errors.New("admin: every field is required")
 	}
 	nodes := c.nodeHandler()
@@ -133,6 +141,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 	realmOps = append(realmOps, c.webhookHandler().operations("webhooks")...)
 	realmOps = append(realmOps, c.clientOperations()...)
 	realmOps = append(realmOps, c.logoutOperations()...)
+	realmOps = append(realmOps, c.jobOperations()...)
 	realmOps = append(realmOps, c.registrationOperations()...)
 	realmOps = append(realmOps, c.providerOperations()...)
 	realmOps = append(realmOps, c.settingsOperations(false)...)

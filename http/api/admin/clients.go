@@ -22,10 +22,10 @@ func (c Config) clientOperations() []api.Operation {
 	single, list := documentHandler{Config: c, kind: realm.KindClient, render: clientRenderer(true)}, documentHandler{Config: c, kind: realm.KindClient, render: clientRenderer(false)}
 	return []api.Operation{
 		{Method: "GET", Path: path, Run: list.list},
-		{Method: "POST", Path: path, Action: "create", Run: single.createClient},
+		{Method: "POST", Path: path, Action: "create", Run: api.WithRecentLogin(single.createClient)},
 		{Method: "GET", Path: path + "/{id}", Run: single.get},
-		{Method: "PUT", Path: path + "/{id}", Run: single.putClient},
-		{Method: "PATCH", Path: path + "/{id}", Run: single.patchClient},
+		{Method: "PUT", Path: path + "/{id}", Run: api.WithRecentLogin(single.putClient)},
+		{Method: "PATCH", Path: path + "/{id}", Run: api.WithRecentLogin(single.patchClient)},
 		{Method: "DELETE", Path: path + "/{id}", Run: single.remove},
 		{Method: "GET", Path: "sojourn/client-status", Run: c.listClientStatuses},
 	}

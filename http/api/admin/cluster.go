@@ -3,10 +3,12 @@ package admin
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"sojourn/http/api"
 	"sojourn/http/logbook"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // Cluster is the API module for operating the cluster. The endpoints of any nil field are not
@@ -23,6 +25,8 @@ type Cluster struct {
 	Setup func(context.Context) (wire.Setup, error)
 	// Traffic sums the counts of a journey over the members. It is required if Logins is set.
 	Traffic func(context.Context, logbook.TrafficQuery) (logbook.Traffic, error)
+	// RealmCreated returns when a realm was created, or the zero time. It is required if Logins is set.
+	RealmCreated func(context.Context, realm.Name) (time.Time, error)
 
 	limiter *callerLimiter // limits each caller to one login history query at a time
 }
@@ -36,8 +40,8 @@ func (c Cluster) Mount() (api.RouteTable, error) {
 		cluster.Operations = append(cluster.Operations, api.Operation{Method: method, Path: path, Action: action, Access: access, Run: run})
 	}
 	if c.Backups != nil {
-		addOperation(api.Admin, http.MethodGet, "sojourn/backup", "", c.downloadBackup)
-		addOperation(api.Admin, http.MethodPost, "sojourn/backup", "", c.restoreBackup)
+		addOperation(api.Admin, http.MethodGet, "sojourn/backup", "", api.WithRecentLogin(c.downloadBackup))
+		addOperation(api.Admin, http.MethodPost, "sojourn/backup", "", api.WithRecentLogin(c.restoreBackup))
 	}
 	if c.Members != nil {
 		addOperation(api.Reader, http.MethodGet, "sojourn/members", "", c.listMembers)

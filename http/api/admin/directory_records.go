@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"sojourn/actors/account"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -27,24 +28,6 @@ func (c Config) eachDirectoryRecord(ctx context.Context, realmName realm.Name, v
 	}
 }
 
-// deleteDirectoryRecords deletes the local records of a realm's LDAP users.
-func (c Config) deleteDirectoryRecords(ctx context.Context, realmName realm.Name) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(maxConcurrentUserWrites)
-	err := c.eachDirectoryRecord(ctx, realmName, func(record identity.Identity) {
-		group.Go(func() error {
-			if err := c.Users.DeleteIdentity(ctx, record.Realm, record.Name); !errors.Is(err, identity.ErrNotFound) {
-				return err
-			}
-			return nil
-		})
-	})
-	if writeErr := group.Wait(); writeErr != nil {
-		return writeErr
-	}
-	return err
-}
-
 // recordKey identifies the local record (directory record) of an LDAP user.
 type recordKey struct {
 	realm realm.Name
@@ -62,7 +45,7 @@ func (rr *realmRestorer) restoreDirectoryRecords() (found bool, err error) {
 		}
 		if !maps.EqualFunc(current.Attributes, saved.Attributes, slices.Equal) {
 			if rr.report.Users.Changed++; rr.commit {
-				group.Go(func() error { return rr.Users.RestoreIdentity(ctx, saved) })
+				group.Go(func() error { return rr.restoreRecord(ctx, current, saved) })
 			}
 		}
 	}
@@ -82,6 +65,16 @@ func (rr *realmRestorer) restoreDirectoryRecords() (found bool, err error) {
 		return false, writeErr
 	}
 	return len(inBackup) > 0, err
+}
+
+// restoreRecord stores saved in place of current, an LDAP user's local record that has no name if it
+// is missing.
+func (rr *realmRestorer) restoreRecord(ctx context.Context, current, saved identity.Identity) error {
+	_, err := rr.Users.Commit(ctx, account.Write{
+		Event: account.Event{Before: current, After: saved, Actor: rr.actor},
+		User:  &identity.Write{Realm: saved.Realm, Name: saved.Name, Record: &saved, Exempt: identity.UniqueEmail},
+	})
+	return err
 }
 
 // eachSavedRecord calls visit for each LDAP user's local record in the backup that the restore covers.

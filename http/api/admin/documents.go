@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 
 	"sojourn/actors/callback"
 	"sojourn/actors/tree"
@@ -122,7 +123,19 @@ func (c Config) saveDocumentIf(r *api.Request, d realm.Document, p realm.Precond
 	if len(d.Body) > realm.MaxDocumentBytes {
 		return d, false, api.ErrTooLarge
 	}
+	if err := authorizeWrite(r, d.Kind); err != nil {
+		return d, false, err
+	}
 	return c.Documents.PutDocument(r.Context(), d, p)
+}
+
+// authorizeWrite requires a recent login to store the kinds of document that decide who logs in, or that see
+// login codes and links. With one of them, an old session could give itself a recent login.
+func authorizeWrite(r *api.Request, kind realm.DocumentKind) error {
+	if !slices.Contains([]realm.DocumentKind{realm.KindTree, realm.KindNode, realm.KindScript, realm.KindEmailTemplate, realm.KindWebhook}, kind) {
+		return nil
+	}
+	return r.RequireRecentLogin()
 }
 
 // updateDocument does a read-modify-write of a document with optimistic locking. The update
@@ -178,8 +191,11 @@ func (h documentHandler) create(r *api.Request) error {
 }
 
 // createDocument stores a new document, or returns a 409 error if its ID is already in use.
-func (c Config) createDocument(r *api.Request, d realm.Document) (realm.Document, error) {
-	d, _, err := c.Documents.PutDocument(r.Context(), d, realm.Precondition{IfNoneMatch: true})
+func (c Config) createDocument(r *api.Request, d realm.Document, with ...realm.DocumentWrite) (realm.Document, error) {
+	if err := authorizeWrite(r, d.Kind); err != nil {
+		return d, err
+	}
+	d, _, err := c.Documents.PutDocumentWith(r.Context(), d, realm.Precondition{IfNoneMatch: true}, with)
 	if errors.Is(err, realm.ErrConflict) {
 		err = errExists
 	}

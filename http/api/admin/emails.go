@@ -176,6 +176,9 @@ func (h emailHandler) findRecipient(r *api.Request, requested string) (string, e
 		}
 		return address, nil
 	}
+	if r.IsAutomated() {
+		return "", api.Error{Status: http.StatusForbidden, Message: "A service client has no address for a test email: log in as a user, or use the cluster secret"}
+	}
 	if requested != "" {
 		return "", api.BadRequest("A test email goes only to your own address: omit the recipient")
 	}

@@ -95,6 +95,11 @@ func (h attachmentHandler) get(r *api.Request) error {
 	if err != nil {
 		return err
 	}
+	if d.Kind == journeyhistory.KindDraft { // it holds the secrets that were entered in the editor
+		if err := authorizeNodeSecrets(r); err != nil {
+			return err
+		}
+	}
 	// The content was validated when it was stored, and an encoder would scan it again.
 	return api.WriteResource(r, slices.Concat(description[:len(description)-1], []byte(`,"content":`), content, []byte("}")), d.Rev)
 }
@@ -145,10 +150,8 @@ func (h attachmentHandler) parse(r *api.Request) (d realm.Document, err error) {
 		return d, api.Error{Status: http.StatusRequestEntityTooLarge, Message: fmt.Sprintf(
 			"The %s was not stored, because it has %d bytes: reduce it to at most %d bytes", h.noun, len(request.Content), h.maxBytes)}
 	}
-	a := journeyhistory.Attachment{Author: r.CallerID, Time: r.Now.UTC(), Content: request.Content}
-	if username, _, isUser := realm.ParseUniversalID(r.CallerID); isUser {
-		a.Author = username
-	}
+	author, _ := realm.ParseAuthor(r.CallerID)
+	a := journeyhistory.Attachment{Author: author, Time: r.Now.UTC(), Content: request.Content}
 	d.Body, err = a.Encode()
 	return d, err
 }

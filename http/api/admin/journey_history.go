@@ -3,6 +3,7 @@ package admin
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/http"
 	"strconv"
 
@@ -20,6 +21,7 @@ func (c Config) journeyOperations() []api.Operation {
 	return []api.Operation{
 		{Method: "GET", Path: path, Run: c.withHistory(c.getJourney)},
 		{Method: "PUT", Path: path, Run: c.withHistory(c.putJourney)},
+		{Method: "DELETE", Path: path, Run: c.withHistory(c.deleteJourney)},
 		{Method: "POST", Path: path + "/preview", Action: "import", Run: c.withHistory(c.previewJourney)},
 		{Method: "GET", Path: path + "/preview/deletion", Run: c.withHistory(c.previewJourneyDeletion)},
 		{Method: "POST", Path: path, Action: "rollback", Run: c.withHistory(c.rollBackJourney)},
@@ -51,8 +53,13 @@ func (c Config) getJourney(r *api.Request, h *journeyhistory.History, name strin
 	if revision == "" {
 		return realm.ErrNoDocument
 	}
-	if !includesSecrets(r) {
-		j = c.NodeTypes.OmitJourneySecrets(j)
+	j.Nodes = maps.Clone(j.Nodes)
+	for id, n := range j.Nodes {
+		disclosed, err := c.discloseNode(r, n)
+		if err != nil {
+			return err
+		}
+		j.Nodes[id] = disclosed
 	}
 	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, c.NodeTypes)
 	if err != nil {

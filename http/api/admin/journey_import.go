@@ -32,6 +32,7 @@ func (c Config) putJourney(r *api.Request, h *journeyhistory.History, name strin
 	if err != nil {
 		return err
 	}
+	p.DiscardDraft = r.Query.Get("discardDraft")
 	result, err := c.publish(r, h, p)
 	if err != nil {
 		return err
@@ -50,6 +51,29 @@ func (c Config) putJourney(r *api.Request, h *journeyhistory.History, name strin
 	}
 	r.Write(status, r.Buf)
 	return nil
+}
+
+// deleteJourney atomically deletes a journey and the nodes that no other journey uses.
+func (c Config) deleteJourney(r *api.Request, h *journeyhistory.History, name string) error {
+	precondition, err := api.ParsePrecondition(r)
+	_, revision := h.Journey(name)
+	switch {
+	case err != nil:
+		return err
+	case revision == "":
+		return realm.ErrNoDocument
+	case !journeyhistory.Satisfies(revision, precondition):
+		return realm.ErrConflict
+	}
+	p := &publication{Publication: journeyhistory.Publication{
+		Journey: name, Precondition: realm.Precondition{IfMatch: revision}, DiscardDraft: r.Query.Get("discardDraft"),
+		Writes: []realm.DocumentWrite{{Document: realm.Document{Kind: realm.KindTree, Realm: r.Realm, ID: name}, Delete: true}},
+	}}
+	c.deleteUnusedNodes(r, h, p)
+	if _, err := c.Documents.PublishJourney(r.Context(), p.Publication); err != nil {
+		return err
+	}
+	return api.WriteSuccess(r)
 }
 
 // previewJourney responds with the effect that putJourney would have, and stores nothing. It also
@@ -207,7 +231,7 @@ func (c Config) deleteUnusedNodes(r *api.Request, h *journeyhistory.History, p *
 func (c Config) publish(r *api.Request, h *journeyhistory.History, p *publication) (result journeyhistory.Result, err error) {
 	if p.dryRun {
 		_, result, err = h.Plan(p.Publication, changelog.Origin{}, r.Now)
-	} else {
+	} else if err = authorizeWrite(r, realm.KindTree); err == nil {
 		result, err = c.Documents.PublishJourney(r.Context(), p.Publication)
 	}
 	return result, explainJourneyConflict(err)

@@ -30,6 +30,13 @@ func (c Cluster) listLogins(r *api.Request) error {
 		return api.BadRequest(err.Error())
 	}
 	q.Within = string(r.Realm)
+	created, err := c.RealmCreated(r.Context(), r.Realm)
+	if err != nil {
+		return err
+	}
+	if q.Since.Before(created) { // earlier logins belong to a deleted realm of the same name
+		q.Since = created
+	}
 	release, err := c.limiter.acquire(r.Context(), r.CallerID)
 	if err != nil {
 		return err

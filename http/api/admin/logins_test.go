@@ -75,19 +75,19 @@ func TestOneLoginQueryPerCaller(t *testing.T) {
 	})
 }
 
-// heard is a login history that records the realm of each query.
-type heard struct {
+// queryRecorder is a login history that records the realm of each query.
+type queryRecorder struct {
 	slow
 
 	within []string
 }
 
-func (h *heard) Logins(_ context.Context, q logbook.Query) ([]logbook.Login, error) {
+func (h *queryRecorder) Logins(_ context.Context, q logbook.Query) ([]logbook.Login, error) {
 	h.within = append(h.within, q.Within)
 	return nil, nil
 }
 
-func (h *heard) Figures(_ context.Context, within string) (logbook.Figures, error) {
+func (h *queryRecorder) Figures(_ context.Context, within string) (logbook.Figures, error) {
 	h.within = append(h.within, within)
 	return logbook.Figures{}, nil
 }
@@ -96,7 +96,7 @@ func (h *heard) Figures(_ context.Context, within string) (logbook.Figures, erro
 // a new realm could not have.
 func TestLoginQueryAcceptsLegacyRealmName(t *testing.T) {
 	const old = "/A\u0308lt"
-	logins := &heard{}
+	logins := &queryRecorder{}
 	r := apitest.New(t, func(c *apitest.Config) { c.Ops.Logins = logins })
 	r.Realms[old] = r.Realms["/alpha"]
 	for _, what := range []string{"logins", "figures"} {

@@ -53,8 +53,8 @@ func (c Config) renderNode(r *api.Request, d realm.Document) (json.RawMessage, e
 	if err != nil {
 		return nil, err
 	}
-	if !includesSecrets(r) {
-		n, _ = c.NodeTypes.OmitSecrets(n)
+	if n, err = c.discloseNode(r, n); err != nil {
+		return nil, err
 	}
 	raw, err := tree.EncodeNodeForAPI(n, description)
 	if err != nil {

@@ -22,7 +22,7 @@ func (c Config) providerOperations() []api.Operation {
 		{Method: "GET", Path: service, Run: c.getProviderService},
 		{Method: "POST", Path: service, Action: "nextdescendents", Run: h.listProviders},
 		{Method: "GET", Path: service + "/{type}/{id}", Run: h.get},
-		{Method: "PUT", Path: service + "/{type}/{id}", Run: h.putProvider},
+		{Method: "PUT", Path: service + "/{type}/{id}", Run: api.WithRecentLogin(h.putProvider)},
 		{Method: "POST", Path: service + "/{type}/{id}", Action: "check", Run: c.checkProvider},
 		{Method: "POST", Path: service + "/{type}/{id}", Action: "startTrial", Run: c.ProviderTrials.start},
 		{Method: "POST", Path: service + "/{type}/{id}", Action: "finishTrial", Run: c.ProviderTrials.finish},
@@ -131,5 +131,8 @@ func (c Config) missingProviders(r *api.Request, j tree.Journey) ([]realm.Docume
 	missing := slices.DeleteFunc(j.ProviderDocuments(r.Realm), func(d realm.Document) bool {
 		return slices.ContainsFunc(existing, func(other realm.Document) bool { return other.ID == d.ID })
 	})
+	if err == nil && len(missing) > 0 {
+		err = r.RequireRecentLogin()
+	}
 	return missing, err
 }

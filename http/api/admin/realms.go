@@ -1,7 +1,7 @@
 package admin
 
 import (
-	"context"
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -9,16 +9,14 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"sojourn/cts/session"
+	"sojourn/actors/callback"
 	"sojourn/http/api"
-	"sojourn/http/journeyhistory"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
-	"sojourn/internal/users/identity"
+	"sojourn/internal/unavailable"
 )
 
 // realmOperations returns the global-config operations that list, create, update, delete and
@@ -32,7 +30,7 @@ func (c Config) realmOperations() []api.Operation {
 		{Method: "PUT", Path: "realms/{id}", Run: c.putRealm},
 		{Method: "GET", Path: "realms/{id}/contents", Run: c.getRealmContents},
 		{Method: "DELETE", Path: "realms/{id}", Run: c.deleteRealm},
-		{Method: "POST", Path: "sojourn/backup", Action: "restoreRealm", Run: c.restoreRealm},
+		{Method: "POST", Path: "sojourn/backup", Action: "restoreRealm", Run: api.WithRecentLogin(c.restoreRealm)},
 	}
 }
 
@@ -157,7 +155,7 @@ func (c Config) createRealm(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := c.validateRealmNames(r, d, nil); err != nil {
+	if err := cmp.Or(c.validateRealmNames(r, d, nil), c.checkNoOrphanedUsers(r, realm.Name(d.ID))); err != nil {
 		return err
 	}
 	parts := realm.Name(d.ID).Segments()
@@ -171,27 +169,40 @@ func (c Config) createRealm(r *api.Request) error {
 			return err
 		}
 	}
-	if d, err = c.createDocument(r, d); err != nil {
+	initial, err := c.initialSettings(r, realm.Name(d.ID))
+	if err != nil {
 		return err
 	}
-	if err := c.requireUniqueEmail(r, realm.Name(d.ID)); err != nil {
+	if c.InitialKeys != nil {
+		initial = append(initial, c.InitialKeys(realm.Name(d.ID))...)
+	}
+	if r.Query.Get(wire.ParamDefaultJourney) == "true" && c.DefaultJourney != nil {
+		documents, err := c.DefaultJourney(realm.Name(d.ID))
+		if err != nil {
+			return err
+		}
+		for _, document := range documents {
+			initial = append(initial, realm.DocumentWrite{Document: document})
+		}
+	}
+	if d, err = c.createDocument(r, d, initial...); err != nil {
 		return err
 	}
 	return c.realmHandler().writeSaved(r, d, true, realmID(realm.Name(d.ID)))
 }
 
-// requireUniqueEmail turns on unique email addresses in a new realm, unless it inherits that setting.
-func (c Config) requireUniqueEmail(r *api.Request, name realm.Name) error {
+// initialSettings returns the write that gives a new realm the security baseline, unless it inherits that.
+func (c Config) initialSettings(r *api.Request, name realm.Name) ([]realm.DocumentWrite, error) {
 	layers, err := c.loadSettingsLayers(r, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if inherited, _ := layers.Settings(); inherited.Account.UniqueEmail { // invalid settings count as absent
-		return nil
+	body, err := layers.InitialDocument()
+	if err != nil || body == nil {
+		return nil, err
 	}
-	d := realm.Document{Kind: realm.KindSettings, Realm: name, ID: realm.DocumentSojourn, Body: json.RawMessage(`{"account":{"uniqueEmail":true}}`)}
-	_, _, err = c.Documents.PutDocument(r.Context(), d, realm.Precondition{})
-	return err
+	d := realm.Document{Kind: realm.KindSettings, Realm: name, ID: realm.DocumentSojourn, Body: body}
+	return []realm.DocumentWrite{{Document: d}}, nil
 }
 
 // putRealm updates the aliases of an existing realm. A realm cannot be renamed.
@@ -202,6 +213,9 @@ func (c Config) putRealm(r *api.Request) error {
 	}
 	if old.ID == string(realm.Root) {
 		return api.Error{Status: http.StatusForbidden, Message: "The top-level realm cannot be changed"}
+	}
+	if state := realm.StateOf(old); state != realm.Complete {
+		return api.Error{Status: http.StatusConflict, Message: "The realm cannot be changed while its state is " + string(state) + ": finish restoring or deleting it"}
 	}
 	d, err := parseRealm(r)
 	if err != nil {
@@ -228,14 +242,14 @@ func (c Config) deleteRealm(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	d, err := c.findRealmDocument(r)
+	d, err := c.findRealmToDelete(r)
 	if err != nil {
 		return err
 	}
 	if d.ID == string(realm.Root) {
 		return api.Error{Status: http.StatusForbidden, Message: "The top-level realm cannot be deleted"}
 	}
-	if !api.MatchesRevision(p, d.Rev) {
+	if !api.MatchesRevision(p, d.Rev) && realm.StateOf(d) != realm.Deleting {
 		return realm.ErrConflict
 	}
 	subrealms, err := c.listSubrealms(r, realm.Name(d.ID))
@@ -245,127 +259,25 @@ func (c Config) deleteRealm(r *api.Request) error {
 	if len(subrealms) > 0 {
 		return api.Error{Status: http.StatusConflict, Message: "The realm has subrealms: delete them first"}
 	}
-	if err := c.Documents.Writable(realm.KindRealm); err != nil { // check this before deleting any users
+	if err := c.Documents.Writable(realm.KindRealm); err != nil {
 		return err
 	}
-	if err := c.deleteRealmContents(r, realm.Name(d.ID)); err != nil {
-		return err
-	}
-	if _, err := c.Documents.DeleteDocument(r.Context(), realm.KindRealm, realm.Root, d.ID, p); err != nil {
+	if err := c.deleteAndWait(r, d); err != nil {
 		return err
 	}
 	return c.realmHandler().writeDocument(r, d, nil)
 }
 
-const (
-	pageSize = 500
-	// maxConcurrentUserWrites is how many users are deleted or restored in parallel, so that the
-	// store can commit the writes together.
-	maxConcurrentUserWrites = 32
-)
-
-// deleteRealmContents deletes all users, sessions and configuration documents of a realm, but not
-// the realm itself.
-func (c Config) deleteRealmContents(r *api.Request, realmName realm.Name) error {
-	for after := ""; ; { // continue after the last name, because scanning past deleted users is slow
-		batch, err := c.Users.Identities(r.Context(), realmName, after, pageSize)
-		if err != nil {
-			return err
-		}
-		if len(batch) == 0 {
-			if after == "" {
-				break
-			}
-			after = "" // scan again for users created in the meantime
-			continue
-		}
-		if err := c.deleteUsers(r.Context(), r, realmName, batch); err != nil {
-			return err
-		}
-		after = batch[len(batch)-1].Name
-	}
-	if err := c.endRealmSessions(r, realmName); err != nil {
+// deleteAndWait deletes the realm that d declares. If that takes longer than the request may, it asks
+// the client to repeat the request.
+func (c Config) deleteAndWait(r *api.Request, d realm.Document) error {
+	err := c.Realms.Delete(r.AuditContext(r.Context()), d)
+	if !errors.Is(err, ErrStillDeleting) {
 		return err
 	}
-	for _, kind := range append(realm.RealmScopedKinds(), realm.KindVersion, realm.KindRegistration) {
-		if err := c.deleteDocuments(r.Context(), kind, realmName); err != nil {
-			return err
-		}
-	}
-	return c.deleteDirectoryRecords(r.Context(), realmName) // last, so that no journey is left that would accept a password alone
-}
-
-// deleteDocuments deletes a realm's documents of one kind. The parts of journeys go in batches, because
-// each write of one reads the history of all journeys.
-func (c Config) deleteDocuments(ctx context.Context, kind realm.DocumentKind, realmName realm.Name) error {
-	documents, err := c.Documents.Documents(ctx, kind, realmName)
-	if err != nil {
-		return err
-	}
-	var parts []realm.DocumentWrite
-	for _, d := range documents {
-		if journeyhistory.IsPart(kind) {
-			parts = append(parts, realm.DocumentWrite{Document: realm.Document{Kind: kind, Realm: realmName, ID: d.ID}, Delete: true})
-		} else if _, err := c.Documents.DeleteDocument(ctx, kind, realmName, d.ID, realm.Precondition{}); err != nil && !errors.Is(err, realm.ErrNoDocument) {
-			return err
-		}
-	}
-	for batch := range slices.Chunk(parts, pageSize) {
-		if _, err := c.Documents.WriteDocuments(ctx, batch); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// deleteUsers deletes users and ends their sessions. Sessions are ended before the deletion,
-// because a retry of an interrupted request would no longer find the deleted users. They are ended
-// again afterwards, to catch logins that were in progress.
-func (c Config) deleteUsers(ctx context.Context, r *api.Request, realmName realm.Name, users []identity.Identity) error {
-	names := make([]string, len(users))
-	for i, u := range users {
-		names[i] = u.Name
-	}
-	if err := c.endUserSessions(ctx, r, realmName, names); err != nil {
-		return err
-	}
-	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(maxConcurrentUserWrites)
-	for _, name := range names {
-		group.Go(func() error {
-			if err := c.Users.DeleteIdentity(groupCtx, realmName, name); !errors.Is(err, identity.ErrNotFound) {
-				return err
-			}
-			return nil
-		})
-	}
-	if err := group.Wait(); err != nil {
-		return err
-	}
-	return c.endUserSessions(ctx, r, realmName, names)
-}
-
-// endRealmSessions ends all remaining sessions in a realm, such as those of users in an LDAP
-// directory.
-func (c Config) endRealmSessions(r *api.Request, realmName realm.Name) error {
-	for last := (session.ID{}); ; {
-		batch, err := c.Sessions.ListByRealm(r.Context(), realmName, last, pageSize)
-		if err != nil || len(batch) == 0 {
-			return err
-		}
-		names := make([]string, len(batch))
-		for i, sess := range batch {
-			names[i], last = sess.Principal.Username, sess.ID
-		}
-		slices.Sort(names)
-		if err := c.endUserSessions(r.Context(), r, realmName, slices.Compact(names)); err != nil {
-			return err
-		}
-	}
-}
-
-func (c Config) endUserSessions(ctx context.Context, r *api.Request, realmName realm.Name, names []string) error {
-	return c.Sessions.EndForDeletedAccounts(r.AuditContext(ctx), session.Cause{Reason: session.Destroyed, By: r.CallerID}, realmName, names...)
+	apiErr, _ := r.ToAPIError(&unavailable.Error{Reason: "the realm " + d.ID + " is still being deleted: repeat the request to wait for the end", RetryAfter: time.Second})
+	apiErr.Detail = []callback.Entry{{Name: wire.DetailState, Value: string(realm.Deleting)}}
+	return apiErr
 }
 
 // reservedNames returns the names that PingAM forbids for realms. They are endpoint names, which
@@ -406,9 +318,12 @@ func (c Config) validateRealmNames(r *api.Request, d realm.Document, old *realm.
 			return api.InvalidAttribute("name", name+" is reserved for an endpoint; choose another name")
 		}
 		for _, other := range realms {
-			if other.ID != d.ID && strings.EqualFold(string(realm.Name(other.ID).Key()), string(realm.Name(d.ID).Key())) {
-				return api.Error{Status: http.StatusConflict, Message: "The realm " + other.ID + " has the same name, apart from case or invisible characters: choose another name"}
+			if other.ID == d.ID && realm.StateOf(other) == realm.Deleting {
+				return api.Error{Status: http.StatusConflict, Message: "A realm of that name is still being deleted: try again when it is gone"}
 			}
+		}
+		if other := realm.FindSimilarRealm(realm.Name(d.ID), realms); other != "" {
+			return api.Error{Status: http.StatusConflict, Message: "The realm " + string(other) + " has the same name, apart from case or invisible characters: choose another name"}
 		}
 		added = append(added, strings.TrimPrefix(d.ID, "/"))
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/http/api"
 	"sojourn/http/journeyhistory"
 	"sojourn/http/wire"
@@ -35,16 +36,18 @@ type BackupReader interface {
 // restoreRealm restores a realm and its subrealms, or a single user, from the backup in the request
 // body. Without yes=true, it is a dry run that only reports the changes.
 //
-// It writes only the differences, so it is safe to interrupt and repeat while users log in. It uses
-// only store operations that all releases support. A deleted realm becomes visible only after all
-// its contents have been restored.
+// It writes only the differences, so it is safe to interrupt and repeat while users log in. A deleted
+// realm admits logins only after all its contents have been restored.
 func (c Config) restoreRealm(r *api.Request) error {
 	rootRealm, err := realm.Parse(r.Query.Get("realm"))
 	if err != nil || r.Query.Get("realm") == "" {
 		return api.BadRequest("The realm parameter must be a realm path, such as /alpha")
 	}
+	actor := r.PlainActor()
+	actor.Bulk = true
 	rr := &realmRestorer{
 		Config: c, r: r, rootRealm: rootRealm, userKey: identity.Key(identity.StripInvisible(r.Query.Get("user"))), commit: r.Query.Get("yes") == "true",
+		actor:         actor,
 		report:        wire.RealmRestore{Realm: string(rootRealm), User: r.Query.Get("user")},
 		currentRealms: map[realm.Name]realm.Document{}, backupRealms: map[realm.Name]realm.Document{}, currentHashes: map[documentKey][sha256.Size]byte{},
 	}
@@ -78,6 +81,7 @@ type realmRestorer struct {
 	Config
 
 	r         *api.Request
+	actor     account.Actor
 	backup    BackupReader
 	rootRealm realm.Name
 	userKey   string // identity.Key of the only user to restore; empty to restore the whole realm
@@ -99,14 +103,17 @@ func (rr *realmRestorer) eachDocument(visit func(realm.Document) error) error {
 	return nil
 }
 
-// run restores the selected realms, or the selected user, from the backup. The documents that
-// define the realms are written after their contents, so that a deleted realm reappears only when it is complete.
+// run restores the selected realms, or the selected user, from the backup. Missing realms are
+// declared first as incomplete, and get the document from the backup last.
 func (rr *realmRestorer) run() error {
 	if err := rr.loadRealms(); err != nil {
 		return err
 	}
 	if rr.userKey == "" {
 		if err := rr.deleteExtraRealms(); err != nil {
+			return err
+		}
+		if err := rr.declareMissingRealms(); err != nil {
 			return err
 		}
 		if err := rr.restoreDocuments(); err != nil {
@@ -119,10 +126,10 @@ func (rr *realmRestorer) run() error {
 	if rr.userKey != "" {
 		return nil
 	}
-	if err := rr.restoreRealmDocuments(); err != nil {
+	if err := rr.eachDocument(rr.restoreMissingTests); err != nil {
 		return err
 	}
-	return rr.eachDocument(rr.restoreMissingTests)
+	return rr.restoreRealmDocuments()
 }
 
 // loadRealms collects the affected realms from the store and from the backup. It returns a conflict
@@ -166,6 +173,9 @@ func (rr *realmRestorer) loadRealms() error {
 		}
 	}
 	for name, d := range rr.backupRealms {
+		if state := realm.StateOf(d); state != realm.Complete && rr.userKey == "" {
+			return &api.ConflictError{Reason: "The backup has only a part of the realm " + string(name) + ", whose state was " + string(state) + ": use another backup"}
+		}
 		if alias, other := realm.FindAliasConflict(name, realm.AliasesOf(d), outside); other != "" && rr.userKey == "" {
 			return &api.ConflictError{Reason: alias + ", an alias of " + string(name) + " in the backup, now belongs to the realm " + string(other) + ": remove the alias from that realm first"}
 		}
@@ -189,14 +199,35 @@ func (rr *realmRestorer) deleteExtraRealms() error {
 		if !rr.commit {
 			continue
 		}
-		if err := rr.deleteRealmContents(rr.r, name); err != nil {
-			return err
-		}
-		if _, err := rr.Documents.DeleteDocument(rr.r.Context(), realm.KindRealm, realm.Root, string(name), realm.Precondition{}); err != nil && !errors.Is(err, realm.ErrNoDocument) {
+		if err := rr.deleteAndWait(rr.r, rr.currentRealms[name]); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// declareMissingRealms creates the realms that only the backup has, so that they accept its data. They
+// admit no logins until restoreRealmDocuments has run.
+func (rr *realmRestorer) declareMissingRealms() error {
+	for _, name := range slices.Sorted(maps.Keys(rr.backupRealms)) {
+		if _, exists := rr.currentRealms[name]; exists {
+			continue
+		}
+		d, err := realm.WithState(rr.backupRealms[name], realm.Restoring)
+		if err != nil {
+			return err
+		}
+		writes := []realm.DocumentWrite{{Document: d}}
+		if rr.InitialKeys != nil {
+			writes = append(writes, rr.InitialKeys(name)...)
+		}
+		for _, w := range writes {
+			if err := rr.queueWrite(w); err != nil {
+				return err
+			}
+		}
+	}
+	return rr.flush()
 }
 
 // eachUserBatch calls visit with all current users of a realm, one page at a time.
@@ -272,11 +303,9 @@ func (rr *realmRestorer) restoreDocument(d realm.Document) error {
 	return rr.queueWrite(realm.DocumentWrite{Document: d})
 }
 
-// Limits of one batch of document writes, which the store applies atomically if it can.
-const (
-	maxBatchWrites = 4096
-	maxBatchBytes  = 2 << 20
-)
+// maxBatchBytes limits the documents in one transaction, which every member holds in memory and applies
+// while logins wait. For the same reason, each of the unlimited number of users has a transaction of its own.
+const maxBatchBytes = 32 << 20
 
 // queueWrite adds a document write to the current batch, and flushes the batch first if it is full.
 // It does nothing in a dry run.
@@ -284,7 +313,7 @@ func (rr *realmRestorer) queueWrite(w realm.DocumentWrite) error {
 	if !rr.commit {
 		return nil
 	}
-	if len(rr.writes) == maxBatchWrites || rr.writesSize+len(w.Body) > maxBatchBytes {
+	if rr.writesSize+len(w.Body) > maxBatchBytes {
 		if err := rr.flush(); err != nil {
 			return err
 		}

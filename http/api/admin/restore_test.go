@@ -12,23 +12,22 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
-// kept is an alias that lets apitest.Documents be embedded without its field name hiding one of its methods.
-type kept = apitest.Documents
-
-// held is the same kind of alias for apitest.Sessions.
-type held = apitest.Sessions
+// embeddedDocuments is an alias that lets apitest.Documents be embedded without its field name hiding one of its methods.
+type embeddedDocuments = apitest.Documents
 
 // cut wraps the user and document stores. It allows left more writes and fails all later ones.
 type cut struct {
 	*apitest.Users
-	*kept
+	*embeddedDocuments
 
 	mu   sync.Mutex
 	left int
@@ -46,39 +45,18 @@ func (c *cut) write() error {
 	return nil
 }
 
-func (c *cut) RestoreIdentity(ctx context.Context, who identity.Identity) error {
+func (c *cut) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
 	if err := c.write(); err != nil {
-		return err
+		return identity.Identity{}, err
 	}
-	return c.Users.RestoreIdentity(ctx, who)
-}
-
-func (c *cut) DeleteIdentity(ctx context.Context, r realm.Name, name string) error {
-	if err := c.write(); err != nil {
-		return err
-	}
-	return c.Users.DeleteIdentity(ctx, r, name)
+	return c.Users.Commit(ctx, w)
 }
 
 func (c *cut) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
 	if err := c.write(); err != nil {
 		return nil, err
 	}
-	return c.kept.WriteDocuments(ctx, writes)
-}
-
-// cutSessions counts the ending of a user's sessions as a write, and fails once cut allows no more.
-type cutSessions struct {
-	*held
-
-	cut *cut
-}
-
-func (c cutSessions) EndAllForUser(ctx context.Context, why session.Cause, r realm.Name, username string, but session.ID) error {
-	if err := c.cut.write(); err != nil {
-		return err
-	}
-	return c.held.EndAllForUser(ctx, why, r, username, but)
+	return c.embeddedDocuments.WriteDocuments(ctx, writes)
 }
 
 func (c *cut) Writable(realm.DocumentKind) error {
@@ -100,7 +78,7 @@ func document(kind realm.DocumentKind, in realm.Name, id, body string) realm.Doc
 	return realm.Document{Kind: kind, Realm: in, ID: id, Body: []byte(body)}
 }
 
-func newRestoreFixture(t *testing.T) *restoreFixture {
+func newRestoreFixture(t *testing.T, options ...func(*apitest.Config)) *restoreFixture {
 	t.Helper()
 	s := &restoreFixture{backup: &apitest.Backup{Documents: []realm.Document{
 		document(realm.KindNode, "/alpha", "n", `{"a":1}`),
@@ -110,10 +88,11 @@ func newRestoreFixture(t *testing.T) *restoreFixture {
 	}}, cut: &cut{left: 1 << 30}}
 	s.Fixture = apitest.New(t, func(c *apitest.Config) {
 		s.cut.Users, _ = c.Admin.Users.(*apitest.Users)
-		s.cut.kept, _ = c.Admin.Documents.(*apitest.Documents)
+		s.cut.embeddedDocuments, _ = c.Admin.Documents.(*apitest.Documents)
 		c.Admin.Users, c.Admin.Documents, c.Admin.Archive = s.cut, s.cut, s.backup
-		sessions, _ := c.Admin.Sessions.(*apitest.Sessions)
-		c.Admin.Sessions = cutSessions{sessions, s.cut}
+		for _, apply := range options {
+			apply(c)
+		}
 	})
 	user := func(in realm.Name, name string, hash identity.Hash) identity.Identity {
 		return identity.Identity{Realm: in, Name: name, Hash: hash, Attributes: map[string][]string{"mail": {name}}}
@@ -219,7 +198,8 @@ func TestRestoreRealm(t *testing.T) {
 // A restore that is interrupted at any write is completed by the next restore, which also ends the sessions that
 // must end.
 func TestRestoreRealmAfterAnInterruption(t *testing.T) {
-	for writes := 0; writes < 90; writes += 3 {
+	testenv.SkipUnlessSlow(t, "tries many cases")
+	for writes := 0; writes < 45; writes += 2 {
 		s := newRestoreFixture(t)
 		s.Login("/alpha", "user0008")
 		beta := maps.Clone(s.Users.All["/beta"])
@@ -233,9 +213,22 @@ func TestRestoreRealmAfterAnInterruption(t *testing.T) {
 		if len(s.Store.All) > 0 {
 			t.Errorf("interrupted after %d writes: a session that should have ended remains", writes)
 		}
-		if status == 200 && writes < 50 {
+		if status == 200 && writes < 36 {
 			t.Fatalf("the restore finished within %d writes, so nothing was interrupted", writes)
 		}
+	}
+}
+
+func TestRestoreGivesOnlyDeletedRealmsNewKeys(t *testing.T) {
+	s := newRestoreFixture(t, func(c *apitest.Config) {
+		c.Admin.InitialKeys = func(name realm.Name) []realm.DocumentWrite {
+			return []realm.DocumentWrite{{Document: document(realm.KindRealmKeys, name, "k", `{}`)}}
+		}
+	})
+	s.cut.left = 1 // the declaration
+	s.restore("realm=/alpha&yes=true")
+	if got := s.bodies(); got["{realm-keys /alpha/eu k}"] == "" || got["{realm-keys /alpha k}"] != "" {
+		t.Errorf("want keys only for /alpha/eu: %v", got)
 	}
 }
 
@@ -272,6 +265,9 @@ func TestRestoreRealmRefuses(t *testing.T) {
 		"an alias that another realm has now": {"realm=/alpha&yes=true", func(s *restoreFixture) {
 			s.Docs.All[apitest.DocumentKey{Kind: realm.KindRealm, Realm: "/", ID: "/beta"}] = document(realm.KindRealm, "/", "/beta", `{"aliases":["Customers"]}`)
 		}, 409, "now belongs to the realm /beta"},
+		"a backup taken during the deletion": {"realm=/alpha&yes=true", func(s *restoreFixture) {
+			s.backup.Documents[1] = document(realm.KindRealm, "/", "/alpha", `{"sojournState":"deleting"}`)
+		}, 409, "only a part of the realm /alpha"},
 		"from a folder": {"realm=/alpha&yes=true", func(s *restoreFixture) { s.cut.from = "/etc/realms" }, 409, "/etc/realms"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,149 +10,200 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"sojourn/actors/account"
-	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
-// restoreUsers makes the stored users match the backup. It merge-joins the two lists, which are
-// sorted in the same order, and writes the differences concurrently.
+const (
+	pageSize = 500
+	// maxConcurrentUserWrites is how many users are deleted or restored in parallel, so that the
+	// store can commit the writes together.
+	maxConcurrentUserWrites = 32
+)
+
+// restoreUsers makes the stored users match the backup. It pairs them by account ID, and orders the writes
+// so that an account releases a unique key before another takes it.
 func (rr *realmRestorer) restoreUsers() error {
 	hasRecord, err := rr.restoreDirectoryRecords()
 	if err != nil {
 		return err
 	}
-	group, ctx := errgroup.WithContext(rr.r.Context())
-	group.SetLimit(maxConcurrentUserWrites)
-	var cursor *userCursor
-	pendingRealms := maps.Clone(rr.backupRealms) // realms for which the backup has had no users so far
-	err = rr.backup.Each(func(realm.Document) error { return nil }, func(saved identity.Identity) error {
-		if _, inScope := rr.backupRealms[saved.Realm]; !inScope || rr.userKey != "" && (identity.Key(saved.Name) != rr.userKey || saved.Realm != rr.rootRealm) {
-			return ctx.Err()
-		}
-		if cursor == nil || cursor.realm != saved.Realm {
-			if err := rr.deleteRemainingUsers(ctx, cursor); err != nil {
-				return err
-			}
-			cursor = &userCursor{realm: saved.Realm}
-			delete(pendingRealms, saved.Realm)
-		}
-		current, err := rr.advanceTo(ctx, cursor, saved)
-		if err != nil {
+	ctx := rr.r.AuditContext(rr.r.Context())
+	if rr.userKey != "" {
+		return rr.restoreSelectedUser(ctx, hasRecord)
+	}
+	index := accountIndex{}
+	for name := range rr.backupRealms {
+		if err := rr.eachUserBatch(name, index.add); err != nil {
 			return err
 		}
-		if rr.countUserChange(current, saved) && rr.commit {
-			group.Go(func() error { return rr.restoreUser(ctx, current, saved) })
+	}
+	delayed, err := rr.restoreIndependentUsers(ctx, index)
+	if err != nil {
+		return err
+	}
+	for _, w := range delayed {
+		if namesake := index[nameKey(w.saved)]; w.current == nil && namesake != nil && !namesake.isKept {
+			namesake.isKept = true
+			if w.current, err = rr.findUser(ctx, w.saved.Realm, namesake.name); err != nil {
+				return err
+			} else if w.current != nil {
+				namesake.delayed = w
+			}
 		}
-		return ctx.Err()
+		rr.countUserChange(w.current, w.saved)
+	}
+	if err := rr.deleteExtraUsers(ctx, index); err != nil || !rr.commit {
+		return err
+	}
+	return rr.restoreDelayedUsers(ctx, delayed)
+}
+
+// eachSavedUser calls visit for each user of the restored realms in the backup.
+func (rr *realmRestorer) eachSavedUser(ctx context.Context, visit func(identity.Identity) error) error {
+	return rr.backup.Each(func(realm.Document) error { return nil }, func(saved identity.Identity) error {
+		if _, inScope := rr.backupRealms[saved.Realm]; !inScope || ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return visit(saved)
 	})
-	if err == nil {
-		err = rr.deleteRemainingUsers(ctx, cursor)
-	}
-	for name := range pendingRealms {
-		if err == nil && rr.userKey == "" {
-			err = rr.deleteRemainingUsers(ctx, &userCursor{realm: name})
+}
+
+// restoreIndependentUsers restores the users who need no key of another account, and returns the others.
+func (rr *realmRestorer) restoreIndependentUsers(ctx context.Context, index accountIndex) ([]*userWrite, error) {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxConcurrentUserWrites)
+	var delayed []*userWrite
+	err := rr.eachSavedUser(ctx, func(saved identity.Identity) (err error) {
+		w := &userWrite{saved: saved}
+		stored := index.match(saved)
+		if stored != nil {
+			if w.current, err = rr.findAccount(ctx, saved, stored.name); err != nil {
+				return err
+			}
+		}
+		if w.blockers = index.findBlockers(w.current, saved); len(w.blockers) > 0 {
+			delayed = append(delayed, w)
+			if w.current != nil {
+				stored.delayed = w
+			}
+		} else if rr.countUserChange(w.current, saved) && rr.commit {
+			group.Go(func() error { return rr.restoreUser(ctx, w.current, saved) })
+		}
+		return nil
+	})
+	return delayed, cmp.Or(group.Wait(), err) // a failed write cancels ctx, so report it instead of the resulting err
+}
+
+// restoreDelayedUsers makes the writes that are no longer blocked concurrently, and then the rest in order.
+func (rr *realmRestorer) restoreDelayedUsers(ctx context.Context, delayed []*userWrite) error {
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.SetLimit(maxConcurrentUserWrites)
+	for _, w := range delayed {
+		if !w.isBlocked() && groupCtx.Err() == nil {
+			group.Go(func() error { return rr.restoreInOrder(groupCtx, w) })
 		}
 	}
-	if writeErr := group.Wait(); writeErr != nil { // a failed write cancels ctx, so report it instead of the resulting err
-		return writeErr
+	if err := group.Wait(); err != nil {
+		return err
 	}
-	if rr.userKey != "" && cursor == nil && !hasRecord && err == nil {
+	for _, w := range delayed {
+		if err := rr.restoreInOrder(ctx, w); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreSelectedUser restores the one user that the request names. hasRecord is true if the backup has an
+// LDAP user of that name.
+func (rr *realmRestorer) restoreSelectedUser(ctx context.Context, hasRecord bool) error {
+	inBackup := hasRecord
+	err := rr.eachSavedUser(ctx, func(saved identity.Identity) error {
+		if saved.Realm != rr.rootRealm || identity.Key(saved.Name) != rr.userKey {
+			return nil
+		}
+		inBackup = true
+		if err := rr.checkNotRenamed(ctx, saved); err != nil {
+			return err
+		}
+		current, err := rr.findUser(ctx, saved.Realm, saved.Name)
+		if err != nil || !rr.countUserChange(current, saved) || !rr.commit {
+			return err
+		}
+		return rr.restoreUser(ctx, current, saved)
+	})
+	if err == nil && !inBackup {
 		return &api.ConflictError{Reason: "The backup has no user " + rr.report.User + " in realm " + string(rr.rootRealm)}
 	}
 	return err
 }
 
-// userCursor iterates over the currently stored users of a realm, one page at a time.
-type userCursor struct {
-	realm realm.Name
-	batch []identity.Identity
-	after string // name of the last user fetched from the store
-	done  bool
+// findUser returns the stored user with a name, or nil.
+func (rr *realmRestorer) findUser(ctx context.Context, r realm.Name, name string) (*identity.Identity, error) {
+	return optionalUser(rr.Users.Identity(ctx, r, name))
 }
 
-// peekUser returns the cursor's next user without consuming it, and fetches another page if
-// necessary. It returns nil at the end.
-func (rr *realmRestorer) peekUser(ctx context.Context, cursor *userCursor) (*identity.Identity, error) {
-	if len(cursor.batch) == 0 && !cursor.done {
-		var err error
-		if cursor.batch, err = rr.Users.Identities(ctx, cursor.realm, cursor.after, pageSize); err != nil {
-			return nil, err
-		}
-		if cursor.done = len(cursor.batch) == 0; !cursor.done {
-			cursor.after = cursor.batch[len(cursor.batch)-1].Name
-		}
+// findAccount returns the stored user with the ID of saved, or nil. It searches only if the user does not
+// have likelyName.
+func (rr *realmRestorer) findAccount(ctx context.Context, saved identity.Identity, likelyName string) (*identity.Identity, error) {
+	found, err := rr.findUser(ctx, saved.Realm, likelyName)
+	if err != nil || found != nil && found.StableID() == saved.StableID() {
+		return found, err
 	}
-	if cursor.done {
-		return nil, nil //nolint:nilnil // nil means that no users remain
-	}
-	return &cursor.batch[0], nil
+	return optionalUser(rr.Users.SearchIdentity(ctx, saved.Realm, identity.AttributeID, saved.StableID()))
 }
 
-// advanceTo moves the cursor over the stored users up to the name of saved, a user from the backup.
-// It returns the stored user with that name, or nil if there is none. It deletes the stored users
-// that it skips, because they are not in the backup.
-func (rr *realmRestorer) advanceTo(ctx context.Context, cursor *userCursor, saved identity.Identity) (*identity.Identity, error) {
-	if rr.userKey != "" {
-		found, err := rr.Users.Identity(ctx, saved.Realm, saved.Name)
-		if errors.Is(err, identity.ErrNotFound) {
-			return nil, nil //nolint:nilnil // nil means that the user is not in the store
-		}
-		return &found, err
+func optionalUser(user identity.Identity, err error) (*identity.Identity, error) {
+	if errors.Is(err, identity.ErrNotFound) || errors.Is(err, identity.ErrAmbiguous) {
+		return nil, nil //nolint:nilnil // nil means that the user is not in the store
 	}
-	var extra []identity.Identity
-	for {
-		first, err := rr.peekUser(ctx, cursor)
-		if err != nil {
-			return nil, err
-		}
-		if first == nil || identity.Key(first.Name) >= identity.Key(saved.Name) {
-			if err := rr.deleteExtraUsers(ctx, cursor.realm, extra); err != nil {
-				return nil, err
-			}
-			if first == nil || identity.Key(first.Name) > identity.Key(saved.Name) {
-				return nil, nil //nolint:nilnil // nil means that the user is not in the store
-			}
-			cursor.batch = cursor.batch[1:]
-			return first, nil
-		}
-		if extra = append(extra, *first); len(extra) == pageSize {
-			if err := rr.deleteExtraUsers(ctx, cursor.realm, extra); err != nil {
-				return nil, err
-			}
-			extra = nil
-		}
-		cursor.batch = cursor.batch[1:]
-	}
+	return &user, err
 }
 
-// deleteRemainingUsers deletes all stored users that the cursor has not reached, because they are
-// not in the backup. It does nothing when a single user is restored.
-func (rr *realmRestorer) deleteRemainingUsers(ctx context.Context, cursor *userCursor) error {
-	if cursor == nil || rr.userKey != "" {
+// checkNotRenamed returns a conflict if the account of saved, a user from the backup, now has another
+// name. Restoring it would leave two accounts with one ID.
+func (rr *realmRestorer) checkNotRenamed(ctx context.Context, saved identity.Identity) error {
+	holder, err := rr.Users.SearchIdentity(ctx, saved.Realm, identity.AttributeID, saved.StableID())
+	switch {
+	case errors.Is(err, identity.ErrNotFound), errors.Is(err, identity.ErrAmbiguous):
 		return nil
+	case err != nil || identity.SameName(holder.Name, saved.Name):
+		return err
 	}
-	for {
-		first, err := rr.peekUser(ctx, cursor)
-		if err != nil || first == nil {
-			return err
-		}
-		if err := rr.deleteExtraUsers(ctx, cursor.realm, cursor.batch); err != nil {
-			return err
-		}
-		cursor.batch = nil
-	}
+	return &api.ConflictError{Reason: "The user " + saved.Name + " in the backup has since been renamed to " + holder.Name + ": rename the user back first"}
 }
 
-// deleteExtraUsers deletes the given users, who are not in the backup, and counts them in the
-// restore report. In a dry run it only counts them.
-func (rr *realmRestorer) deleteExtraUsers(ctx context.Context, realmName realm.Name, users []identity.Identity) error {
-	rr.report.Users.Gone += len(users)
-	if !rr.commit || len(users) == 0 {
-		return nil
+// deleteExtraUsers deletes the accounts that are not in the backup, and counts them in the restore
+// report. In a dry run it only counts them.
+func (rr *realmRestorer) deleteExtraUsers(ctx context.Context, index accountIndex) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxConcurrentUserWrites)
+	for key, stored := range index {
+		if key.kind != 0 || stored.isKept {
+			continue
+		}
+		if rr.report.Users.Gone++; !rr.commit {
+			continue
+		}
+		if err := ctx.Err(); err != nil {
+			return cmp.Or(group.Wait(), err)
+		}
+		group.Go(func() error {
+			user, err := rr.findUser(ctx, key.realm, stored.name)
+			if err != nil || user == nil || user.StableID() != stored.id {
+				return err
+			}
+			deletion := account.Deletion(*user, rr.actor, rr.r.Now)
+			deletion.User.IfUnchanged = nil
+			if _, err := rr.Users.Commit(ctx, deletion); !errors.Is(err, identity.ErrNotFound) {
+				return err
+			}
+			return nil
+		})
 	}
-	return rr.deleteUsers(ctx, rr.r, realmName, users)
+	return group.Wait()
 }
 
 // countUserChange compares a stored user with the version in the backup, updates the report, and
@@ -176,36 +227,33 @@ func sameUser(a, b identity.Identity) bool {
 		a.IsAdmin() == b.IsAdmin() && a.AccountID() == b.AccountID() && maps.EqualFunc(a.Profile(), b.Profile(), slices.Equal)
 }
 
-// restoreUser replaces a stored user with the version from the backup. It first revokes the user's
-// sessions and remember-me cookies if the restore changes the password or account ID, removes
-// administrator rights or disables the account. Meanwhile the account is disabled, so that no login
-// succeeds, and has the attribute sojournRestoring, so that a retry after an interruption still
-// sees that it differs from the backup.
+// restoreUser stores a user from the backup in place of current, which is nil if the user no longer
+// exists. Duplicate email addresses are allowed, because the backup may predate the rule against them.
+// In a whole realm, IDs and links are not checked either, for the same reason.
 func (rr *realmRestorer) restoreUser(ctx context.Context, current *identity.Identity, saved identity.Identity) error {
-	saved.Failures, saved.Permits = identity.Failures{}, nil // do not restore outdated login failures and reserved password attempts
-	mustRevoke := current != nil && (current.Hash != saved.Hash || current.AccountID() != saved.AccountID() || current.IsAdmin() && !saved.IsAdmin() || saved.Status == identity.Inactive && current.Status != identity.Inactive)
-	if current != nil { // keep the current revocation marker, so that revoked tokens stay revoked
-		marker := current.Revocation()
-		if mustRevoke || account.Diff(*current, saved).Email {
-			marker = marker.Next(rr.r.Now, identity.Digest{}, false)
+	saved.Failures = identity.Failures{} // outdated, as are the reserved password attempts
+	saved.Permits = nil
+	for attempt := 1; ; attempt++ {
+		w := account.Creation(saved, rr.actor)
+		if current != nil {
+			w = account.Replacement(*current, saved, rr.actor, rr.r.Now)
 		}
-		if marker != (identity.Revocation{}) {
-			saved = identity.Apply(saved, identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker.Values()}})
+		if w.User.Exempt = identity.UniqueEmail; rr.userKey == "" {
+			w.User.Exempt |= identity.UniqueID | identity.UniqueLinks
 		}
-	}
-	if mustRevoke {
-		disabled := saved
-		disabled.Hash, disabled.Status, disabled.Attributes = "", identity.Inactive, maps.Clone(saved.Attributes)
-		if disabled.Attributes == nil {
-			disabled.Attributes = map[string][]string{}
-		}
-		disabled.Attributes["sojournRestoring"] = []string{"TRUE"}
-		if err := rr.Users.RestoreIdentity(ctx, disabled); err != nil {
+		_, err := rr.Users.Commit(ctx, w)
+		hasChanged := errors.Is(err, realm.ErrConflict) || errors.Is(err, identity.ErrNameTaken) || errors.Is(err, identity.ErrNotFound)
+		if !hasChanged || attempt == maxRestoreAttempts {
 			return err
 		}
-		if err := rr.Sessions.EndAllForUser(rr.r.AuditContext(ctx), session.Cause{Reason: session.Destroyed, By: rr.r.CallerID}, saved.Realm, saved.Name, session.ID{}); err != nil {
+		if current, err = rr.findAccount(ctx, saved, saved.Name); err == nil && current == nil {
+			current, err = rr.findUser(ctx, saved.Realm, saved.Name)
+		}
+		if err != nil || current != nil && sameUser(*current, saved) {
 			return err
 		}
 	}
-	return rr.Users.RestoreIdentity(ctx, saved)
 }
+
+// maxRestoreAttempts limits the attempts to restore a user who is being changed concurrently.
+const maxRestoreAttempts = 5

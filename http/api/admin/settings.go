@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 
 	"sojourn/http/api"
 	"sojourn/http/wire"
@@ -216,21 +217,30 @@ func (h settingsHandler) saveBody(r *api.Request, p realm.Precondition) (created
 	if err != nil {
 		return false, err
 	}
-	d := h.emptyDocument(r)
-	if d.Body, err = h.prepareBody(r, body); err != nil {
-		return false, err
-	}
-	if h.id == realm.DocumentProvider {
-		previous, err := h.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
-		if err != nil && !errors.Is(err, realm.ErrNoDocument) {
-			return false, err
+	_, created, err = h.updateDocumentIf(r, h.emptyDocument(r), p, func(current json.RawMessage) (json.RawMessage, error) {
+		prepared, err := h.prepareBody(r, body)
+		switch {
+		case err != nil:
+			return nil, err
+		case h.id == realm.DocumentProvider:
+			return settings.KeepExtensions(prepared, current)
 		}
-		if d.Body, err = settings.KeepExtensions(d.Body, previous.Body); err != nil {
-			return false, err
-		}
-	}
-	_, created, err = h.saveDocumentIf(r, d, p)
+		return h.keepBaseline(r, prepared)
+	})
 	return created, err
+}
+
+// keepBaseline returns body, which replaces the whole settings document, with the settings of the security
+// baseline that would otherwise be lost. A nil body deletes the document.
+func (h settingsHandler) keepBaseline(r *api.Request, body json.RawMessage) (json.RawMessage, error) {
+	if h.id != realm.DocumentSojourn {
+		return body, nil
+	}
+	layers, err := h.loadSettingsLayers(r, r.Realm)
+	if err != nil {
+		return nil, err
+	}
+	return layers.KeepBaseline(body, h.global)
 }
 
 // patch applies a JSON merge patch (RFC 7396) to the stored settings document. PingAM offers only
@@ -298,7 +308,7 @@ func (h settingsHandler) prepareBody(r *api.Request, body json.RawMessage) (json
 
 // reset deletes the stored settings document, so that global or default values apply again, and
 // responds with those values. For a document that exists only while it is stored, it responds with
-// the deleted values.
+// the deleted values. The settings of the security baseline return to their initial values instead.
 func (h settingsHandler) reset(r *api.Request) error {
 	if err := h.validateChange(r, nil); err != nil {
 		return err
@@ -312,7 +322,15 @@ func (h settingsHandler) reset(r *api.Request) error {
 		return err
 	}
 	d := h.emptyDocument(r)
-	if _, err := h.Documents.DeleteDocument(r.Context(), d.Kind, d.Realm, d.ID, p); err != nil {
+	if d.Body, err = h.keepBaseline(r, nil); err != nil {
+		return err
+	}
+	if d.Body != nil {
+		_, _, err = h.saveDocumentIf(r, d, p)
+	} else {
+		_, err = h.Documents.DeleteDocument(r.Context(), d.Kind, d.Realm, d.ID, p)
+	}
+	if err != nil {
 		return err
 	}
 	if h.isOptional() {
@@ -364,11 +382,24 @@ func (h settingsHandler) validateChange(r *api.Request, body json.RawMessage) er
 			}
 			return settingErr
 		}
+		if !hasSameAccessPolicy(&oldSettings, &newSettings) {
+			if err := r.RequireRecentLogin(); err != nil {
+				return err
+			}
+		}
 		if err := h.checkLockout(r, name, &oldSettings, &newSettings); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// hasSameAccessPolicy reports whether two versions of a realm's settings grant the same roles, and protect
+// logins and accounts in the same way.
+func hasSameAccessPolicy(a, b *realm.Settings) bool {
+	return a.Administrators == b.Administrators && a.LoginPage == b.LoginPage && // emailed links lead to that page
+		a.Passwords.RestrictFirst == b.Passwords.RestrictFirst &&
+		reflect.DeepEqual(a.Roles, b.Roles) && reflect.DeepEqual(a.MFA, b.MFA) && reflect.DeepEqual(a.Account, b.Account)
 }
 
 // flattenSettingErrors returns all setting errors contained in a possibly joined error.

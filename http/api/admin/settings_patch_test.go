@@ -9,6 +9,7 @@ import (
 
 	"sojourn/http/api/apitest"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 const sessionSettings = "/realms/root/realms/alpha/realm-config/services/session"
@@ -43,6 +44,7 @@ func TestPatchSettings(t *testing.T) {
 
 // Concurrent patches do not overwrite each other.
 func TestConcurrentSettingsPatches(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	r := apitest.New(t)
 	names := []string{"maxSessionTime", "maxIdleTime", "maxCachingTime", "quotaLimit"}
 	var all sync.WaitGroup

@@ -8,6 +8,7 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/http/changelog"
 	"sojourn/http/journeyhistory"
+	"sojourn/internal/realm"
 )
 
 // Changes is a change history that a test fills. If Fail is set, queries return that error.
@@ -48,6 +49,9 @@ func (m *Documents) PublishJourney(ctx context.Context, p journeyhistory.Publica
 		return journeyhistory.Result{}, err
 	}
 	versions, result, err := history.Plan(p, changelog.Origin{Via: changelog.ViaREST}, Noon)
+	if draft, _ := m.Document(ctx, journeyhistory.KindDraft, p.Writes[0].Realm, p.Journey); p.DiscardDraft != "" && draft.Rev == p.DiscardDraft {
+		versions = append(versions, realm.DocumentWrite{Document: draft, Delete: true})
+	}
 	if err == nil {
 		_, err = m.WriteDocuments(ctx, slices.Concat(p.Writes, versions))
 	}

@@ -19,7 +19,6 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
-	cts "sojourn/cts/session"
 	"sojourn/cts/sessions"
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
@@ -108,21 +107,15 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 		Now:     Noon,
 	}
 	r.Clients = &Clients{Recorder: clientstatus.NewRecorder(Noon), fixture: r}
-	editor := &account.Editor{Users: r.Users, Hash: r.Users.HashPassword, Sessions: r.Store, Now: func() time.Time { return r.Now }}
+	r.Users.sessions = r.Store
+	editor := &account.Editor{Users: r.Users, Hash: r.Users.HashPassword, Store: r.Users, Now: func() time.Time { return r.Now }}
 	cfg := Config{
 		API: api.Config{
-			Path:          "/am",
-			Sessions:      r.Store,
-			Realms:        r.Realms,
-			OperatorToken: OperatorToken,
-			User:          r.Users.Identity,
-			Role: func(ctx context.Context, user cts.Principal) (realm.Role, error) {
-				found, err := r.Users.Lookup(ctx, user.Realm, user.Username)
-				if errors.Is(err, identity.ErrNotFound) {
-					err = nil
-				}
-				return found.Role(realm.RoleGroups{}), err
-			},
+			Path:            "/am",
+			Sessions:        r.Store,
+			Realms:          r.Realms,
+			OperatorToken:   OperatorToken,
+			User:            r.SessionUser,
 			ProcessSettings: realm.DefaultDeployment(),
 			TransactionID:   func(context.Context) string { return "" },
 			ClientIP:        func(req *http.Request) string { return req.RemoteAddr },
@@ -138,9 +131,9 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 		},
 		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
 		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
-		Groups:  r.groupsConfig(editor),
+		Groups:  r.groupsConfig(),
 		Admin: admin.Config{
-			Documents: r.Docs, Attachments: r.Docs, Users: r.Users, Sessions: r.Store, Archive: &Backup{}, Logouts: noLogouts{}, Changes: r.Changes, Clients: r.Clients,
+			Documents: r.Docs, Attachments: r.Docs, Users: r.Users, Realms: realmDeleter{r}, Archive: &Backup{}, Logouts: noLogouts{}, Jobs: noJobs{}, Changes: r.Changes, Clients: r.Clients,
 			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
 			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,
@@ -148,7 +141,8 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 			Emails:         admin.Emails{BuiltIn: builtInEmails{}, Host: "login.example.com", LoginPage: "https://login.example.com/am/XUI/", Delivery: wire.DeliveryNone, User: r.Users.Identity},
 		},
 		Ops: admin.Cluster{
-			Health: r, Members: r.Members, Keys: r.Keyring, Backups: r,
+			RealmCreated: func(context.Context, realm.Name) (time.Time, error) { return time.Time{}, nil },
+			Health:       r, Members: r.Members, Keys: r.Keyring, Backups: r,
 			Setup: func(context.Context) (wire.Setup, error) { return wire.Setup{}, nil },
 			Build: admin.Build{Version: "0.1.0", Revision: "abc", Date: "2026-March-01 12:00"},
 		},

@@ -1,6 +1,7 @@
 package apitest
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -8,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/account"
 	"sojourn/actors/groups"
 	groupsapi "sojourn/http/api/groups"
 	"sojourn/internal/realm"
@@ -17,12 +17,12 @@ import (
 )
 
 // groupsConfig returns the configuration of the groups API module on the fixture's users and documents.
-func (f *Fixture) groupsConfig(editor *account.Editor) groupsapi.Config {
+func (f *Fixture) groupsConfig() groupsapi.Config {
 	store := groupStore{f.Docs, f.Users}
 	return groupsapi.Config{
 		Groups: &groups.Service{
-			Store: store, EditUser: editor.Apply, Rand: rand.Reader, Now: func() time.Time { return f.Now },
-			CheckRealm: func(realm.Name) error { return nil }, OnChange: func(context.Context, groups.Event) {},
+			Store: store, Commit: store.commit, Rand: rand.Reader, Now: func() time.Time { return f.Now },
+			CheckRealm: func(realm.Name) error { return nil },
 		},
 		User: f.Users.Identity, Clients: store.clients,
 	}
@@ -45,6 +45,34 @@ func (s groupStore) ScanDocuments(ctx context.Context, kind realm.DocumentKind, 
 		}
 	}
 	return err
+}
+
+// commit applies the writes of c one by one. The fixture records no history of groups.
+func (s groupStore) commit(ctx context.Context, c groups.Change) (rev string, err error) {
+	if c.Check != nil {
+		if err := c.Check(ctx); err != nil {
+			return "", err
+		}
+	}
+	for _, w := range c.Groups {
+		var stored realm.Document
+		switch {
+		case w.Delete:
+			stored, err = s.DeleteDocument(ctx, w.Kind, w.Realm, w.ID, w.Precondition)
+		case !w.CheckOnly:
+			stored, _, err = s.PutDocument(ctx, w.Document, w.Precondition)
+		}
+		if err != nil {
+			return "", err
+		}
+		rev = cmp.Or(rev, stored.Rev)
+	}
+	for _, w := range c.Members {
+		if _, err := s.Commit(ctx, w); err != nil {
+			return "", err
+		}
+	}
+	return rev, nil
 }
 
 func (s groupStore) GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) ([]identity.Identity, error) {

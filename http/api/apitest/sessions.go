@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"math"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -30,10 +30,11 @@ func (m Realms) SettingsIncludingInactive(_ context.Context, name realm.Name) (*
 
 // Sessions is a simple in-memory session store. If Fail is set, calls return that error.
 type Sessions struct {
-	mu           sync.Mutex
-	All          map[session.ID]session.Session
-	Fail         error
-	DeletedUsers []string
+	mu   sync.Mutex
+	All  map[session.ID]session.Session
+	Fail error
+	// ClosedAccounts records each user who was disabled or deleted, and by whom.
+	ClosedAccounts []string
 	// RevokedCookies records the remember-me cookies that were revoked.
 	RevokedCookies []string
 	// FailingSession is the ID of a session that EndByHandle fails to end, to simulate a partial failure.
@@ -61,6 +62,16 @@ func (f *Fixture) Login(realmName realm.Name, name string, edit ...func(*session
 	}
 	f.Store.put(s)
 	return testKeys.NewToken(journeyID, n, "01"), s
+}
+
+// SessionUser looks up the account of a session. Login stores no account, so a name without one gets
+// an empty account.
+func (f *Fixture) SessionUser(ctx context.Context, realmName realm.Name, name string) (identity.Identity, error) {
+	user, err := f.Users.Lookup(ctx, realmName, name)
+	if errors.Is(err, identity.ErrNotFound) {
+		return identity.Identity{Realm: realmName, Name: name}, nil
+	}
+	return user, err
 }
 
 // FailWith makes all later calls return err. It is safe to call while requests are running.
@@ -127,14 +138,19 @@ func (m *Sessions) End(_ context.Context, _ session.Cause, all ...session.Sessio
 	return existed, nil
 }
 
-// EndByToken deletes the session of a token. It ignores a malformed token.
-func (m *Sessions) EndByToken(ctx context.Context, cause session.Cause, token session.TokenID) error {
-	id, _, err := testKeys.Parse(token)
-	if err == nil {
-		_, err = m.End(ctx, cause, session.Session{ID: id})
-		return err
+// Logout deletes the sessions, and records the remember-me cookies in m.RevokedCookies.
+func (m *Sessions) Logout(ctx context.Context, held session.Credentials) error {
+	all := slices.Clone(held.Sessions)
+	for _, token := range held.InvalidTokens {
+		if id, _, err := testKeys.Parse(token); err == nil {
+			all = append(all, session.Session{ID: id})
+		}
 	}
-	return nil
+	_, err := m.End(ctx, session.Cause{Reason: session.Logout}, all...)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.RevokedCookies = append(m.RevokedCookies, held.PersistentCookies...)
+	return err
 }
 
 // EndByHandle ends the sessions with the given handles, except the session in m.Stuck, for which it
@@ -154,59 +170,6 @@ func (m *Sessions) EndByHandle(_ context.Context, _ session.Cause, handles ...se
 		return ended, &unavailable.Error{Reason: "stuck"}
 	}
 	return ended, m.Fail
-}
-
-// EndAllForUser deletes all sessions of a user. The session whose ID is in the last argument is
-// kept, unless it is client-side.
-func (m *Sessions) EndAllForUser(ctx context.Context, cause session.Cause, realmName realm.Name, username string, except session.ID) error {
-	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, math.MaxInt)
-	if err == nil {
-		all = slices.DeleteFunc(all, func(sess session.Session) bool { return sess.ID == except && !sess.ClientSide })
-		_, err = m.End(ctx, cause, all...)
-	}
-	return err
-}
-
-// EndServerSide deletes a user's server-side sessions, apart from the one whose ID is in the last
-// argument.
-func (m *Sessions) EndServerSide(ctx context.Context, cause session.Cause, realmName realm.Name, username string, except session.ID) error {
-	all, err := m.ListByUser(ctx, realmName, username, session.ID{}, math.MaxInt)
-	if err == nil {
-		_, err = m.End(ctx, cause, slices.DeleteFunc(all, func(sess session.Session) bool { return sess.ID == except || sess.ClientSide })...)
-	}
-	return err
-}
-
-// AllEndedSince always returns false, because only journeys need it to retry an account change.
-func (m *Sessions) AllEndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
-	return false, m.Fail
-}
-
-// EndForDeletedAccounts deletes all sessions of the named users, and records each user in
-// m.Expelled for tests to check.
-func (m *Sessions) EndForDeletedAccounts(ctx context.Context, cause session.Cause, realmName realm.Name, usernames ...string) error {
-	for _, username := range usernames {
-		m.mu.Lock()
-		m.DeletedUsers = append(m.DeletedUsers, username+" by "+cause.By)
-		m.mu.Unlock()
-		if err := m.EndAllForUser(ctx, cause, realmName, username, session.ID{}); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (m *Sessions) EndForDisabledAccount(ctx context.Context, cause session.Cause, realmName realm.Name, username string) error {
-	return m.EndForDeletedAccounts(ctx, cause, realmName, username)
-}
-
-// RevokePersistentCookie only records the remember-me cookie in m.RevokedCookies for tests to
-// check.
-func (m *Sessions) RevokePersistentCookie(_ context.Context, cookie string) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.RevokedCookies = append(m.RevokedCookies, cookie)
-	return m.Fail
 }
 
 // ReissueToken puts the session back in the store and returns a token for it.

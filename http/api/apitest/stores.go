@@ -29,6 +29,8 @@ type Users struct {
 	// Exports lists the realm of each user export that was reported to this fake store, for tests
 	// to check.
 	Exports []realm.Name
+
+	sessions *Sessions // where Commit applies cutoffs
 }
 
 func (m *Users) Identity(_ context.Context, r realm.Name, name string) (identity.Identity, error) {
@@ -59,6 +61,10 @@ func (m *Users) Lookup(ctx context.Context, r realm.Name, name string) (identity
 func (m *Users) Search(_ context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	return m.search(r, attribute, value)
+}
+
+func (m *Users) search(r realm.Name, attribute, value string) (identity.Identity, error) {
 	found, err := identity.Identity{}, identity.ErrNotFound
 	for _, i := range m.All[r] {
 		if slices.ContainsFunc(i.Attributes[attribute], func(v string) bool { return strings.EqualFold(v, value) }) {
@@ -157,30 +163,10 @@ func (m *Users) PutIdentity(_ context.Context, i identity.Identity, createOnly b
 
 // UpdateIdentity applies a change to a stored user and returns the result. It returns
 // realm.ErrConflict if a compare-and-set change does not match.
-func (m *Users) UpdateIdentity(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	i, err := m.Identity(ctx, r, name)
-	if err != nil {
-		return i, err
-	}
+func (m *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m, is := c.(identity.CompareAndSet); is && !m.Matches(i) {
-		return i, realm.ErrConflict
-	}
-	i = identity.Apply(i, c)
-	delete(m.All[r], identity.Key(name))
-	m.All[r][identity.Key(i.Name)] = i
-	return i, nil
-}
-
-func (m *Users) DeleteIdentity(ctx context.Context, r realm.Name, name string) error {
-	if _, err := m.Identity(ctx, r, name); err != nil {
-		return err
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	delete(m.All[r], identity.Key(name))
-	return nil
+	return m.write(identity.Write{Realm: r, Name: name, Change: c})
 }
 
 // HasPasswordHash implements users.Store.
@@ -293,6 +279,15 @@ func (m *Documents) PutDocument(_ context.Context, d realm.Document, p realm.Pre
 	d.Rev = strconv.Itoa(m.revs)
 	m.All[key] = d
 	return d, !exists, nil
+}
+
+// PutDocumentWith calls PutDocument, and WriteDocuments if that succeeds.
+func (m *Documents) PutDocumentWith(ctx context.Context, d realm.Document, p realm.Precondition, others []realm.DocumentWrite) (realm.Document, bool, error) {
+	d, created, err := m.PutDocument(ctx, d, p)
+	if err == nil {
+		_, err = m.WriteDocuments(ctx, others)
+	}
+	return d, created, err
 }
 
 // WriteDocuments applies the puts and deletes one by one, not atomically, and reports for each
@@ -435,12 +430,6 @@ func (m *Users) Exported(_, _ string, realmName realm.Name, _ bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.Exports = append(m.Exports, realmName)
-}
-
-// RestoreIdentity implements admin.Users.
-func (m *Users) RestoreIdentity(ctx context.Context, user identity.Identity) error {
-	_, err := m.PutIdentity(ctx, user, false)
-	return err
 }
 
 // Backup is an in-memory backup that implements both admin.Archive and admin.BackupReader.

@@ -45,6 +45,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 			{Name: "users", Versions: versions, Operations: []api.Operation{
 				{Method: "GET", Path: "{id}/groups/usage", Access: api.Reader, Run: c.readUserGroupUsage},
 				{Method: "POST", Path: "{id}/groups", Action: "updateMemberships", Access: api.Admin, Run: c.updateMemberships},
+				{Method: "POST", Path: "{id}/groups", Action: "changeMemberships", Access: api.Admin, Run: c.changeMemberships},
 			}},
 		},
 		MapError: mapError,

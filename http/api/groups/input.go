@@ -11,12 +11,10 @@ import (
 	"sojourn/internal/realm"
 )
 
-// groupInput is a group as a client sends it. The field members is nil if the client sent no list of
-// users.
+// groupInput is a group as a client sends it.
 type groupInput struct {
-	name    string
-	fields  groups.Fields
-	members []string
+	name   string
+	fields groups.Fields
 }
 
 // readGroupInput decodes the request body. It accepts the JSON of every version of PingAM's groups
@@ -45,14 +43,14 @@ func (in *groupInput) setField(name string, value json.RawMessage) (err error) {
 	case "_stableid":
 		in.fields.ID, err = decodeString(name, value)
 	case "uniquemember":
-		in.members, err = decodeMembers(value)
+		in.fields.Members, err = decodeMembers(value)
 	case "members":
 		var members struct{ UniqueMember json.RawMessage }
 		if json.Unmarshal(value, &members) != nil {
 			return api.InvalidAttribute(name, `must have the form {"uniqueMember":["bob"]}`)
 		}
 		if members.UniqueMember != nil {
-			in.members, err = decodeMembers(members.UniqueMember)
+			in.fields.Members, err = decodeMembers(members.UniqueMember)
 		}
 	case "privileges":
 		var privileges map[string]bool

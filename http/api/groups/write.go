@@ -51,16 +51,10 @@ func (c Config) putGroup(r *api.Request) error {
 // saveGroup stores a group and the list of its users, and reports whether the group was created.
 func (c Config) saveGroup(r *api.Request, in groupInput, p realm.Precondition) (bool, error) {
 	actor, err := r.Actor("")
-	if err == nil && in.members != nil {
-		err = c.Groups.CheckMembers(r.Context(), r.Realm, in.name, in.members)
-	}
 	if err != nil {
 		return false, err
 	}
 	_, created, err := c.Groups.Put(r.Context(), r.Realm, in.name, in.fields, p, actor)
-	if err == nil && in.members != nil {
-		err = c.Groups.SetMembers(r.Context(), r.Realm, in.name, in.members, actor)
-	}
 	return created, err
 }
 
@@ -149,6 +143,20 @@ func (c Config) updateMemberships(r *api.Request) error {
 	actor, err := r.Actor(username)
 	if err == nil {
 		err = c.Groups.SetUserGroups(r.Context(), r.Realm, username, body.Groups, actor)
+	}
+	return writeMemberResult(r, username, err)
+}
+
+// changeMemberships adds a user to some groups, which need not exist, and removes the user from others.
+func (c Config) changeMemberships(r *api.Request) error {
+	var body struct{ Join, Leave []string }
+	if err := decodeBody(r, &body); err != nil {
+		return err
+	}
+	username := r.Path[0]
+	actor, err := r.Actor(username)
+	if err == nil {
+		err = c.Groups.ChangeUserGroups(r.Context(), r.Realm, username, body.Leave, body.Join, actor)
 	}
 	return writeMemberResult(r, username, err)
 }

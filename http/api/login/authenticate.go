@@ -189,14 +189,23 @@ func (h *handler) resume(r *api.Request, in wire.Continuation) error {
 		return err
 	}
 	r.Journey = ref.Journey
-	reply, err := h.Journeys.Resume(r.Context(), journey.ResumeRequest{
+	req := journey.ResumeRequest{
 		Ref:     ref,
 		Answers: in.Answers,
 		Request: buildNodeRequest(r, current, api.FilterOptions{Session: token}),
 		Session: current,
 
 		RepeatPrompt: r.Query.Get(wire.ParamRepeatStep) == "true",
-	})
+	}
+	if presented, _ := r.Token(); presented != "" && current == nil && h.SessionIgnoringCutoff != nil {
+		switch found, err := h.SessionIgnoringCutoff(r.Context(), presented); {
+		case err == nil && found.Principal.Realm == r.Realm:
+			req.CutOffSession = &found
+		case err != nil && !errors.Is(err, session.ErrNotFound):
+			return err
+		}
+	}
+	reply, err := h.Journeys.Resume(r.Context(), req)
 	if err != nil {
 		return err
 	}

@@ -42,26 +42,26 @@ func (o *oneTransaction) Begin(_ context.Context, r realm.Name, id transaction.I
 	return o.has.Request.Tree, journey.Transaction{Key: id.StoreKey(), User: o.has.RequiredUser(x), Known: x != nil}, err
 }
 
-// asking is a fake journey service. Each login starts with a name callback and ends by approving the transaction.
-type asking struct{ started journey.StartRequest }
+// fakeApprovalJourneys is a fake journey service. Each login starts with a name callback and ends by approving the transaction.
+type fakeApprovalJourneys struct{ started journey.StartRequest }
 
-func (a *asking) Start(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
+func (a *fakeApprovalJourneys) Start(_ context.Context, r journey.StartRequest) (journey.Reply, error) {
 	a.started = r
 	return journey.Reply{Realm: r.Realm, Ref: journey.Ref{Realm: r.Realm, Step: 1, Started: apitest.Noon, Expires: apitest.Noon.Add(1e11)}, Ask: &journey.Ask{
 		Callbacks: []callback.Callback{callback.NewName("Name", "")},
 	}}, nil
 }
 
-func (a *asking) Resume(_ context.Context, r journey.ResumeRequest) (journey.Reply, error) {
+func (a *fakeApprovalJourneys) Resume(_ context.Context, r journey.ResumeRequest) (journey.Reply, error) {
 	return journey.Reply{Realm: r.Ref.Realm, Done: &journey.Done{Success: true, URL: "/paid", NoSession: true, Transaction: true}}, nil
 }
 
-func (a *asking) ResumeSuspended(context.Context, journey.ResumeSuspendedRequest) (journey.Reply, error) {
+func (a *fakeApprovalJourneys) ResumeSuspended(context.Context, journey.ResumeSuspendedRequest) (journey.Reply, error) {
 	return journey.Reply{}, errors.New("nothing is suspended")
 }
 
 func TestBackChannel(t *testing.T) {
-	one, runs := &oneTransaction{id: transaction.ID{6: 0x40, 8: 0x80, 15: 1}}, &asking{}
+	one, runs := &oneTransaction{id: transaction.ID{6: 0x40, 8: 0x80, 15: 1}}, &fakeApprovalJourneys{}
 	r := apitest.New(t, func(c *apitest.Config) { c.Login.Transactions, c.Login.Journeys = one, runs })
 	const (
 		base = "/realms/root/realms/alpha/authenticate/backchannel/"

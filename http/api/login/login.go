@@ -47,6 +47,8 @@ type Sealer interface {
 // Config holds the dependencies of the login endpoints.
 type Config struct {
 	Journeys Journeys
+	// SessionIgnoringCutoff finds journey.ResumeRequest.CutOffSession. It may be nil.
+	SessionIgnoringCutoff func(context.Context, session.TokenID) (session.Session, error)
 	// Transactions stores the operations that users must approve one by one by completing a journey
 	// (PingAM's transactional authorization). If it is nil, that feature is disabled.
 	Transactions Transactions

@@ -1,18 +1,24 @@
 package session_test
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 	"strings"
 	"testing"
 
 	"sojourn/http/api/apitest"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
 // An LDAP directory finds a user by several names, but sessions carry only the username.
 func TestQuerySessionsByOtherLoginName(t *testing.T) {
-	r := apitest.New(t)
+	r := apitest.New(t, func(c *apitest.Config) { // the administrator is not in the LDAP directory
+		c.API.User = func(context.Context, realm.Name, string) (identity.Identity, error) {
+			return identity.Identity{Name: "amadmin"}, nil
+		}
+	})
 	admin, _ := r.Login("/", "amadmin", apitest.AsAdmin)
 	r.Login("/alpha", "bob")
 	bob := identity.Identity{Realm: "/alpha", Name: "bob", InDirectory: true}

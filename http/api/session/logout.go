@@ -1,7 +1,6 @@
 package session
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -32,35 +31,29 @@ func (h *handler) logout(r *api.Request) error {
 	}
 	token, isOwn, err := resolveTargetToken(r, bodyToken)
 	if token == "" && r.HasPersistentCookie() { // no session, but a remember-me cookie could log the user in again
-		if err := h.revokeAndClearCookies(r); err != nil {
+		if err := h.Store.Logout(r.AuditContext(r.Context()), session.Credentials{PersistentCookies: r.PersistentCookies()}); err != nil {
 			return err
 		}
+		r.ClearCookies()
 		return r.WriteOK(append(r.Buf[:0], tokenExpiredBody...))
 	}
 	if err != nil {
 		return err
 	}
-	ended, existed, err := h.endSession(r, token)
-	if _, source := r.Token(); isOwn && source == api.InCookie {
-		for _, other := range r.CookieTokens() {
-			if other == token {
-				continue
-			}
-			_, otherExisted, otherErr := h.endSession(r, other)
-			existed, err = existed || otherExisted, errors.Join(err, otherErr)
-		}
-	}
+	held, err := collectCredentials(r, token, isOwn)
 	if err != nil {
 		return err
 	}
 	result := tokenExpiredBody
-	if existed {
-		result = buildLogoutBody(ended)
+	if len(held.Sessions) > 0 {
+		r.CallerID = held.Sessions[0].Principal.UniversalID // holding a token is enough to end its session
+		result = buildLogoutBody(held.Sessions[0])
+	}
+	if err := h.Store.Logout(r.AuditContext(r.Context()), held); err != nil {
+		return err
 	}
 	if isOwn {
-		if err := h.revokeAndClearCookies(r); err != nil {
-			return err
-		}
+		r.ClearCookies()
 		if r.Settings.ClearsSiteData {
 			r.Writer.Header()["Clear-Site-Data"] = []string{clearSiteData}
 		}
@@ -81,30 +74,30 @@ func buildLogoutBody(ended session.Session) string {
 	return string(append(b, '}'))
 }
 
-// revokeAndClearCookies deletes the browser's session and remember-me cookies. It also revokes the
-// remember-me cookies on the server, in case they have been copied.
-func (h *handler) revokeAndClearCookies(r *api.Request) error {
-	for _, cookie := range r.PersistentCookies() {
-		if err := h.Store.RevokePersistentCookie(r.AuditContext(r.Context()), cookie); err != nil {
-			return err
+// collectCredentials returns what the logout of token ends. The caller's own remember-me cookies are
+// revoked too, in case they have been copied.
+func collectCredentials(r *api.Request, token session.TokenID, isOwn bool) (held session.Credentials, err error) {
+	tokens := []session.TokenID{token}
+	if _, source := r.Token(); isOwn && source == api.InCookie {
+		tokens = append(tokens, r.CookieTokens()...)
+	}
+	if isOwn {
+		held.PersistentCookies = r.PersistentCookies()
+	}
+	for i, presented := range tokens {
+		if slices.Contains(tokens[:i], presented) {
+			continue
+		}
+		switch found, err := r.Session(presented); {
+		case err == nil:
+			held.Sessions = append(held.Sessions, found)
+		case isNotFound(err):
+			held.InvalidTokens = append(held.InvalidTokens, presented)
+		default:
+			return held, err
 		}
 	}
-	r.ClearCookies()
-	return nil
-}
-
-// endSession ends the session of a token and returns it if it was still valid.
-func (h *handler) endSession(r *api.Request, token session.TokenID) (found session.Session, existed bool, err error) {
-	found, err = r.Session(token)
-	switch {
-	case err == nil:
-		r.CallerID = found.Principal.UniversalID // holding a token is enough to end its session
-		_, err = h.Store.End(r.AuditContext(r.Context()), newCause(r, session.Logout), found)
-		return found, true, err
-	case isNotFound(err):
-		return found, false, h.Store.EndByToken(r.AuditContext(r.Context()), newCause(r, session.Logout), token)
-	}
-	return found, false, err
+	return held, nil
 }
 
 const maxHandles = 500
@@ -159,17 +152,13 @@ func (h *handler) logoutByHandle(r *api.Request) error {
 // session does not reveal its owner, so only that session itself or a top-level administrator may
 // end it.
 func (h *handler) authorizeLogout(r *api.Request, handles []session.Handle) (session.EndReason, error) {
-	operator, err := r.IsOperator()
-	if operator || err != nil {
-		return session.Destroyed, err
+	_, roleErr := r.AuthorizeOnUser(session.Principal{Realm: realm.Root}, realm.Administrator) // a refusal matters only for other client-side sessions
+	if roleErr == nil {
+		return session.Destroyed, nil
 	}
 	caller, err := r.CallerSession()
-	if err != nil {
+	if err != nil && !r.IsAutomated() {
 		return 0, err
-	}
-	isRootAdmin, roleErr := r.HasRole(caller, realm.Administrator, realm.Root) // roleErr matters only for other client-side sessions
-	if isRootAdmin {
-		return session.Destroyed, nil
 	}
 	reason := session.Logout
 	for _, handle := range handles {
@@ -177,17 +166,14 @@ func (h *handler) authorizeLogout(r *api.Request, handles []session.Handle) (ses
 			continue
 		}
 		if _, isClientSide := handle.Revocation(); isClientSide {
-			if roleErr != nil {
-				return 0, roleErr
-			}
-			return 0, api.MissingRole(realm.Administrator, realm.Root)
+			return 0, roleErr
 		}
 		found, err := h.Store.ByHandle(r.Context(), handle)
 		switch {
 		case isNotFound(err):
 		case err != nil:
 			return 0, err
-		case !realm.IsSameUser(caller.Principal.UniversalID, found.Principal.UniversalID):
+		case r.IsAutomated() || !realm.IsSameUser(caller.Principal.UniversalID, found.Principal.UniversalID):
 			if _, err := r.AuthorizeOnUser(found.Principal, realm.Support); err != nil {
 				return 0, err
 			}

@@ -249,9 +249,8 @@ func TestDisablingOrDeletingAccountEndsSessions(t *testing.T) {
 	if w := r.Do(apitest.Request{Path: path + "?_action=import&overwrite=true", Header: header, Body: lines}); w.Code != 200 {
 		t.Errorf("imported: %d %s", w.Code, w.Body)
 	}
-	// An import ends sessions both before and after the change, in case it is interrupted.
-	want := []string{"demo by operator", "demo by operator", "gone by operator", "again by operator", "again by operator"}
-	if fmt.Sprint(r.Store.DeletedUsers) != fmt.Sprint(want) {
-		t.Errorf("ended the sessions of %v, want %v", r.Store.DeletedUsers, want)
+	want := []string{"demo by operator", "gone by operator", "again by operator"}
+	if fmt.Sprint(r.Store.ClosedAccounts) != fmt.Sprint(want) {
+		t.Errorf("ended the sessions of %v, want %v", r.Store.ClosedAccounts, want)
 	}
 }

@@ -18,17 +18,11 @@ type Store interface {
 	// Session looks up the session that a token belongs to. It returns an error if the token has no
 	// valid session.
 	Session(ctx context.Context, token session.TokenID) (session.Session, error)
-	// End ends the given sessions and reports for each whether it existed.
-	End(ctx context.Context, cause session.Cause, sessions ...session.Session) ([]bool, error)
+	// Logout atomically ends everything that a client holds.
+	Logout(ctx context.Context, held session.Credentials) error
 	// EndByHandle ends sessions by handle and reports for each handle whether its session is now
 	// gone. A malformed handle counts as gone. After an error, some sessions may have ended.
 	EndByHandle(ctx context.Context, cause session.Cause, handles ...session.Handle) ([]bool, error)
-	// EndByToken ends a session at logout even though this member already considers its token
-	// invalid. Another member may still accept the token.
-	EndByToken(ctx context.Context, cause session.Cause, token session.TokenID) error
-	// RevokePersistentCookie revokes a remember-me cookie. It ignores values that are not
-	// remember-me cookies.
-	RevokePersistentCookie(ctx context.Context, cookie string) error
 	// SetProperties updates the given properties and returns the updated session. An empty value
 	// removes a property. callerID identifies the caller in the audit log.
 	SetProperties(ctx context.Context, sess session.Session, changes map[string]string, callerID string) (session.Session, error)

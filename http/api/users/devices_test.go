@@ -135,30 +135,30 @@ func TestRecoveryCodes(t *testing.T) {
 	}
 }
 
-// beaten is a store that simulates concurrent writers: it applies the next change from first before each update.
-type beaten struct {
+// contendedStore is a store that simulates concurrent writers: it applies the next change from first before each update.
+type contendedStore struct {
 	*apitest.Users
 
 	first []identity.Change
 }
 
-func (b *beaten) Update(ctx context.Context, in realm.Name, name string, c identity.Change) (identity.Identity, error) {
+func (b *contendedStore) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
 	if len(b.first) > 0 {
 		faster := b.first[0]
 		b.first = b.first[1:]
-		if _, err := b.UpdateIdentity(ctx, in, name, faster); err != nil {
+		if _, err := b.UpdateIdentity(ctx, w.User.Realm, w.User.Name, faster); err != nil {
 			return identity.Identity{}, err
 		}
 	}
-	return b.UpdateIdentity(ctx, in, name, c)
+	return b.Users.Commit(ctx, w)
 }
 
 // Concurrent changes to a user's devices do not overwrite each other.
 func TestConcurrentDeviceChanges(t *testing.T) {
-	var store beaten
+	var store contendedStore
 	r := newDevicesFixture(t, func(c *apitest.Config) {
 		store.Users, _ = c.Users.Store.(*apitest.Users)
-		c.Users.Editor.(*account.Editor).Users = &store
+		c.Users.Editor.(*account.Editor).Store = &store
 	})
 	added, err := factor.Device{UUID: "w3"}.StoreChange(r.Users.All["/alpha"]["bjensen"], factor.WebAuthn, r.Now)
 	if err != nil {

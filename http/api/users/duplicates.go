@@ -54,26 +54,6 @@ func usersWithEmail(ctx context.Context, store Store, r realm.Name, address stri
 	}), err
 }
 
-// checkEmailsFree returns the error with which the store would reject a new user because of an email
-// address. It ignores the account that has the user's name, which the new user replaces.
-func (c Config) checkEmailsFree(ctx context.Context, r *api.Request, user identity.Identity) error {
-	if !r.Settings.Account.UniqueEmail {
-		return nil
-	}
-	for _, address := range identity.NewEmailClaims(identity.Identity{}, user) {
-		others, err := usersWithEmail(ctx, c.Store, r.Realm, address)
-		for _, other := range others {
-			if err == nil && !identity.SameName(other.Name, user.Name) {
-				err = identity.CheckEmailClaim(user, other, address)
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // redactEmailConflict hides who has an email address from callers who may not read other users.
 func redactEmailConflict(err error, role realm.Role) error {
 	if role == realm.User && errors.Is(err, identity.ErrEmailTaken) {

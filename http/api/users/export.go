@@ -30,6 +30,11 @@ const (
 // connection, so that the client can detect an incomplete export.
 func (c Config) exportUsers(r *api.Request) error {
 	withSecrets := r.Query.Get("secrets") != "false"
+	if withSecrets {
+		if err := r.RequireRecentLogin(); err != nil {
+			return err
+		}
+	}
 	matchAll := filter.Constant(true)
 	page, err := c.Store.Candidates(r.Context(), r.Realm, matchAll, "", minExportPageSize)
 	if err != nil {

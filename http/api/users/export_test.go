@@ -9,11 +9,13 @@ import (
 
 	"sojourn/http/api/apitest"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
 // Importing the export of one realm into another realm creates the same users.
 func TestExportImportRoundTrip(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	const cheap = "$2b$04$j8Qp2NF7euw7lXorOZafQezPhKHwqyRWcGw.67sOsl4NnIt5FqMhO"
 	r := apitest.New(t)
 	was := map[string]identity.Identity{}

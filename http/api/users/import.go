@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +22,6 @@ import (
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
-	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
@@ -34,14 +34,20 @@ const (
 // importUsers creates users from a request body of JSON lines, one wire.User per line. An invalid
 // line is counted and skipped. A store outage aborts the import, which is safe to repeat.
 //
-// Existing users are left unchanged unless the request has overwrite=true. In that case, the fields
-// in the line are updated and the others are kept. If the line has a different user ID, the account
-// is replaced.
+// Existing users are left unchanged unless the request has overwrite=true. See importer.updateExisting.
 func (c Config) importUsers(r *api.Request) error {
-	im := &importer{Config: c, r: r, unique: c.newUniquenessChecker(r), overwrite: r.Query.Get("overwrite") == "true"}
-	im.actor = account.Actor{Cause: sessionEndCause(r), Transaction: r.TransactionID(), Bulk: true}
+	im := &importer{
+		Config:              c,
+		r:                   r,
+		unique:              c.newUniquenessChecker(r),
+		overwrite:           r.Query.Get("overwrite") == "true",
+		allowDifferentID:    r.Query.Get("allowDifferentId") == "true",
+		allowAdministrators: r.Query.Get("allowAdministrators") == "true",
+	}
+	im.actor = r.PlainActor()
+	im.actor.Bulk = true
 	im.report.Errors = []wire.ImportError{}
-	group, ctx := errgroup.WithContext(r.Context())
+	group, ctx := errgroup.WithContext(r.AuditContext(r.Context()))
 	group.SetLimit(importConcurrency)
 	lines := bufio.NewScanner(r.HTTP.Body)
 	lines.Buffer(make([]byte, 0, 4<<10), maxImportLineBytes)
@@ -74,10 +80,11 @@ func (c Config) importUsers(r *api.Request) error {
 type importer struct {
 	Config
 
-	r         *api.Request
-	actor     account.Actor
-	unique    *uniquenessChecker
-	overwrite bool
+	r      *api.Request
+	actor  account.Actor
+	unique *uniquenessChecker
+
+	overwrite, allowDifferentID, allowAdministrators bool
 
 	mu     sync.Mutex
 	report wire.ImportReport
@@ -94,12 +101,13 @@ func (im *importer) describeInterruption(err error) error {
 	if !known {
 		return err
 	}
-	apiErr.Detail = []callback.Entry{{Name: wire.DetailNewLines, Value: strings.Join(im.newLines, ",")}}
+	apiErr.Detail = append(slices.Clip(apiErr.Detail), callback.Entry{Name: wire.DetailNewLines, Value: strings.Join(im.newLines, ",")})
 	return fmt.Errorf("%w (%w)", apiErr, err)
 }
 
 // importLine imports one line and records the result in the report. It returns an error only if the
-// whole import must stop, because of an outage, overload or cancellation.
+// whole import must stop, because of an outage, overload or cancellation, or because the caller must
+// log in again.
 func (im *importer) importLine(ctx context.Context, lineNum int, line []byte) error {
 	created, err := im.storeLine(ctx, line)
 	im.mu.Lock()
@@ -109,7 +117,7 @@ func (im *importer) importLine(ctx context.Context, lineNum int, line []byte) er
 	}
 	var outage *unavailable.Error
 	if errors.As(err, &outage) || errors.Is(err, identity.ErrUnavailable) ||
-		errors.Is(err, identity.ErrOverloaded) || ctx.Err() != nil {
+		errors.Is(err, identity.ErrOverloaded) || im.refusesCaller(err) || ctx.Err() != nil {
 		return err
 	}
 	switch {
@@ -128,11 +136,23 @@ func (im *importer) importLine(ctx context.Context, lineNum int, line []byte) er
 	return nil
 }
 
+// refusesCaller reports whether err is about the caller's login, and not about one line.
+func (im *importer) refusesCaller(err error) bool {
+	if err == nil {
+		return false
+	}
+	apiErr, _ := im.r.ToAPIError(err)
+	return apiErr.Status == http.StatusUnauthorized || wire.AsksForNewLogin(apiErr.Detail)
+}
+
 // errorMessage returns the message to report for a failed line. Errors that have no API mapping get
 // a generic message, so that internal details do not leak.
 func (im *importer) errorMessage(err error) string {
 	if syntax, ok := errors.AsType[*wire.SyntaxError](err); ok {
 		return syntax.Error()
+	}
+	if errors.Is(err, identity.ErrOverwrite) {
+		return err.Error()
 	}
 	apiErr, _ := im.r.ToAPIError(err)
 	return cmp.Or(apiErr.Message, api.ReasonPhrase(apiErr.Status))
@@ -156,7 +176,7 @@ func (im *importer) storeLine(ctx context.Context, line []byte) (created bool, e
 	if err != nil {
 		return false, err
 	}
-	for range maxImportAttempts {
+	for range maxWriteAttempts {
 		stored, err := im.Store.Identity(ctx, im.r.Realm, u.Name)
 		switch {
 		case errors.Is(err, identity.ErrNotFound):
@@ -164,18 +184,13 @@ func (im *importer) storeLine(ctx context.Context, line []byte) (created bool, e
 			if err != nil {
 				return false, err
 			}
-			if created, err := im.unique.create(ctx, user); created || err != nil {
+			if created, err := im.unique.create(ctx, user, im.actor); created || err != nil {
 				return true, err
 			}
 		case err != nil || !im.overwrite:
 			return false, err
 		default:
-			if id == "" || stored.InDirectory || strings.EqualFold(id, stored.StableID()) {
-				err = im.overwriteUser(ctx, stored, u)
-			} else {
-				err = im.replaceUser(ctx, stored, withID(u, id))
-			}
-			if !errors.Is(err, realm.ErrConflict) {
+			if err := im.updateExisting(ctx, stored, u, id); !errors.Is(err, realm.ErrConflict) {
 				return false, err
 			}
 		}
@@ -191,106 +206,4 @@ func withID(u wire.User, id string) wire.User {
 		u.Attributes = attributes
 	}
 	return u
-}
-
-// replaceUser deletes the old account and creates a new one with the same name, which inherits
-// nothing. The old account is disabled and its sessions are ended before the deletion, so that an
-// interrupted import leaves no sessions behind.
-func (im *importer) replaceUser(ctx context.Context, old identity.Identity, u wire.User) error {
-	next, err := im.newIdentity(ctx, im.r, u)
-	if err != nil {
-		return err
-	}
-	if err := im.unique.checkNew(ctx, next); err != nil {
-		return err
-	}
-	if err := im.checkEmailsFree(ctx, im.r, next); err != nil {
-		return err
-	}
-	disable := identity.CompareAndSet{Fingerprint: old.Fingerprint(im.r.Now), At: im.r.Now, Status: identity.Inactive}
-	if _, err := im.Editor.Apply(ctx, old.Realm, old.Name, account.Edit{Change: disable}, im.actor); err != nil {
-		return err
-	}
-	if err := im.endAllUserSessions(ctx, im.r, old.Name); err != nil {
-		return err
-	}
-	if err := im.Store.DeleteIdentity(ctx, old.Realm, old.Name); err != nil {
-		return err
-	}
-	created, err := im.unique.create(ctx, next)
-	if err == nil && !created {
-		err = realm.ErrConflict
-	}
-	return err
-}
-
-// maxImportAttempts limits the attempts to import one line while its user is being changed
-// concurrently.
-const maxImportAttempts = 5
-
-// overwriteUser updates an existing user from an import line, keeping the user's ID. Unchanged
-// values are not written, so that importing the same file again does not end sessions or clear a
-// temporary lockout.
-func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity, u wire.User) error {
-	u.Attributes = attributesToOverwrite(stored, u.Attributes)
-	edit, err := im.buildChange(ctx, im.r, im.unique, stored, u)
-	if err != nil {
-		return err
-	}
-	if edit.Hash != "" && im.Store.HasPasswordHash(stored, edit.Hash) {
-		edit.Hash = ""
-	}
-	if edit.Status == cmp.Or(stored.Status, identity.Active) && !stored.LockedOut(im.r.Settings.Lockout) {
-		edit.Status = ""
-	}
-	maps.DeleteFunc(edit.Attributes, func(name string, values []string) bool { return slices.Equal(values, stored.Attributes[name]) })
-	if len(edit.Changes()) == 0 && edit.Admin == nil {
-		return nil
-	}
-	edit.Fingerprint, edit.At = stored.Fingerprint(im.r.Now), im.r.Now
-	// If the edit disables the user, changes the password or removes admin rights, end the user's
-	// sessions both before and after storing it. Ending them only afterward is unsafe: if the
-	// import is interrupted in between, a retry finds nothing to change and leaves the sessions
-	// valid.
-	if err := im.endRevokedSessions(ctx, stored, edit); err != nil {
-		return err
-	}
-	if _, err := im.Editor.Apply(ctx, stored.Realm, stored.Name, account.Edit{Change: edit}, im.actor); err != nil {
-		return err
-	}
-	return im.endRevokedSessions(ctx, stored, edit)
-}
-
-// attributesToOverwrite returns the imported attributes under the names that the stored user has for
-// them, which may differ in case. It omits the placeholder for a second factor that could not be
-// imported if the user has a second factor already, so that the import does not replace that factor.
-func attributesToOverwrite(stored identity.Identity, imported map[string][]string) map[string][]string {
-	attributes := maps.Clone(imported)
-	if account.HasSecondFactor(stored) && factor.OnlyMissing(factor.Devices(identity.Identity{Attributes: imported}, factor.OATH)) {
-		delete(attributes, string(factor.OATH))
-	}
-	spellings := map[string]string{}
-	for name := range stored.Attributes {
-		spellings[strings.ToLower(name)] = max(name, spellings[strings.ToLower(name)])
-	}
-	for _, name := range slices.Sorted(maps.Keys(attributes)) {
-		spelling := spellings[strings.ToLower(name)]
-		if _, isImported := attributes[spelling]; spelling != "" && !isImported && stored.Attributes[name] == nil {
-			attributes[spelling] = attributes[name]
-			delete(attributes, name)
-		}
-	}
-	return attributes
-}
-
-// endRevokedSessions ends the user's sessions if edit disables the account, replaces the password
-// or removes the administrator role.
-func (im *importer) endRevokedSessions(ctx context.Context, stored identity.Identity, edit identity.CompareAndSet) error {
-	switch {
-	case edit.Status == identity.Inactive:
-		return im.Sessions.EndForDisabledAccount(im.r.AuditContext(ctx), sessionEndCause(im.r), im.r.Realm, stored.Name)
-	case edit.Hash != "", edit.Admin != nil && !*edit.Admin:
-		return im.endAllUserSessions(ctx, im.r, stored.Name)
-	}
-	return nil
 }

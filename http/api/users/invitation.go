@@ -11,6 +11,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/journey"
+	"sojourn/cts/token"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/mail"
@@ -22,8 +23,11 @@ import (
 type Invitations struct {
 	// LoginPage is the URL of the server's login page, for realms without a custom login page.
 	LoginPage string
-	// Send queues the email with an invitation's link. It is nil if the server cannot send email.
-	Send func(ctx context.Context, user identity.Identity, link mail.Secret, lifetime time.Duration, locale string) error
+	// PrepareEmail returns the job that emails an invitation's link. It is nil if the server cannot send email.
+	PrepareEmail func(user identity.Identity, invitation account.Invitation, link mail.Secret, lifetime time.Duration, locale string) (token.Put, error)
+	// Delivery returns the state of an invitation's email, which is empty if it is unknown, and the reason
+	// of its last failure. It may be nil.
+	Delivery func(context.Context, account.Invitation) (state wire.EmailState, reason string, err error)
 }
 
 // maxLocaleBytes limits the language tag of an invitation.
@@ -37,24 +41,74 @@ func (c Config) invite(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	request, lifetime, err := readInvitationRequest(r)
+	body, err := r.Body()
 	if err != nil {
 		return err
 	}
-	token, secret, err := account.NewInvitationToken(c.Rand, user.Name)
+	return c.issueInvitation(r, user, role, body, func(edit account.Edit) (identity.Identity, error) { return c.applyEdit(r, user.Name, edit) })
+}
+
+// inviteNewUser creates a user together with an invitation.
+func (c Config) inviteNewUser(r *api.Request) error {
+	body, err := r.Body()
 	if err != nil {
 		return err
 	}
-	link, err := journey.Link{Realm: r.Realm, ID: journey.SuspendedID(token), Goto: request.Goto}.URL(cmp.Or(r.Settings.LoginPage, c.Invitations.LoginPage))
+	var request struct{ User, Invitation json.RawMessage }
+	if json.Unmarshal(body, &request) != nil || request.User == nil {
+		return api.BadRequest(`The body must be a JSON object with the field "user", and optionally "invitation"`)
+	}
+	var u wire.User
+	if err := u.UnmarshalJSON(request.User); err != nil {
+		return err
+	}
+	if err := validateUser(u); err != nil {
+		return err
+	}
+	user, err := c.newIdentity(r.Context(), r, u)
+	if err == nil {
+		user, err = user.WithNewID(c.Rand, r.Now)
+	}
+	if err != nil {
+		return err
+	}
+	return c.issueInvitation(r, user, realm.Administrator, request.Invitation, func(edit account.Edit) (identity.Identity, error) {
+		w, err := account.InvitedCreation(user, edit, r.PlainActor())
+		if err == nil {
+			err = c.commitCreation(r, w, u.Name)
+		}
+		return w.After, err
+	})
+}
+
+// issueInvitation passes the invitation that the JSON in options describes to store, and responds with it.
+func (c Config) issueInvitation(r *api.Request, user identity.Identity, role realm.Role, options []byte, store func(account.Edit) (identity.Identity, error)) error {
+	request, lifetime, err := readInvitationRequest(r, options)
+	if err != nil {
+		return err
+	}
+	suspendedID, secret, err := account.NewInvitationToken(c.Rand, user.Name)
+	if err != nil {
+		return err
+	}
+	link, err := journey.Link{Realm: r.Realm, ID: journey.SuspendedID(suspendedID), Goto: request.Goto}.URL(cmp.Or(r.Settings.LoginPage, c.Invitations.LoginPage))
 	if err != nil {
 		return api.Error{Status: http.StatusConflict, Message: err.Error()}
 	}
 	_, addressErr := mail.NormalizeAddress(user.FirstValue(identity.AttributeEmail))
 	invitation := account.Invitation{
 		Secret: secret, Expires: r.Now.Add(lifetime).UTC().Truncate(time.Second), BySupport: role == realm.Support,
-		Emailed: c.Invitations.Send != nil && addressErr == nil && !request.ReturnLink,
+		Emailed: c.Invitations.PrepareEmail != nil && addressErr == nil && !request.ReturnLink,
 	}
-	user, err = c.applyEdit(r, user.Name, account.Edit{Invitation: &invitation})
+	edit := account.Edit{Invitation: &invitation}
+	if invitation.Emailed {
+		edit.PrepareJob = func(invitee identity.Identity) (token.Put, error) {
+			return c.Invitations.PrepareEmail(invitee, invitation, mail.Secret(link), lifetime, request.Locale)
+		}
+	} else if err := r.RequireRecentLogin(); err != nil { // the link lets the caller choose the password
+		return err
+	}
+	user, err = store(edit)
 	if refusal, ok := errors.AsType[*account.NotInvitableError](err); ok {
 		return api.Error{Status: http.StatusConflict, Message: "The user cannot be invited: " + refusal.Reason}
 	}
@@ -62,20 +116,16 @@ func (c Config) invite(r *api.Request) error {
 		return err
 	}
 	response := describeInvitation(user, invitation)
-	if !invitation.Emailed {
+	if invitation.Emailed {
+		response.EmailState = wire.EmailQueued
+	} else {
 		response.Link = link
-	} else if err := c.Invitations.Send(r.Context(), user, mail.Secret(link), lifetime, request.Locale); err != nil {
-		return err
 	}
 	return api.WriteJSON(r, response)
 }
 
 // readInvitationRequest decodes and validates the body of the invite action, which may be empty.
-func readInvitationRequest(r *api.Request) (request wire.InvitationRequest, lifetime time.Duration, err error) {
-	body, err := r.Body()
-	if err != nil {
-		return request, 0, err
-	}
+func readInvitationRequest(r *api.Request, body []byte) (request wire.InvitationRequest, lifetime time.Duration, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	if len(bytes.TrimSpace(body)) > 0 && decoder.Decode(&request) != nil {
@@ -103,7 +153,13 @@ func (c Config) readInvitation(r *api.Request) error {
 	if !pending {
 		return errNoInvitation
 	}
-	return api.WriteJSON(r, describeInvitation(user, invitation))
+	response := describeInvitation(user, invitation)
+	if invitation.Emailed && c.Invitations.Delivery != nil {
+		if response.EmailState, response.EmailError, err = c.Invitations.Delivery(r.Context(), invitation); err != nil {
+			return err
+		}
+	}
+	return api.WriteJSON(r, response)
 }
 
 // revokeInvitation removes the user's invitation. That also stops a login that is accepting it. An

@@ -83,7 +83,7 @@ func writeSessionToken(r *api.Request, token session.TokenID) error {
 // replacePassword verifies oldPassword and stores newPassword. A wrong password counts toward
 // account lockout, like a failed login.
 func (c Config) replacePassword(r *api.Request, name string, oldPassword, newPassword identity.Secret) error {
-	guess := identity.Guess{Policy: r.Settings.Lockout, Until: r.Now.Add(passwordAttemptTTL), ClientAddress: identity.RateLimitKey(r.ClientIP())}
+	guess := identity.Guess{Policy: r.Settings.Lockout, Roles: r.Settings.Roles, Until: r.Now.Add(passwordAttemptTTL), ClientAddress: identity.RateLimitKey(r.ClientIP())}
 	for _, mark := range []*identity.Digest{&guess.Journey, &guess.Key} {
 		if _, err := io.ReadFull(c.Rand, mark[:]); err != nil {
 			return fmt.Errorf("generate an ID for the password attempt: %w", err)
@@ -138,10 +138,10 @@ func (c Config) logoutOthers(r *api.Request) error {
 	return writeSessionToken(r, token)
 }
 
-// callerSession returns the request's session, or the zero Session if the caller uses the
-// operator's token.
+// callerSession returns the request's session, or the zero Session if the caller is the
+// operator or a service client.
 func callerSession(r *api.Request) (session.Session, error) {
-	if r.CallerID == api.OperatorID {
+	if r.IsAutomated() {
 		return session.Session{}, nil
 	}
 	return r.CallerSession()

@@ -41,7 +41,7 @@ func (c Config) editAttributes(r *api.Request, required realm.Role, change func(
 		if err != nil || len(attributes) == 0 {
 			return err
 		}
-		_, err = c.applyEdit(r, user.Name, account.Edit{Change: identity.CompareAndSet{Fingerprint: user.Fingerprint(r.Now), At: r.Now, Attributes: attributes}})
+		_, err = c.applyEdit(r, user.Name, account.Edit{Change: identity.CompareAndSet{Fingerprint: user.Fingerprint(r.Now), At: r.Now, Attributes: attributes}, Revoke: r.RevokesSessions()})
 		if !errors.Is(err, realm.ErrConflict) {
 			return redactEmailConflict(redactConflict(err, role), role)
 		}
@@ -137,7 +137,7 @@ func authorizeProfileChange(r *api.Request, current identity.Identity, u wire.Us
 			return api.InvalidAttribute(name, fmt.Sprintf("at most %d values of %d characters are allowed", maxProfileValues, maxProfileValueChars))
 		}
 		if realm.IsContactAttribute(name) {
-			if err := requireRecentLogin(r); err != nil {
+			if err := requireRecentLogin(r, current); err != nil {
 				return err
 			}
 		}
@@ -148,7 +148,7 @@ func authorizeProfileChange(r *api.Request, current identity.Identity, u wire.Us
 // redactConflict replaces an *api.ConflictError with identity.ErrReadOnly unless role is
 // administrator, because the message can name the user's LDAP directory.
 func redactConflict(err error, role realm.Role) error {
-	if _, isConflict := errors.AsType[*api.ConflictError](err); isConflict && role < realm.Administrator {
+	if _, isConflict := errors.AsType[*api.ConflictError](err); (isConflict || errors.Is(err, realm.ErrTaken)) && role < realm.Administrator {
 		return identity.ErrReadOnly
 	}
 	return err

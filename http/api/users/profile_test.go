@@ -81,7 +81,7 @@ func TestChangeOwnProfile(t *testing.T) {
 	if _, err := r.Users.PutIdentity(t.Context(), who, true); err != nil {
 		t.Fatal(err)
 	}
-	token, _ := r.Login("/alpha", "bjensen")
+	token, _ := r.Login("/alpha", "bjensen", apitest.WithPassword)
 	other, _ := r.Login("/alpha", "scarter")
 	for _, s := range []struct {
 		name, method, body string
@@ -172,7 +172,7 @@ func TestDeleteOwnAccount(t *testing.T) {
 	if _, err := r.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/alpha", Name: "bjensen"}, true); err != nil {
 		t.Fatal(err)
 	}
-	token, _ := r.Login("/alpha", "bjensen")
+	token, _ := r.Login("/alpha", "bjensen", apitest.WithPassword)
 	remove := apitest.Request{Method: "DELETE", Path: "/realms/root/realms/alpha/users/bjensen", Cookie: token}
 	r.Expect("by default", remove, 403, `{"code":403,"reason":"Forbidden","message":"Only an administrator can delete this account"}`)
 	settings.Account.Deletable = true

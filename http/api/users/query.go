@@ -136,7 +136,9 @@ func (c Config) normalizeUsernames(r *api.Request, f filter.Filter) (err error) 
 	filter.Walk(f, func(part filter.Filter) {
 		if eq, ok := part.(*filter.Comparison); ok && err == nil && eq.Op == "eq" && filter.IsUsernameField(eq.Attribute) {
 			eq.Value, err = api.ResolveUsername(r.Context(), c.Store, r.Realm, eq.Value)
-			eq.Value = identity.Key(eq.Value)
+			if key := identity.Key(eq.Value); identity.SameAddress(key, eq.Value) {
+				eq.Value = key
+			}
 		}
 	})
 	return err

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"strings"
+	"time"
 
 	"sojourn/actors/account"
 	"sojourn/cts/session"
@@ -60,7 +61,7 @@ func roleRequiredForUpdate(r *api.Request, u wire.User) realm.Role {
 }
 
 // updateAsSupport lets a caller with the support role unlock the named account or give it a temporary password.
-// Each write is conditional, so the authorization check is repeated if that account changes concurrently.
+// The write is conditional, so the authorization check is repeated if that account changes concurrently.
 func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precondition realm.Precondition) error {
 	if u.Password != "" {
 		if err := identity.CheckNewPassword(identity.Secret(u.Password), name, r.Settings.Passwords); err != nil {
@@ -78,18 +79,8 @@ func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precon
 		if !api.MatchesRevision(precondition, toWireUser(r, redactForRole(stored, realm.Support)).Rev) {
 			return realm.ErrConflict
 		}
-		if u.Password != "" {
-			// A support user is setting a temporary password. First store the attribute that forces
-			// a password change at the next login. In the other order, an LDAP directory could
-			// accept the password but reject the attribute, making the temporary password
-			// permanent.
-			reset := identity.CompareAndSet{Attributes: u.Attributes}.IfUnchanged(stored, r.Now)
-			if stored, err = c.applyEdit(r, stored.Name, account.Edit{Change: reset}); errors.Is(err, realm.ErrConflict) {
-				continue
-			}
-			if err != nil {
-				return redactConflict(err, realm.Support)
-			}
+		if u.Password != "" && !stored.InDirectory {
+			u.Attributes[identity.AttributeSupportReset] = []string{r.Now.Add(account.DefaultInvitationLifetime).UTC().Format(time.RFC3339Nano)}
 		}
 		if stored, err = c.updateUser(r, stored, u, true); err == nil {
 			return writeUser(r, redactForRole(stored, realm.Support), false, "")

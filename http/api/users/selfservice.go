@@ -2,6 +2,7 @@ package users
 
 import (
 	"sojourn/actors/account"
+	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -14,10 +15,10 @@ func (c Config) applyEdit(r *api.Request, name string, edit account.Edit) (ident
 	if err != nil {
 		return identity.Identity{}, err
 	}
-	actor.SelfService = actor.Authorize != nil
-	if edit.Current != nil && actor.Authorize != nil { // knowing the current password substitutes for a recent login
+	actor.SelfService = actor.Session != session.ID{}
+	if edit.Current != nil && actor.SelfService { // knowing the current password substitutes for a recent login
 		actor.Authorize = func(user identity.Identity, _ account.Changes) error {
-			return r.RequireLogin(user, account.Requirement{Enrolled: r.ChangeRequirement().Strongest})
+			return r.RequireLogin(user, account.Requirement{Enrolled: r.ChangeRequirement(user).Strongest})
 		}
 	}
 	return c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, actor)
@@ -36,11 +37,11 @@ func (c Config) requireStrongestLogin(r *api.Request, required realm.Role) error
 	if err != nil {
 		return err
 	}
-	return r.RequireLogin(user, r.ChangeRequirement())
+	return r.RequireLogin(user, r.ChangeRequirement(user))
 }
 
 // requireRecentLogin returns an error unless the caller has logged in recently, with any
 // authenticator.
-func requireRecentLogin(r *api.Request) error {
-	return r.RequireLogin(identity.Identity{}, account.Requirement{Since: r.ChangeRequirement().Since})
+func requireRecentLogin(r *api.Request, user identity.Identity) error {
+	return r.RequireLogin(user, account.Requirement{AnyMethod: true, Since: r.ChangeRequirement(user).Since})
 }

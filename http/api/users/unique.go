@@ -3,12 +3,11 @@ package users
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"sync"
 
+	"sojourn/actors/account"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
@@ -40,8 +39,9 @@ func extractID(u *wire.User) (string, error) {
 
 var errIDChange = api.InvalidAttribute(identity.AttributeID, "a user's ID cannot be changed")
 
-// uniquenessChecker prevents a request from giving two users of a realm the same ID or the same
-// identity provider link. It is safe for concurrent use.
+// uniquenessChecker finds a duplicate ID or identity provider link before a write. The store makes the
+// same check atomically, but does not know the users of an LDAP directory or computed IDs. It is safe
+// for concurrent use.
 type uniquenessChecker struct {
 	store Store
 	realm realm.Name
@@ -49,19 +49,13 @@ type uniquenessChecker struct {
 	// of stored, so that no other user is assigned such an ID. The result is cached, so that a
 	// request scans the realm at most once.
 	derivedIDs func() (map[string]string, error)
-
-	mu sync.Mutex
-	// claimed detects duplicates among the users of one request, who may not be stored yet. It maps
-	// each value that must be unique, as a pair such as {"ID", value}, to the name of the user who
-	// gets it.
-	claimed map[[2]string]string
 }
 
 // newUniquenessChecker returns a checker, for one request, that prevents two users of the realm
 // from having the same ID or the same link to an identity provider.
 func (c Config) newUniquenessChecker(r *api.Request) *uniquenessChecker {
 	return &uniquenessChecker{
-		store: c.Store, realm: r.Realm, claimed: map[[2]string]string{},
+		store: c.Store, realm: r.Realm,
 		derivedIDs: sync.OnceValues(func() (map[string]string, error) { return readDerivedIDs(r.Context(), c.Store, r.Realm) }),
 	}
 }
@@ -94,82 +88,33 @@ func (uc *uniquenessChecker) checkNew(ctx context.Context, user identity.Identit
 			return err
 		}
 		if names[id] != "" {
-			return errTaken("ID", id, "user "+names[id])
+			return realm.Taken("ID", id, "user "+names[id])
 		}
 	}
-	if err := uc.checkID(ctx, user); err != nil {
-		return err
-	}
-	return uc.checkLinks(ctx, identity.Identity{Name: user.Name}, user.Attributes)
+	return uc.check(ctx, identity.Identity{Name: user.Name}, user)
 }
 
-// checkID returns a conflict error if the user has an ID attribute whose value already belongs to
-// another user.
-func (uc *uniquenessChecker) checkID(ctx context.Context, user identity.Identity) error {
-	if user.AccountID() == "" { // the store will generate a unique ID
-		return nil
-	}
-	return uc.claim(ctx, user.Name, "ID", user.AccountID(), identity.AttributeID)
-}
-
-// checkLinks returns a conflict error if attributes would give user an identity provider link that
-// belongs to another user.
-func (uc *uniquenessChecker) checkLinks(ctx context.Context, user identity.Identity, attributes map[string][]string) error {
-	existing := user.Links()
-	for _, link := range (identity.Identity{Attributes: attributes}).Links() {
-		if slices.Contains(existing, link) {
-			continue
-		}
-		if err := uc.claim(ctx, user.Name, "identity provider link", link, identity.LinkAttributes()...); err != nil {
+// check returns realm.ErrTaken if another user has an ID or a link that after has and before lacks.
+func (uc *uniquenessChecker) check(ctx context.Context, before, after identity.Identity) error {
+	for _, claim := range identity.NewClaims(before, after, 0) {
+		err := claim.Check(before.Name, func(attribute, value string) (identity.Identity, error) {
+			return uc.store.Search(ctx, uc.realm, attribute, value)
+		})
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// claim reserves a value that must be unique, such as an ID, for the named user; kind says what the
-// value is. It returns a conflict error if another user has the value in one of the given
-// attributes, or has reserved it during this request.
-func (uc *uniquenessChecker) claim(ctx context.Context, name, kind, value string, attributes ...string) error {
-	for _, attribute := range attributes {
-		other, err := uc.store.Search(ctx, uc.realm, attribute, value)
-		switch {
-		case errors.Is(err, identity.ErrAmbiguous):
-			return errTaken(kind, value, "another user")
-		case err == nil && !identity.SameName(other.Name, name):
-			return errTaken(kind, value, "user "+other.Name)
-		case err != nil && !errors.Is(err, identity.ErrNotFound):
-			return err
-		}
-	}
-	uc.mu.Lock()
-	defer uc.mu.Unlock()
-	key := [2]string{kind, identity.Key(value)}
-	if other, taken := uc.claimed[key]; taken && !identity.SameName(other, name) {
-		return errTaken(kind, value, "user "+other)
-	}
-	uc.claimed[key] = name
-	return nil
-}
-
-func errTaken(kind, value, holder string) error {
-	return &api.ConflictError{Reason: fmt.Sprintf("The %s %s already belongs to %s", kind, api.Shorten(value), holder)}
-}
-
-// create stores a new user after checking that the ID and identity provider links are unique. It
-// returns false if the name is taken. A client-supplied ID is checked again once the write is
-// visible on all members, so that at least one of two concurrent requests detects a duplicate and
-// deletes its user.
-func (uc *uniquenessChecker) create(ctx context.Context, user identity.Identity) (bool, error) {
+// create stores a new user, and returns false if the name is taken.
+func (uc *uniquenessChecker) create(ctx context.Context, user identity.Identity, actor account.Actor) (bool, error) {
 	if err := uc.checkNew(ctx, user); err != nil {
 		return false, err
 	}
-	created, err := uc.store.PutIdentity(ctx, user, true)
-	if err != nil || !created {
-		return false, err
+	_, err := uc.store.Commit(ctx, account.Creation(user, actor))
+	if errors.Is(err, identity.ErrNameTaken) {
+		return false, nil
 	}
-	if err := uc.checkID(ctx, user); err != nil {
-		return false, errors.Join(err, uc.store.DeleteIdentity(context.WithoutCancel(ctx), user.Realm, user.Name))
-	}
-	return true, nil
+	return err == nil, err
 }

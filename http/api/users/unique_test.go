@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/actors/account"
 	"sojourn/http/api/apitest"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
-// rigWithIDs returns a fixture with two users: ann, who has an ID and a link, and old, an account of release 0.1.0.
-func rigWithIDs(t *testing.T, edit ...func(*apitest.Config)) *apitest.Fixture {
+// newFixtureWithIDs returns a fixture with two users: ann, who has an ID and a link, and old, an account of release 0.1.0.
+func newFixtureWithIDs(t *testing.T, edit ...func(*apitest.Config)) *apitest.Fixture {
 	t.Helper()
 	r := apitest.New(t, edit...)
 	r.Users.All[realm.Root] = map[string]identity.Identity{
@@ -44,7 +45,7 @@ func TestIDsAndLinksStayUnique(t *testing.T) {
 		{"PATCH", "/ann", `[{"operation":"replace","field":"/entryUUID","value":"id-new"}]`, 400},
 		{"PATCH", "/ann", `[{"operation":"remove","field":"/entryUUID"}]`, 200},
 	} {
-		r := rigWithIDs(t)
+		r := newFixtureWithIDs(t)
 		w := r.Do(apitest.Request{Method: tt.method, Path: "/users" + tt.path, Body: tt.body, Header: apitest.Bearer(apitest.OperatorToken)})
 		all := r.Users.All[realm.Root]
 		if _, created := all["eve"]; w.Code != tt.status || created != (tt.status == 201) || all["ann"].StableID() != "id-ann" || all["old"].StableID() != derived {
@@ -54,7 +55,7 @@ func TestIDsAndLinksStayUnique(t *testing.T) {
 }
 
 func importLines(r *apitest.Fixture, lines ...string) string {
-	return r.Do(apitest.Request{Path: "/users?_action=import&overwrite=true", Body: strings.Join(lines, "\n"), Header: apitest.Bearer(apitest.OperatorToken)}).Body.String()
+	return r.Do(apitest.Request{Path: "/users?_action=import&overwrite=true&allowDifferentId=true", Body: strings.Join(lines, "\n"), Header: apitest.Bearer(apitest.OperatorToken)}).Body.String()
 }
 
 func TestImportGivesAValueToOneUser(t *testing.T) {
@@ -63,7 +64,7 @@ func TestImportGivesAValueToOneUser(t *testing.T) {
 		for n := range 20 {
 			lines = append(lines, fmt.Sprintf(`{"username":"user%d",%q:"same"}`, n, attribute))
 		}
-		if got := importLines(rigWithIDs(t), lines...); !strings.HasPrefix(got, `{"created":1,"replaced":0,"existing":0,"failed":19`) {
+		if got := importLines(newFixtureWithIDs(t), lines...); !strings.HasPrefix(got, `{"created":1,"replaced":0,"existing":0,"failed":19`) {
 			t.Errorf("%s: %.200s", attribute, got)
 		}
 	}
@@ -72,17 +73,17 @@ func TestImportGivesAValueToOneUser(t *testing.T) {
 // racingStore stores a rival with the same ID just before each new user, as a concurrent request may.
 type racingStore struct{ *apitest.Users }
 
-func (s racingStore) PutIdentity(ctx context.Context, who identity.Identity, createOnly bool) (bool, error) {
-	rival := who
+func (s racingStore) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
+	rival := w.After
 	rival.Name = "rival"
-	if _, err := s.Users.PutIdentity(ctx, rival, createOnly); err != nil {
-		return false, err
+	if _, err := s.PutIdentity(ctx, rival, true); err != nil {
+		return rival, err
 	}
-	return s.Users.PutIdentity(ctx, who, createOnly)
+	return s.Users.Commit(ctx, w)
 }
 
 func TestConcurrentImportsDoNotShareAnID(t *testing.T) {
-	r := rigWithIDs(t, func(c *apitest.Config) { c.Users.Store = racingStore{c.Users.Store.(*apitest.Users)} })
+	r := newFixtureWithIDs(t, func(c *apitest.Config) { c.Users.Store = racingStore{c.Users.Store.(*apitest.Users)} })
 	got := importLines(r, `{"username":"eve","entryUUID":"same"}`)
 	if _, stored := r.Users.All[realm.Root]["eve"]; stored || !strings.Contains(got, `"failed":1`) {
 		t.Errorf("%s; eve is stored: %t", got, stored)
@@ -101,7 +102,7 @@ func TestImportOverwriteComparesIDs(t *testing.T) {
 		{`{"username":"ann","entryUUID":"not valid"}`, "id-ann", false},
 		{`{"username":"ann","entryUUID":"` + identity.Identity{Realm: realm.Root, Name: "old"}.DerivedID() + `"}`, "id-ann", false},
 	} {
-		r := rigWithIDs(t)
+		r := newFixtureWithIDs(t)
 		_, x := r.Login(realm.Root, "ann")
 		report := importLines(r, tt.line)
 		ann := r.Users.All[realm.Root]["ann"]

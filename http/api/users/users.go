@@ -43,10 +43,9 @@ type Store interface {
 	// DuplicateEmails returns up to limit email addresses that several users have, as an address or as
 	// a name.
 	DuplicateEmails(ctx context.Context, r realm.Name, limit int) ([]string, error)
-	// PutIdentity stores a complete user and reports whether it was newly created. If createOnly is
-	// true, an existing user is left unchanged.
-	PutIdentity(ctx context.Context, i identity.Identity, createOnly bool) (bool, error)
-	DeleteIdentity(ctx context.Context, r realm.Name, name string) error
+	// Commit creates, replaces or deletes a user: see account.Store. It gives a new user without an ID
+	// a random one.
+	Commit(ctx context.Context, w account.Write) (identity.Identity, error)
 	// CodeLocks returns the user's second factors, such as TOTP, that are locked at the time now
 	// after too many wrong one-time codes. Each maps to the end of its lockout.
 	CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error)
@@ -64,12 +63,8 @@ type Editor interface {
 	RevokeAll(ctx context.Context, r realm.Name, name string, by account.Actor) error
 }
 
-// Sessions revokes users' sessions and persistent cookies, and renews client-side sessions.
+// Sessions renews client-side sessions.
 type Sessions interface {
-	// EndForDisabledAccount ends all sessions of a user whose account has been disabled.
-	// EndForDeletedAccounts ends those of users whose accounts have been deleted.
-	EndForDisabledAccount(ctx context.Context, cause session.Cause, r realm.Name, username string) error
-	EndForDeletedAccounts(ctx context.Context, cause session.Cause, r realm.Name, usernames ...string) error
 	// ReissueToken issues a new token for a client-side session (one that is stored in its token).
 	// A password change revokes all such tokens of the user, and the new token keeps the caller
 	// logged in.
@@ -117,6 +112,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 			{Method: "DELETE", Path: "{id}/invitation", Access: api.Support, Run: c.revokeInvitation},
 			{Method: "GET", Access: api.Reader, Run: c.queryUsers},
 			{Method: "POST", Action: "create", Access: api.Admin, Run: c.createUser},
+			{Method: "POST", Action: "invite", Access: api.Admin, Run: c.inviteNewUser},
 			{Method: "POST", Action: "import", Access: api.Admin, Run: c.importUsers},
 			{Method: "POST", Action: "export", Access: api.Admin, Run: c.exportUsers},
 			{Method: "POST", Action: "duplicateEmails", Access: api.Reader, Run: c.listDuplicateEmails},

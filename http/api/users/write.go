@@ -78,7 +78,7 @@ func (c Config) passwordHash(ctx context.Context, r *api.Request, name string, u
 }
 
 // newIdentity validates a submitted user and builds the identity to store, with its password
-// hashed.
+// hashed. A role or a chosen ID requires a recent login.
 func (c Config) newIdentity(ctx context.Context, r *api.Request, u wire.User) (identity.Identity, error) {
 	name, err := api.ResolveUsername(ctx, c.Store, r.Realm, u.Name)
 	if err != nil {
@@ -104,7 +104,11 @@ func (c Config) newIdentity(ctx context.Context, r *api.Request, u wire.User) (i
 		}
 		user = user.WithID(id, r.Now)
 	}
-	return user.WithAdmin(u.Admin != nil && *u.Admin), nil
+	user = user.WithAdmin(u.Admin != nil && *u.Admin)
+	if user.Role(r.Settings.Roles) > realm.User || id != "" { // with the ID of a deleted user, applications take the account for that user's
+		return user, r.RequireRecentLogin() //nolint:contextcheck // it uses the request's context
+	}
+	return user, nil
 }
 
 // createUser creates the user in the request body, and returns 409 if the name is taken.
@@ -117,14 +121,23 @@ func (c Config) createUser(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	created, err := c.newUniquenessChecker(r).create(r.Context(), user)
-	switch {
-	case err != nil:
+	if err := c.commitCreation(r, account.Creation(user, r.PlainActor()), u.Name); err != nil {
 		return err
-	case !created:
-		return api.Error{Status: http.StatusConflict, Message: "Identity " + u.Name + " already exists"}
 	}
 	return c.writeCreatedUser(r, user.Name, u.Name)
+}
+
+// commitCreation stores a new user, and returns 409 if the name is taken.
+func (c Config) commitCreation(r *api.Request, w account.Write, requestedName string) error {
+	if err := c.newUniquenessChecker(r).checkNew(r.Context(), w.After); err != nil {
+		return err
+	}
+	w.CreateGroups = r.Query.Get("createGroups") == "true"
+	_, err := c.Store.Commit(r.Context(), w)
+	if errors.Is(err, identity.ErrNameTaken) {
+		return api.Error{Status: http.StatusConflict, Message: "Identity " + requestedName + " already exists"}
+	}
+	return err
 }
 
 // writeCreatedUser responds with a new user as read back from the store, which includes its
@@ -162,7 +175,7 @@ func (c Config) putUser(r *api.Request) error {
 		if err != nil {
 			return err
 		}
-		created, err := c.newUniquenessChecker(r).create(r.Context(), user)
+		created, err := c.newUniquenessChecker(r).create(r.Context(), user, r.PlainActor())
 		if err != nil {
 			return err
 		}
@@ -236,7 +249,7 @@ func (c Config) buildChange(ctx context.Context, r *api.Request, unique *uniquen
 	if id != "" && !strings.EqualFold(id, stored.StableID()) {
 		return edit, errIDChange
 	}
-	if err := unique.checkLinks(ctx, stored, u.Attributes); err != nil {
+	if err := unique.check(ctx, stored, identity.Identity{Attributes: u.Attributes}); err != nil {
 		return edit, err
 	}
 	hash, err := c.passwordHash(ctx, r, stored.Name, u)
@@ -247,9 +260,7 @@ func (c Config) buildChange(ctx context.Context, r *api.Request, unique *uniquen
 	return edit, err
 }
 
-// deleteUser deletes a user and ends the user's sessions. If the request requires a specific
-// revision, the account is first disabled with a conditional write, so that a concurrent change
-// causes a conflict.
+// deleteUser deletes a user and ends the user's sessions.
 func (c Config) deleteUser(r *api.Request) error {
 	name, role, err := authorizeTargetUser(r, realm.Administrator)
 	if err != nil {
@@ -263,34 +274,9 @@ func (c Config) deleteUser(r *api.Request) error {
 			return err
 		}
 	}
-	stored, err := c.Store.Identity(r.Context(), r.Realm, name)
-	if errors.Is(err, identity.ErrNotFound) { // an earlier request may have deleted the user but failed to end the sessions
-		if err := c.endAllUserSessions(r.Context(), r, name); err != nil {
-			return err
-		}
-	}
+	stored, err := c.deleteAccount(r, name)
 	if err != nil {
-		return err
-	}
-	precondition, err := api.ParsePrecondition(r)
-	if err != nil {
-		return err
-	}
-	if !api.MatchesRevision(precondition, toWireUser(r, stored).Rev) {
-		return realm.ErrConflict
-	}
-	if precondition.IfMatch != "" && precondition.IfMatch != "*" {
-		disable := identity.CompareAndSet{Status: identity.Inactive}.IfUnchanged(stored, r.Now)
-		actor := account.Actor{Cause: sessionEndCause(r), Transaction: r.TransactionID(), Bulk: true} // Bulk leaves the sessions alone, because they are ended after the deletion
-		if _, err := c.Editor.Apply(r.Context(), r.Realm, stored.Name, account.Edit{Change: disable}, actor); err != nil {
-			return err
-		}
-	}
-	if err := c.Store.DeleteIdentity(r.Context(), r.Realm, stored.Name); err != nil {
 		return redactConflict(err, role)
-	}
-	if err := c.endAllUserSessions(r.Context(), r, stored.Name); err != nil {
-		return err
 	}
 	if _, source := r.Token(); role == realm.User && source == api.InCookie {
 		r.ClearCookies()
@@ -302,12 +288,29 @@ func (c Config) deleteUser(r *api.Request) error {
 	return r.WriteOK(append(r.Buf[:0], resp...))
 }
 
-func sessionEndCause(r *api.Request) session.Cause {
-	return session.Cause{Reason: session.Destroyed, By: r.CallerID}
-}
+// maxWriteAttempts limits the attempts to delete or import a user who is being changed concurrently.
+const maxWriteAttempts = 5
 
-// endAllUserSessions ends all sessions of a user whose account was deleted or whose access was
-// revoked.
-func (c Config) endAllUserSessions(ctx context.Context, r *api.Request, name string) error {
-	return c.Sessions.EndForDeletedAccounts(r.AuditContext(ctx), sessionEndCause(r), r.Realm, name)
+// deleteAccount deletes the named user if the request's precondition holds, and returns that user.
+func (c Config) deleteAccount(r *api.Request, name string) (stored identity.Identity, err error) {
+	ctx, actor := r.AuditContext(r.Context()), r.PlainActor()
+	for range maxWriteAttempts {
+		stored, err = c.Store.Identity(ctx, r.Realm, name)
+		if errors.Is(err, identity.ErrNotFound) { // an interrupted deletion by release 0.4.0 may have left sessions
+			cutoff := account.Deletion(identity.Identity{Realm: r.Realm, Name: name}, actor, r.Now).Cutoff
+			_, cutoffErr := c.Store.Commit(ctx, account.Write{Cutoff: cutoff})
+			return stored, cmp.Or(cutoffErr, err)
+		}
+		precondition, preconditionErr := api.ParsePrecondition(r)
+		if err := cmp.Or(err, preconditionErr); err != nil {
+			return stored, err
+		}
+		if !api.MatchesRevision(precondition, toWireUser(r, stored).Rev) {
+			return stored, realm.ErrConflict
+		}
+		if _, err = c.Store.Commit(ctx, account.Deletion(stored, actor, r.Now)); !errors.Is(err, realm.ErrConflict) {
+			break
+		}
+	}
+	return stored, err
 }

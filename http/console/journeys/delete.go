@@ -134,21 +134,14 @@ func listLinkTexts(links []ui.Link) (texts []string) {
 	return texts
 }
 
-// deleteWithDraft deletes the journey and then its draft. The warnings name the parts that it could not delete.
-func (d deletion) deleteWithDraft() (warnings []string, err error) {
+// deleteWithDraft deletes the journey and its draft. It returns a warning if an edit has preserved the draft.
+func (d deletion) deleteWithDraft() (warnings []string, _ error) {
 	r := d.request
-	result, err := journeys.Delete(r.Context(), r.Client, d.set, d.Name)
-	if err != nil {
+	if err := r.Client.DeleteJourney(r.Context(), r.RealmPath(), d.Name, client.JourneyOptions{IfMatch: d.revision, DiscardDraft: d.draftRev}); err != nil {
 		return nil, err
 	}
-	if result.NodeErr != nil {
-		warnings = append(warnings, "Some of its nodes could not be deleted. No journey uses them.")
-	}
-	if d.draftRev == "" {
-		return warnings, nil
-	}
-	if err := r.Client.DeleteJourneyDraft(r.Context(), r.RealmPath(), d.Name, d.draftRev); err != nil && !client.IsStatus(err, http.StatusNotFound) {
-		warnings = append(warnings, "Its draft could not be discarded, and is still in the list.")
+	if _, err := r.Client.JourneyDraft(r.Context(), r.RealmPath(), d.Name); err == nil {
+		warnings = append(warnings, "Its draft was edited meanwhile, and is still in the list.")
 	}
 	return warnings, nil
 }

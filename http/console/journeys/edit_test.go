@@ -13,6 +13,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/http/console/consoletest"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/unavailable"
 )
 
@@ -152,6 +153,7 @@ func TestDraftWithoutChangesFollowsThePublishedJourney(t *testing.T) {
 
 // Applying the panel of any node type without touching a field must not change the node.
 func TestUnchangedPanelChangesNothing(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	s, chief := newServer(t)
 	for _, nodeType := range nodes.Builtin().Types() {
 		s.storeJourney("Single", true, node{"Only", nodeType.Name, `"vendorOption":{"a":1},`, map[string]string{"stale": "Missing"}})

@@ -12,6 +12,7 @@ import (
 	"sojourn/http/console/consoletest"
 	manage "sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // importYAML stores the only journey of a YAML file.
@@ -47,6 +48,7 @@ func TestReviewWarnsAboutASkippedSecondFactor(t *testing.T) {
 }
 
 func TestChosenScriptDoesNotOverwriteANewerVersion(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	p := newPublishFixture(t)
 	storeRisk := func(line string) {
 		p.store(realm.KindScript, riskScriptID, `{"name":"Risk","language":"JAVASCRIPT","script":["`+line+`","outcome = 'true';"]}`)

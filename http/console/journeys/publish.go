@@ -37,7 +37,11 @@ func (s screen) publishDraft(r *ui.Request) error {
 	if err := page.checkForm(); err != nil {
 		return page.render(err)
 	}
-	result, err := page.Review.Publish(r.Context(), r.Client, r.RealmPath(), page.Draft.Base, r.Field("note"))
+	var discarded string
+	if page.Draft.YAML() == "" { // otherwise the draft stays, for its comments
+		discarded = page.Draft.Rev
+	}
+	result, err := page.Review.Publish(r.Context(), r.Client, r.RealmPath(), page.Draft.Base, discarded, r.Field("note"))
 	if client.IsStatus(err, http.StatusPreconditionFailed) { // another publication came first, possibly of the same form
 		if page, err = s.loadReview(r); err != nil {
 			return err

@@ -121,6 +121,7 @@ func expectNoText(t *testing.T, page consoletest.Page, texts ...string) {
 }
 
 func TestPublishWeakerInnerJourney(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	p := newPublishFixture(t)
 	review := p.edit("Password", reconnect("Again", "Reject", "success")).Expect(http.StatusOK,
 		"New In Password , a path to success verifies no credential. Ask Check false Again Reject Success", "New In Login , a path",
@@ -142,6 +143,7 @@ func TestPublishWeakerInnerJourney(t *testing.T) {
 }
 
 func TestAcknowledgmentAppliesOnlyToItsReview(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	p := newPublishFixture(t)
 	accepted := checkBoxes("accept-findings", "acknowledged")
 	for _, interfere := range []func(){
@@ -158,6 +160,7 @@ func TestAcknowledgmentAppliesOnlyToItsReview(t *testing.T) {
 }
 
 func TestStoredTestsDecideWhatToAcknowledge(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	p := newPublishFixture(t)
 	p.storeJourney("Login", true,
 		node{"Name", "UsernameCollectorNode", "", map[string]string{"outcome": "Secret"}},
@@ -279,6 +282,7 @@ func TestReviewInRealmFromFiles(t *testing.T) {
 // Each journey is published as it was opened, and after an edit and its undo. Without the variable CORPUS,
 // only the first files are tested.
 func TestPublishingWithoutAChangeExportsTheSameJourney(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	files, _ := testenv.JourneyFiles(t, "frodo")
 	if _, isRequested := os.LookupEnv("CORPUS"); !isRequested {
 		files = files[:min(len(files), 5)]
@@ -321,7 +325,7 @@ func (p publishFixture) republish(name string) {
 	if tree.Validate((&tree.Set{}).WithExport(tree.Export{Journeys: []tree.Journey{j}}), name, nodes.Builtin()).Err() == nil {
 		review, err := manage.ReviewJourney(p.T.Context(), p.api, "/", j)
 		p.must(err)
-		_, err = review.Publish(p.T.Context(), p.api, "/", revision, "")
+		_, err = review.Publish(p.T.Context(), p.api, "/", revision, "", "")
 		p.must(err)
 	}
 	_, err = manage.StoreWith(p.T.Context(), p.api, "/", j, client.JourneyOptions{Force: true, Prune: true})

@@ -134,7 +134,7 @@ func (p *reviewPage) HasFailingTests() bool {
 // listAcknowledgments returns a checkbox for each risk that the viewer must accept.
 func (p *reviewPage) listAcknowledgments() (fields []ui.Field) {
 	if n := len(p.NewFindings); n > 0 {
-		fields = append(fields, ui.Field{Type: ui.Checkbox, Name: "accept-findings", Required: true, Label: "I accept " + ui.Count(n, "new path") + " to success with too few or unknown credentials"})
+		fields = append(fields, ui.Field{Type: ui.Checkbox, Name: "accept-findings", Required: true, Label: "I accept " + ui.Count(n, "new path") + " with too few or unknown credentials"})
 	}
 	if p.HasFailingTests() {
 		fields = append(fields, ui.Field{Type: ui.Checkbox, Name: "accept-tests", Required: true, Label: "Publish although the tests do not pass"})

@@ -11,6 +11,7 @@ import (
 	"sojourn/http/console/consoletest"
 	"sojourn/http/journeytest"
 	manage "sojourn/http/manage/journeys"
+	"sojourn/internal/testenv"
 )
 
 const (
@@ -80,6 +81,7 @@ func expectFocus(t *testing.T, page consoletest.Page, part string) {
 }
 
 func TestTryAJourneyAndSaveItAsATest(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	_, browser := newTrialServer(t, "/alpha")
 	page := browser.Get(tryURL+"&realm=/alpha").Expect(http.StatusOK, "Welcome", "totp Try-it-2468 authenticator app", "locked")
 	expectFocus(t, page, `id="IDToken1"`)
@@ -134,6 +136,7 @@ func TestDownloadedTestsPass(t *testing.T) {
 }
 
 func TestTryAndTestTheDraft(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	s, browser := newTrialServer(t, "/")
 	failed := browser.Get(tryURL+"&draft=1").Submit("Sign in", url.Values{"IDToken1": {"plain"}, "IDToken2": {"wrong"}})
 	failed.Submit("Save as a test", url.Values{"name": {"refuses"}}).Expect(http.StatusOK, "Results for the draft", "1 of 1 test passed")

@@ -13,6 +13,7 @@ import (
 	"sojourn/http/console/ui"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
+	"sojourn/internal/testenv"
 	"sojourn/internal/unavailable"
 )
 
@@ -69,6 +70,7 @@ func TestList(t *testing.T) {
 
 // Each type of setting has a form that the API accepts as it is shown, without a change of the value.
 func TestEachControlRetainsTheValue(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	_, chief := newServer(t)
 	tried := map[string]bool{}
 	for _, setting := range settings.Reference() {

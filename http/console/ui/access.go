@@ -37,6 +37,9 @@ func (r *Request) authenticate() error {
 		return err
 	}
 	role, err := r.Raw.AdministrativeRole(viewer)
+	if api.LacksSecondFactor(err) {
+		return stepUpError{realm: viewer.Principal.Realm}
+	}
 	if err != nil {
 		return explainMissingRole(err)
 	}
@@ -59,6 +62,18 @@ func (r *Request) authenticate() error {
 		r.setCookie(homeRealmCookie, string(r.HomeRealm()), homeRealmLifetime)
 	}
 	return nil
+}
+
+// stepUpError means that the viewer must add a second factor to a session of the realm.
+type stepUpError struct{ realm realm.Name }
+
+func (stepUpError) Error() string { return "the session lacks a second factor" }
+
+// redirectToStepUp sends the browser to the login page, which asks only for the missing factor. The
+// login applies the realm's MFA policy by itself.
+func (r *Request) redirectToStepUp(realmName realm.Name) {
+	r.Raw.Writer.Header().Set("Location", r.signInURL(string(realmName))+"&requireMfa=enrolled")
+	r.Raw.Writer.WriteHeader(http.StatusFound)
 }
 
 func (r *Request) newClient(trigger api.Trigger) (*client.Client, error) {

@@ -40,7 +40,7 @@ func Invalid(field, message string) error {
 }
 
 // Explain converts any error to the status and text that the viewer sees. An unexpected error is
-// logged, and its details are not shown.
+// logged, and its details are not shown. If the error asks for a recent login, the page offers one.
 func (r *Request) Explain(err error) *Error {
 	if known, ok := errors.AsType[*Error](err); ok {
 		return known
@@ -49,6 +49,10 @@ func (r *Request) Explain(err error) *Error {
 	var message string
 	if response, ok := errors.AsType[*client.Error](err); ok {
 		status, message = response.Status, response.Message
+		if response.NeedsNewLogin() {
+			r.needsNewLogin = true
+			return &Error{Status: status, Title: "Confirm that it is you", Message: "This action requires a recent sign-in."}
+		}
 	} else if errors.Is(err, context.DeadlineExceeded) {
 		status = http.StatusServiceUnavailable
 	} else {

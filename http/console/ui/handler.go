@@ -133,6 +133,10 @@ func (r *Request) selectMethod() (func(*Request) error, error) {
 
 // renderError responds with a page that explains err, or with a redirect to the login page.
 func (r *Request) renderError(err error) {
+	if stepUp, ok := errors.AsType[stepUpError](err); ok {
+		r.redirectToStepUp(stepUp.realm)
+		return
+	}
 	problem := r.Explain(err)
 	if problem.Status == http.StatusUnauthorized {
 		r.redirectToSignIn()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -53,6 +54,31 @@ func TestNoticeIsShownOnce(t *testing.T) {
 		t.Errorf("the notice is shown again: %s", text)
 	}
 	page.Submit("Save", url.Values{"name": {strings.Repeat("x", 5000)}}).Expect(http.StatusOK, "Done.")
+}
+
+// A journey of any realm can set the cookie that carries a notice.
+func TestNoticeBelongsToItsSession(t *testing.T) {
+	s := newServer(t, saveNothing)
+	shown := httptest.NewRecorder()
+	token, _ := s.Login("/", "chief")
+	consoletest.NewBrowser(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			w = shown
+		}
+		s.Mux.ServeHTTP(w, r)
+	}), string(token)).Post("/form", url.Values{"name": {"planted"}})
+	other, _ := s.Login("/", "chief")
+	for token, want := range map[session.TokenID]bool{token: true, other: false} {
+		browser := consoletest.NewBrowser(t, s.Mux, "")
+		cookies := "iPlanetDirectoryPro=" + string(token)
+		for _, cookie := range (&http.Response{Header: shown.Header()}).Cookies() {
+			cookies += "; " + cookie.Name + "=" + cookie.Value
+		}
+		browser.Header.Set("Cookie", cookies)
+		if got := strings.Contains(browser.Get("/form").Text(), "Saved planted"); got != want {
+			t.Errorf("the notice is shown: %t, want %t", got, want)
+		}
+	}
 }
 
 func TestRefusedFormKeepsInput(t *testing.T) {

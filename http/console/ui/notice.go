@@ -1,6 +1,8 @@
 package ui
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
@@ -19,7 +21,7 @@ type Notice struct {
 }
 
 // A notice is passed to the next page in a cookie, so that any cluster member can show it and a link
-// cannot forge it.
+// cannot forge it. A journey of any realm can set cookies, so it starts with a MAC for the viewer's session.
 const (
 	noticeCookie   = "sojourn-console-notice"
 	noticeLifetime = time.Minute
@@ -34,7 +36,7 @@ func (r *Request) Redirect(target string, notice Notice) error {
 		if err != nil {
 			return err
 		}
-		r.setCookie(noticeCookie, encoded, noticeLifetime)
+		r.setCookie(noticeCookie, r.noticeMAC(encoded)+encoded, noticeLifetime)
 	}
 	r.Raw.Writer.Header().Set("Location", target)
 	r.Raw.Writer.WriteHeader(http.StatusSeeOther)
@@ -61,15 +63,23 @@ func encodeNotice(notice Notice) (string, error) {
 
 // takeNotice returns the notice that the previous request has left, if any, and deletes its cookie.
 func (r *Request) takeNotice() (notice Notice) {
-	encoded := r.readCookie(noticeCookie)
-	if encoded == "" || r.isRefresh() {
+	cookie := r.readCookie(noticeCookie)
+	if len(cookie) < sha256.Size || r.isRefresh() {
 		return Notice{}
 	}
 	r.setCookie(noticeCookie, "", -time.Second)
-	if json.Unmarshal([]byte(encoded), &notice) != nil {
+	mac, encoded := cookie[:sha256.Size], cookie[sha256.Size:]
+	if !hmac.Equal([]byte(mac), []byte(r.noticeMAC(encoded))) || json.Unmarshal([]byte(encoded), &notice) != nil {
 		return Notice{}
 	}
 	return notice
+}
+
+// noticeMAC uses the session's ID as its key, which only those can learn who administer the viewer's realm.
+func (r *Request) noticeMAC(encoded string) string {
+	mac := hmac.New(sha256.New, r.Viewer.ID[:])
+	mac.Write([]byte(encoded))
+	return string(mac.Sum(nil))
 }
 
 // setCookie sets a cookie that is sent only to the console. A negative lifetime deletes it.

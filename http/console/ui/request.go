@@ -34,6 +34,8 @@ type Request struct {
 	role      realm.Role // the viewer's role, which applies to the viewer's realm and its sub-realms
 	query     url.Values
 	fromFiles *bool // the result of FromFiles, once it is known
+	// needsNewLogin is true once Explain has seen the API ask for a recent login.
+	needsNewLogin bool
 }
 
 // Context returns the request's context.

@@ -70,18 +70,12 @@ func removeDevice(r *ui.Request, username string) (ui.Notice, error) {
 	if !slices.Contains(wire.DeviceKinds(), kind) {
 		return ui.Notice{}, ui.Invalid("", "The device was not found. Reload the page.")
 	}
-	if err := r.Client.RemoveDevice(r.Context(), r.RealmPath(), username, kind, id); err != nil {
-		return ui.Notice{}, err
-	}
 	if r.Checked("keepSessions") {
-		return ui.Notice{Text: "The device was removed. The user is still signed in.", Command: r.CommandOn("users remove-device", []string{username, id}, "--keep-sessions")}, nil
+		notice := ui.Notice{Text: "The device was removed. The user is still signed in.", Command: r.CommandOn("users remove-device", []string{username, id}, "--keep-sessions")}
+		return notice, r.Client.RemoveDevice(r.Context(), r.RealmPath(), username, kind, id)
 	}
-	if err := r.Client.LogoutByUser(r.Context(), r.RealmPath(), username); err != nil {
-		problem := r.Explain(err)
-		problem.Title = "The device was removed, but the sessions could not be revoked"
-		return ui.Notice{}, problem
-	}
-	return ui.Notice{Text: "The device was removed, and all sessions were revoked.", Command: r.CommandOn("users remove-device", []string{username, id})}, nil
+	notice := ui.Notice{Text: "The device was removed, and all sessions were revoked.", Command: r.CommandOn("users remove-device", []string{username, id})}
+	return notice, r.Client.RemoveLostDevice(r.Context(), r.RealmPath(), username, kind, id)
 }
 
 // resetPassword sets a random password that the user must change at the next login, revokes the
@@ -91,11 +85,7 @@ func (s screen) resetPassword(r *ui.Request, username string) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Client.SetTemporaryPassword(r.Context(), r.RealmPath(), username, password, false); err != nil {
-		return err
-	}
-	// Revoke the sessions even if the realm keeps them after a password change.
-	if err := r.Client.LogoutByUser(r.Context(), r.RealmPath(), username); err != nil {
+	if err := r.Client.ResetPassword(r.Context(), r.RealmPath(), username, password); err != nil {
 		return err
 	}
 	return showSecret(r, username, secret{

@@ -102,6 +102,20 @@ func TestHelpDeskTargets(t *testing.T) {
 	}
 }
 
+func TestOldLoginIsLedThroughANewOne(t *testing.T) {
+	s := newServer(t)
+	s.Realms["/"].Administrators.MaxAuthAge = time.Minute
+	s.Now = s.Now.Add(-2 * time.Minute)
+	browser := s.SignIn("/", "helper")
+	page := browser.Post("?user=annabel", url.Values{"do": {"password"}}).Expect(http.StatusForbidden, "Sign in again")
+	if link := "/am/XUI/?ForceAuth=true&amp;goto=" + url.QueryEscape("/am/operate?user=annabel"); !strings.Contains(page.HTML, link) {
+		t.Errorf("the page has no link to %s", link)
+	}
+	if storedUser(s, "annabel").MustChangePassword() {
+		t.Error("the refused request has changed the account")
+	}
+}
+
 func TestRemoveDeviceRevokesSessions(t *testing.T) {
 	for name, tc := range map[string]struct {
 		changes      url.Values

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	manage "sojourn/http/manage/users"
 	"sojourn/http/wire"
@@ -56,6 +55,9 @@ func readNewUser(r *ui.Request) (user wire.User, flags []string, err error) {
 func blameField(r *ui.Request, err error) error {
 	if err == nil {
 		return nil
+	}
+	if errors.Is(err, identity.ErrGroupName) {
+		return ui.Invalid("otherGroups", err.Error())
 	}
 	problem := r.Explain(err)
 	mentions := func(cause error) bool { return strings.Contains(strings.ToLower(problem.Message), cause.Error()) }
@@ -159,8 +161,7 @@ func inviteNewUser(r *ui.Request) error {
 }
 
 // submitInvitee creates and invites the user that the submitted invitation form describes. If it fails,
-// it writes no response. If the form is then sent again, it continues with the user that it has already
-// created.
+// it writes no response. If the form is sent again, the user gets a new invitation.
 func submitInvitee(r *ui.Request) error {
 	user, flags, err := readNewUser(r)
 	if err != nil {
@@ -170,23 +171,15 @@ func submitInvitee(r *ui.Request) error {
 	if err != nil {
 		return ui.Invalid("days", "Choose how long the link is valid.")
 	}
-	newGroups, err := manage.AddInvitee(r.Context(), r.Client, r.RealmPath(), user, chosenGroups(r))
+	options := wire.InvitationRequest{ValidForSeconds: int64(days) * secondsPerDay, ReturnLink: r.Checked("showLink")}
+	invitation, newGroups, err := manage.Invite(r.Context(), r.Client, r.RealmPath(), user, chosenGroups(r), options)
 	if errors.Is(err, manage.ErrOtherEmail) || errors.Is(err, manage.ErrNotInvitable) {
 		return &ui.Error{Status: http.StatusConflict, Field: "name", Message: "A user with this name already exists. Choose another name, or open that user's page."}
 	}
 	if err != nil {
 		return err
 	}
-	options := wire.InvitationRequest{ValidForSeconds: int64(days) * secondsPerDay, ReturnLink: r.Checked("showLink")}
 	added := ui.Notice{Text: "The user was added.", Warnings: describeNewGroups(newGroups), Command: r.CommandOn("users add", []string{user.Name}, append(flags, "--no-password")...)}
-	invitation, err := r.Client.InviteUser(r.Context(), r.RealmPath(), user.Name, options)
-	if _, isRefusal := errors.AsType[*client.Error](err); isRefusal {
-		added.Warnings = append(added.Warnings, "The invitation failed. "+r.Explain(err).Message)
-		return r.Redirect(userURL(r, user.Name), added)
-	}
-	if err != nil {
-		return err
-	}
 	return reportInvitation(r, user.Name, options, invitation, added)
 }
 

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/account"
+	"sojourn/cts/token"
 	"sojourn/http/api/apitest"
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/ui"
@@ -136,9 +138,9 @@ func TestInviteUser(t *testing.T) {
 		s := newServerWith(t, func(c *apitest.Config) {
 			c.Users.Invitations.LoginPage = "https://login.example.com/am/XUI/"
 			if hasSMTP {
-				c.Users.Invitations.Send = func(_ context.Context, user identity.Identity, _ mail.Secret, _ time.Duration, _ string) error {
+				c.Users.Invitations.PrepareEmail = func(user identity.Identity, _ account.Invitation, _ mail.Secret, _ time.Duration, _ string) (token.Put, error) {
 					sent = append(sent, user.Name)
-					return nil
+					return token.Put{}, nil
 				}
 			}
 		})

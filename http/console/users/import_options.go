@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/userimport"
 	"sojourn/internal/users/userfile"
@@ -49,7 +50,7 @@ func (o importOptions) newImporter(r *ui.Request) (*userimport.Importer, error) 
 	if err != nil {
 		return nil, ui.Invalid("", "The group mapping "+err.Error())
 	}
-	im := &userimport.Importer{Overwrite: o.Overwrite, Options: userfile.Options{
+	im := &userimport.Importer{ImportOptions: client.ImportOptions{Overwrite: o.Overwrite}, Options: userfile.Options{
 		Now: r.Now(), Fields: map[string][]string{}, Groups: groups, SourceRealm: o.SourceRealm,
 		PlaintextPasswords: o.PlaintextPasswords, RejectUnusablePasswords: true,
 	}}

@@ -93,8 +93,7 @@ func changeGroups(r *ui.Request, user Summary) error {
 }
 
 // applyGroupChanges adds the user to the groups that the viewer has chosen, and removes the user from
-// those that the viewer has unchecked. Adding comes first, so viewers can move their own role to another
-// group.
+// those that the viewer has unchecked.
 func applyGroupChanges(r *ui.Request, username string) (ui.Notice, error) {
 	var shown, commands []string
 	if json.Unmarshal([]byte(r.Field("shown")), &shown) != nil {
@@ -102,17 +101,15 @@ func applyGroupChanges(r *ui.Request, username string) (ui.Notice, error) {
 	}
 	chosen := chosenGroups(r)
 	added := slices.DeleteFunc(slices.Clone(chosen), func(name string) bool { return containsGroup(shown, name) })
-	newGroups, err := manage.JoinGroups(r.Context(), r.Client, r.RealmPath(), username, added)
+	removed := slices.DeleteFunc(shown, func(name string) bool { return containsGroup(chosen, name) })
+	newGroups, err := manage.ChangeGroups(r.Context(), r.Client, r.RealmPath(), username, removed, added)
 	if err != nil {
 		return ui.Notice{}, err
 	}
 	for _, name := range added {
 		commands = append(commands, r.CommandOn("users set", []string{username}, "--group", name))
 	}
-	for _, name := range slices.DeleteFunc(shown, func(name string) bool { return containsGroup(chosen, name) }) {
-		if err := r.Client.RemoveGroupMember(r.Context(), r.RealmPath(), name, username); err != nil {
-			return ui.Notice{}, err
-		}
+	for _, name := range removed {
 		commands = append(commands, r.CommandOn("groups remove-member", []string{name, username}))
 	}
 	return ui.Notice{Text: "The groups were saved.", Warnings: describeNewGroups(newGroups), Command: strings.Join(commands, " && ")}, nil

@@ -34,6 +34,8 @@ func (r Registration) Check() error {
 		return optionErrorf("", "pass either --redirect URL, --device or both, or --service; the application's documentation gives its redirect URI (callback URL)")
 	case r.Service && (r.Public || r.Consent || valueOf(r.RequireMFA) || len(r.Groups) > 0):
 		return optionErrorf("", "a --service client has a secret and no users: omit --public, --consent, --group and --require-mfa")
+	case r.grantsRole() && !r.Service:
+		return errRoleNeedsService
 	}
 	return r.Options.Check()
 }

@@ -31,6 +31,9 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 	if err != nil {
 		return nil, err
 	}
+	if o.grantsRole() && (app.Public || !slices.Contains(app.GrantTypes, "client_credentials")) {
+		return nil, errRoleNeedsService
+	}
 	if err := o.checkSupport(ctx, c, realmPath); err != nil {
 		return nil, err
 	}

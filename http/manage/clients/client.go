@@ -41,6 +41,7 @@ type Client struct {
 	Scopes          []string `json:"scopes"`
 	Journey         string   `json:"journey,omitempty"`
 	RequireMFA      bool     `json:"requireMfa"`
+	Role            string   `json:"role,omitempty"`
 	StableID        string   `json:"stableId"`
 	Groups          []string `json:"groups"`
 	Name            string   `json:"name,omitempty"`
@@ -98,6 +99,9 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 		Redirects: list(c.RedirectURIs), LogoutRedirects: list(c.PostLogoutRedirectURIs), Origins: list(c.Origins), Scopes: list(c.Scopes), Journey: c.Journey,
 		RequireMFA: c.RequireMFA, StableID: c.StableID,
 		Groups: list(c.AllowedGroups), Name: c.Name[""], URL: c.HomeURL[""], HasLogo: c.Logo != "",
+	}
+	if role := c.ServiceRole(); role > realm.User {
+		app.Role = role.String()
 	}
 	app.GrantTypes, app.Device = list(c.GrantTypes), c.AllowsDeviceFlow()
 	app.Ineffective = append(settings.IneffectiveInClient(raw), invalidSettings(decodeErr)...)

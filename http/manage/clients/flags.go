@@ -26,6 +26,7 @@ func (o Options) Flags(logoFile string) []string {
 		f.addText("journey", new(cmp.Or(*o.Journey, realm.Unset)))
 	}
 	f.addSwitch("require-mfa", o.RequireMFA)
+	f.addText("role", o.Role)
 	f.addSwitch("device", o.Device)
 	f.addList("scope", o.Scopes)
 	f.addList("audience", o.Audiences, "--audience", "")

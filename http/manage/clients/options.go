@@ -23,6 +23,8 @@ type Options struct {
 	Enabled                            *bool
 	// Device allows the device flow (RFC 8628).
 	Device *bool
+	// Role is the name of a service client's administrative role, or "none".
+	Role *string
 
 	// Groups lists the groups whose users may use the client. An empty list allows every user.
 	Groups    []string
@@ -96,6 +98,8 @@ func (o Options) Check() error {
 	switch {
 	case slices.Contains(o.Groups, ""): // an unset shell variable must not remove the access rule
 		return optionErrorf("group", "the value is empty: pass a group's name, or --all-users to allow every user")
+	case o.grantsRole() && !slices.Contains([]string{realm.Reader.String(), realm.Support.String(), realm.Administrator.String()}, *o.Role):
+		return optionErrorf("role", "%.40q is not one of reader, support, administrator and none", *o.Role)
 	case strings.Contains(valueOf(o.Name), "|"):
 		return optionErrorf("name", `the name contains "|", which separates a locale from the text: use another character`)
 	case valueOf(o.URL) != "" && realm.WebOrigin(*o.URL) == "":
@@ -103,6 +107,10 @@ func (o Options) Check() error {
 	}
 	return nil
 }
+
+func (o Options) grantsRole() bool { return o.Role != nil && *o.Role != "none" }
+
+var errRoleNeedsService = optionErrorf("role", "only a --service client can have a role: add a separate client")
 
 // lifetimeOption is a token lifetime, with its flag and its attribute.
 type lifetimeOption struct {
@@ -188,6 +196,9 @@ func (o Options) buildAttributes() attributes {
 	}
 	if o.RequireMFA != nil {
 		body.set(groupSojourn, "requireMfa", *o.RequireMFA)
+	}
+	if o.Role != nil {
+		body.set(groupSojourn, "role", *o.Role)
 	}
 	if o.Enabled != nil {
 		body.set(groupCore, "status", map[bool]string{true: StatusActive, false: StatusInactive}[*o.Enabled])

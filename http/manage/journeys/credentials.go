@@ -11,11 +11,11 @@ import (
 	"sojourn/actors/tree"
 )
 
-// Finding is a path to success that verifies too few credentials.
+// Finding is a path that verifies too few credentials.
 type Finding struct {
 	analysis.Finding
 
-	// Journey names the journey in which the reported path to success starts. Cause names the imported journey
+	// Journey names the journey in which the reported path starts. Cause names the imported journey
 	// that affects it: the same journey, one of its inner journeys, or one that shares a changed node or script.
 	Journey, Cause string
 	// Existed is true if the earlier version had the same finding, on the same path with the same scripts.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 
 	"sojourn/actors/tree"
@@ -39,6 +40,13 @@ type Deletion struct {
 // scripts, versions, draft and stored tests remain.
 func Delete(ctx context.Context, c *client.Client, stored *tree.Set, name string) (d Deletion, err error) {
 	realmPath := string(stored.Realm)
+	switch err := c.DeleteJourney(ctx, realmPath, name, client.JourneyOptions{}); {
+	case err == nil:
+		return Deletion{Nodes: len(ListExclusiveNodes(stored, name))}, nil
+	case !client.IsStatus(err, http.StatusNotFound) && !client.IsStatus(err, http.StatusMethodNotAllowed) && !client.IsStatus(err, http.StatusNotImplemented):
+		return d, fmt.Errorf("delete journey %q: %w", name, err)
+	}
+	// Release 0.4.0 needs a request for each part.
 	if err := c.DeleteTree(ctx, realmPath, name); err != nil {
 		return d, fmt.Errorf("delete journey %q: %w", name, err)
 	}

@@ -63,8 +63,9 @@ func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tr
 // Publish stores the reviewed journey, and deletes the nodes that it leaves unused. base is the revision that
 // the stored journey must have, or empty if it must not exist. The server refuses a change that would lock
 // administrators out.
-func (r *Review) Publish(ctx context.Context, c *client.Client, realmPath, base, note string) (changelog.Publication, error) {
-	return StoreWith(ctx, c, realmPath, r.journey, client.JourneyOptions{Note: note, IfMatch: base, MustNotExist: base == "", Prune: true, KeepAccess: true})
+// draftRev, if not empty, is the revision of the draft to delete in the same transaction.
+func (r *Review) Publish(ctx context.Context, c *client.Client, realmPath, base, draftRev, note string) (changelog.Publication, error) {
+	return StoreWith(ctx, c, realmPath, r.journey, client.JourneyOptions{Note: note, IfMatch: base, MustNotExist: base == "", Prune: true, KeepAccess: true, DiscardDraft: draftRev})
 }
 
 // withStoredSecrets returns j as the server would store it.

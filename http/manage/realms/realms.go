@@ -23,13 +23,22 @@ type Created struct {
 	JourneyErr error
 }
 
-// Create creates the realm at realmPath, such as "/alpha/eu", and adds the given journeys to it.
+// Create creates the realm at realmPath, such as "/alpha/eu". initial is the built-in journey Login, or empty
+// for a realm without journeys. The server adds its own copy of that journey, unless it is older than 0.5.0.
 func Create(ctx context.Context, c *client.Client, realmPath string, initial []tree.Journey) (created Created, err error) {
-	if err := c.CreateRealm(ctx, path.Dir(realmPath), path.Base(realmPath)); err != nil {
+	create := c.CreateRealmWithLogin
+	if len(initial) == 0 {
+		create = c.CreateRealm
+	}
+	if err := create(ctx, path.Dir(realmPath), path.Base(realmPath)); err != nil {
 		return created, err
 	}
 	for _, j := range initial {
-		if err := journeys.Store(ctx, c, realmPath, j, false); err != nil {
+		_, err := c.Tree(ctx, realmPath, j.Tree.Name)
+		if client.IsStatus(err, http.StatusNotFound) {
+			err = journeys.Store(ctx, c, realmPath, j, false)
+		}
+		if err != nil {
 			created.JourneyErr = fmt.Errorf("store journey %q: %w", j.Tree.Name, err)
 			break
 		}

@@ -16,14 +16,15 @@ import (
 // Job is an import that proceeds in steps, each short enough for one HTTP request. Its exported fields
 // hold all of its state, so another process can continue it. Pending may contain passwords.
 type Job struct {
-	Overwrite bool
+	client.ImportOptions
+
 	// Pending holds one JSON line for each entry that has not been sent. Done counts the entries that
 	// have been sent.
 	Pending     []byte
 	Done, Total int
 	Result      Result
 
-	users map[int]identity.Identity // the valid users by entry number, for Predict
+	users map[int]userfile.User // the valid users by entry number, for Predict
 }
 
 // ErrTooManyEntries means that a file has more entries than the caller of Prepare allows.
@@ -36,8 +37,8 @@ func (im *Importer) Prepare(input io.Reader, maxEntries int) (*Job, error) {
 		return nil, err
 	}
 	defer entries.stop()
-	job := &Job{Overwrite: im.Overwrite, users: map[int]identity.Identity{}}
-	entries.maxEntries, entries.onUser = maxEntries, func(user userfile.User) { job.users[entries.entry] = user.Identity }
+	job := &Job{ImportOptions: im.ImportOptions, users: map[int]userfile.User{}}
+	entries.maxEntries, entries.onUser = maxEntries, func(user userfile.User) { job.users[entries.entry] = user }
 	if job.Pending, err = io.ReadAll(entries); err != nil {
 		return nil, err
 	}
@@ -62,7 +63,7 @@ func (im *Importer) Predict(ctx context.Context, c *client.Client, realm string,
 	var report wire.ImportReport
 	for entry := 1; entry <= job.Total; entry++ {
 		if user, isValid := job.users[entry]; isValid {
-			im.predictor.predict(&report, entry, user, job.Overwrite)
+			im.predictor.predict(&report, entry, user, job.ImportOptions)
 		}
 	}
 	result := job.Result
@@ -108,7 +109,7 @@ func (im *Importer) loadUsers(ctx context.Context, c *client.Client, realm strin
 	for {
 		users, next, err := c.UsersPage(ctx, realm, query)
 		for _, user := range users {
-			im.predictor.store(identity.Identity{Name: user.Name, Attributes: user.Attributes})
+			im.predictor.load(user)
 		}
 		if query.Cursor = next; next == "" || err != nil {
 			return err
@@ -120,7 +121,7 @@ func (im *Importer) loadUsers(ctx context.Context, c *client.Client, realm strin
 // repeat.
 func (j *Job) Step(ctx context.Context, c *client.Client, realm string) error {
 	batch, rest := client.CutImportBatch(j.Pending)
-	report, err := c.ImportUsers(ctx, realm, bytes.NewReader(batch), j.Overwrite, nil)
+	report, err := c.ImportUsersWith(ctx, realm, bytes.NewReader(batch), j.ImportOptions, nil)
 	if err != nil {
 		return err
 	}

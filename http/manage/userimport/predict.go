@@ -1,10 +1,14 @@
 package userimport
 
 import (
+	"cmp"
 	"slices"
 
+	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userfile"
 )
 
 // predictor holds the names and email addresses of a realm's users, to predict the server's
@@ -13,19 +17,26 @@ type predictor struct {
 	uniqueEmail bool                         // the realm setting account.uniqueEmail
 	users       map[string]identity.Identity // by identity.Key of the name
 	// holders lists, by identity.Key of an email address, the keys of the users who have or had it.
-	holders map[string][]string
+	holders  map[string][]string
+	accounts map[string]storedAccount // by identity.Key of the name
+}
+
+// storedAccount holds what protects an existing user from being overwritten.
+type storedAccount struct {
+	id   string
+	role realm.Role
 }
 
 // predict counts the user in an entry of the file as the server would.
-func (p *predictor) predict(report *wire.ImportReport, entry int, user identity.Identity, overwrite bool) {
+func (p *predictor) predict(report *wire.ImportReport, entry int, user userfile.User, options client.ImportOptions) {
 	user.Name = identity.StripInvisible(user.Name)
 	before, exists := p.users[identity.Key(user.Name)]
-	if exists && !overwrite {
+	if exists && !options.Overwrite {
 		report.Existing++
 		return
 	}
-	after := withEmailsOf(before, user)
-	if err := p.checkEmails(before, after); err != nil {
+	after := withEmailsOf(before, user.Identity)
+	if err := cmp.Or(p.checkOverwrite(before, user, options), p.checkEmails(before, after)); err != nil {
 		report.Failed++
 		if len(report.Errors) < maxReportedErrors {
 			report.Errors = append(report.Errors, wire.ImportError{Line: entry, Message: err.Error()})
@@ -38,6 +49,22 @@ func (p *predictor) predict(report *wire.ImportReport, entry int, user identity.
 	} else {
 		report.Created++
 	}
+}
+
+// checkOverwrite returns an error if the server would refuse to apply an entry to the user before. It
+// cannot compare hashes or second factors, which the server does not return.
+func (p *predictor) checkOverwrite(before identity.Identity, entry userfile.User, options client.ImportOptions) error {
+	stored := p.accounts[identity.Key(before.Name)]
+	mismatch := identity.CheckOverwriteID(before.Name, stored.id, cmp.Or(entry.AccountID(), entry.SourceID))
+	if mismatch != nil && !options.AllowDifferentID {
+		return mismatch
+	}
+	isReplaced := mismatch != nil && entry.AccountID() != ""
+	keepsEmail := slices.Equal(before.Values(identity.AttributeEmail), withEmailsOf(before, entry.Identity).Values(identity.AttributeEmail))
+	if options.AllowAdministrators || keepsEmail && entry.Password == "" && !isReplaced {
+		return nil
+	}
+	return identity.CheckOverwriteCredentials(before.Name, stored.role)
 }
 
 // checkEmails returns an error if the change gives a user a name or an address that is taken.
@@ -58,10 +85,19 @@ func (p *predictor) checkEmails(before, after identity.Identity) error {
 	return nil
 }
 
+// load records a user that the server has.
+func (p *predictor) load(user wire.User) {
+	p.store(identity.Identity{Name: user.Name, Attributes: user.Attributes})
+	role, _ := realm.ParseRole(user.Role) // empty for an ordinary user
+	p.accounts[identity.Key(user.Name)] = storedAccount{id: user.StableID, role: role}
+}
+
 // store records a user's name and email addresses.
 func (p *predictor) store(user identity.Identity) {
 	if p.users == nil {
-		p.users, p.holders = map[string]identity.Identity{}, map[string][]string{}
+		p.users = map[string]identity.Identity{}
+		p.holders = map[string][]string{}
+		p.accounts = map[string]storedAccount{}
 	}
 	key := identity.Key(user.Name)
 	p.users[key] = withEmailsOf(identity.Identity{}, user)

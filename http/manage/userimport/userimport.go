@@ -19,8 +19,10 @@ import (
 
 // Importer imports files of users into one realm.
 type Importer struct {
-	Options           userfile.Options
-	Overwrite, DryRun bool
+	client.ImportOptions
+
+	Options userfile.Options
+	DryRun  bool
 	// MFAGroups is the realm setting mfa.groups, which ReadPolicy reads.
 	MFAGroups []string
 
@@ -60,11 +62,8 @@ func (im *Importer) ReadPolicy(ctx context.Context, c *client.Client, realm stri
 	if !im.DryRun {
 		return nil
 	}
-	for user, err := range c.Users(ctx, realm) {
-		if err != nil {
-			return fmt.Errorf("import users: list the users of realm %s: %w", realm, err)
-		}
-		im.predictor.store(identity.Identity{Name: user.Name, Attributes: user.Attributes})
+	if err := im.loadUsers(ctx, c, realm, client.UserQuery{}); err != nil {
+		return fmt.Errorf("import users: list the users of realm %s: %w", realm, err)
 	}
 	return nil
 }
@@ -80,10 +79,10 @@ func (im *Importer) Import(ctx context.Context, c *client.Client, realm string, 
 	defer entries.stop()
 	var report wire.ImportReport
 	if im.DryRun {
-		entries.onUser = func(user userfile.User) { im.predictor.predict(&report, entries.entry, user.Identity, im.Overwrite) }
+		entries.onUser = func(user userfile.User) { im.predictor.predict(&report, entries.entry, user, im.ImportOptions) }
 		_, err = io.Copy(io.Discard, entries)
 	} else {
-		report, err = c.ImportUsers(ctx, realm, entries, im.Overwrite, func(r wire.ImportReport) {
+		report, err = c.ImportUsersWith(ctx, realm, entries, im.ImportOptions, func(r wire.ImportReport) {
 			progress(r.Created + r.Replaced + r.Existing + r.Failed + entries.result.Failed)
 		})
 	}

@@ -25,6 +25,7 @@ func newClient(p *realm.Provider, reg realm.Registration) *realm.Client {
 	c.RedirectURIs, c.AnyLoopbackPort = reg.RedirectURIs, true
 	c.GrantTypes, c.DefaultScopes, c.Scopes = reg.GrantTypes, reg.DefaultScopes, allowedScopes(policy)
 	c.Audiences, c.AllowedGroups, c.Journey, c.AccessTokenFormat = policy.Audiences, policy.AllowedGroups, policy.Journey, policy.AccessTokenFormat
+	c.RequireMFA = policy.RequireMFA
 	if reg.Name != "" {
 		c.Name = map[string]string{"": reg.Name}
 	}

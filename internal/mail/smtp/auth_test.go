@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"sojourn/internal/mail/smtp"
+	"sojourn/internal/testenv"
 )
 
 // No email is sent over a connection that is less secure than the configuration requires.
@@ -46,8 +47,7 @@ func TestTLSIsNotOptional(t *testing.T) {
 	} {
 		c := smtp.Config{Host: "127.0.0.1", TLS: smtp.NoTLS, From: "a@b.example", Log: slog.New(slog.DiscardHandler)}
 		change(&c)
-		if s, err := smtp.New(c); err == nil {
-			s.Close()
+		if _, err := smtp.New(c); err == nil {
 			t.Errorf("the configuration with %s was accepted", name)
 		}
 	}
@@ -59,6 +59,7 @@ func TestTLSIsNotOptional(t *testing.T) {
 // After the server permanently rejects the password, it is not sent again for a while, however many emails are
 // waiting. After a temporary failure, it is retried soon. No email is lost in either case.
 func TestRejectedPasswordIsNotRetriedAtOnce(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	security, authorities := certificate(t)
 	for refusal, again := range map[string]bool{"535 5.7.8 wrong": false, "554 5.7.0 no": false, "454 4.7.0 later": true} {
 		inBubble(t, refusal, func(t *testing.T) {
@@ -79,19 +80,19 @@ func TestRejectedPasswordIsNotRetriedAtOnce(t *testing.T) {
 			}
 			time.Sleep(10 * time.Minute)
 			if again {
-				if sender.Metrics() != (smtp.Metrics{Sent: mails}) {
+				if sender.Metrics() != (counts{Sent: mails}) {
 					t.Errorf("got the metrics %+v, want all emails sent; log: %s", sender.Metrics(), out)
 				}
 				return
 			}
-			if shown.Load() != 1 || sender.Metrics() != (smtp.Metrics{Waiting: mails}) {
+			if shown.Load() != 1 || sender.Metrics() != (counts{Waiting: mails}) {
 				t.Errorf("got %d AUTH attempts and the metrics %+v, want one attempt and all emails waiting", shown.Load(), sender.Metrics())
 			}
 			if text := out.String(); !strings.Contains(text, "level=ERROR") || !strings.Contains(text, "mail.passwordFile") || strings.Contains(text, "s3cret") {
 				t.Errorf("want an error that mentions mail.passwordFile but not the password; log: %s", text)
 			}
 			time.Sleep(10 * time.Minute)
-			if sender.Metrics() != (smtp.Metrics{Sent: mails}) {
+			if sender.Metrics() != (counts{Sent: mails}) {
 				t.Errorf("got the metrics %+v, want all emails sent; log: %s", sender.Metrics(), out)
 			}
 		})

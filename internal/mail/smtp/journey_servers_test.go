@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"sojourn/internal/mail"
 	"sojourn/internal/mail/smtp"
@@ -39,7 +37,7 @@ func TestJourneySMTPServerMustBeAllowed(t *testing.T) {
 
 		m := message("a1")
 		m.Server = mail.Server{Host: "smtp.example.org", Port: 25, TLS: "none", From: "codes@example.org"}
-		for _, s := range []*smtp.Sender{both, alone} {
+		for _, s := range []*retrier{both, alone} {
 			send(t, s, m)
 			if got := theirs.wait(); !strings.Contains(got.from, "<codes@example.org>") {
 				t.Errorf("the journey's server received an email from %s, want the journey's sender", got.from)
@@ -75,65 +73,19 @@ func TestJourneySMTPServerMustBeAllowed(t *testing.T) {
 		if text := out.String(); !strings.Contains(text, "smtp.example.org:26 is not listed in scripts.hosts") {
 			t.Errorf("the log does not report the unlisted server: %s", text)
 		}
-		m.To, m.ID = "", "c1"
-		send(t, both, m)
-		synctest.Wait() // wait until the earlier emails are sent
-		if both.Metrics().Waiting != 0 {
-			t.Error("an email without a recipient was queued")
-		}
 	})
 }
 
-// gateway is a fake webhook gateway that records the recipients and returns err.
-type gateway struct {
-	mu    sync.Mutex
-	tried []string
-	err   error
-}
+// gateway is a webhook gateway that refuses every message.
+type gateway struct{}
 
-func (g *gateway) Deliver(_ context.Context, m mail.Message) error {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.tried = append(g.tried, m.To)
-	return g.err
-}
+func (gateway) Deliver(_ context.Context, m mail.Message) error { return errors.New("refused " + m.To) }
 
-func (g *gateway) count() int {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return len(g.tried)
-}
-
-// Webhook messages share the queue and the limits of emails, and need no SMTP server. A permanent failure is not
-// retried, and a temporary failure is retried only for a limited time.
-func TestGateway(t *testing.T) {
-	for name, tt := range map[string]struct {
-		err  error
-		want int
-		end  smtp.Metrics
-	}{
-		"taken":   {nil, 1, smtp.Metrics{Sent: 1}},
-		"refused": {&mail.PermanentError{Reason: "no"}, 1, smtp.Metrics{Failed: 1}},
-		"away":    {errors.New("away"), 4, smtp.Metrics{Failed: 1}},
-	} {
-		inBubble(t, name, func(t *testing.T) {
-			to := &gateway{err: tt.err}
-			sender, _ := newSender(t, nil, func(c *smtp.Config) { c.Host, c.From, c.Dial, c.Gateway = "", "", nil, to })
-			m := mail.Message{ID: "a", To: "+15550109999", Webhook: "texts"}
-			send(t, sender, m)
-			send(t, sender, m)
-			time.Sleep(time.Minute)
-			if to.count() != tt.want || sender.Metrics() != tt.end {
-				t.Errorf("got %d delivery attempts and the metrics %+v", to.count(), sender.Metrics())
-			}
-			for i := range 100 {
-				m.ID = fmt.Sprint("b", i)
-				send(t, sender, m)
-			}
-			time.Sleep(time.Minute)
-			if to.count() != 18*tt.want {
-				t.Errorf("got %d delivery attempts for one recipient, want those of 18 messages, the hourly limit", to.count())
-			}
-		})
+func TestWebhookMessageNeedsNoSMTPServer(t *testing.T) {
+	sender, _ := newSender(t, nil, func(c *smtp.Config) { *c = smtp.Config{Gateway: gateway{}, Log: c.Log} })
+	m := mail.Message{To: "+15550109999", Realm: "/alpha", Webhook: "texts"}
+	destination, err := sender.Route(m)
+	if got := fmt.Sprint(destination, err, sender.Deliver(t.Context(), m)); got != "webhook texts in /alpha<nil> refused +15550109999" {
+		t.Errorf("got %s", got)
 	}
 }

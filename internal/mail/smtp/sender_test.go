@@ -2,7 +2,6 @@ package smtp_test
 
 import (
 	"bytes"
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -11,11 +10,9 @@ import (
 	"log/slog"
 	"mime"
 	"mime/quotedprintable"
-	"net"
 	netmail "net/mail"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,7 +21,6 @@ import (
 
 	"sojourn/internal/mail"
 	"sojourn/internal/mail/smtp"
-	"sojourn/internal/unavailable"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -47,7 +43,69 @@ func (l *log) String() string {
 	return l.text.String()
 }
 
-func newSender(t testing.TB, s *server, change func(*smtp.Config)) (*smtp.Sender, *log) {
+// retrier repeats a Sender's attempts in the background, and logs their errors, as the job queue does.
+type retrier struct {
+	*smtp.Sender
+	t        testing.TB
+	log      *slog.Logger
+	attempts sync.WaitGroup
+
+	mu     sync.Mutex
+	counts counts
+}
+
+type counts struct{ Waiting, Sent, Failed int64 }
+
+func (r *retrier) Metrics() counts {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.counts
+}
+
+func (r *retrier) Send(m mail.Message) error {
+	if _, err := r.Route(m); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.counts.Waiting++
+	r.attempts.Go(func() {
+		outcome := &r.counts.Failed
+		if r.deliverWithRetries(m) {
+			outcome = &r.counts.Sent
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.counts.Waiting--
+		*outcome++
+	})
+	return nil
+}
+
+func (r *retrier) deliverWithRetries(m mail.Message) bool {
+	for delay := time.Second; ; delay = min(2*delay, time.Minute) {
+		err := r.Deliver(r.t.Context(), m)
+		if err == nil {
+			return true
+		}
+		if _, isPermanent := errors.AsType[*mail.PermanentError](err); isPermanent {
+			r.log.Error("giving up", "err", err)
+			return false
+		}
+		level := slog.LevelWarn
+		if _, needsOperator := errors.AsType[*mail.SetupError](err); needsOperator {
+			level = slog.LevelError
+		}
+		r.log.Log(r.t.Context(), level, "will retry", "err", err)
+		select {
+		case <-time.After(delay):
+		case <-r.t.Context().Done():
+			return false
+		}
+	}
+}
+
+func newSender(t testing.TB, s *server, change func(*smtp.Config)) (*retrier, *log) {
 	t.Helper()
 	out := &log{}
 	c := smtp.Config{
@@ -62,8 +120,9 @@ func newSender(t testing.TB, s *server, change func(*smtp.Config)) (*smtp.Sender
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(sender.Close)
-	return sender, out
+	r := &retrier{Sender: sender, t: t, log: c.Log}
+	t.Cleanup(r.attempts.Wait)
+	return r, out
 }
 
 func message(id string) mail.Message {
@@ -154,7 +213,7 @@ func TestOnlyTemporaryRejectionsAreRetried(t *testing.T) {
 		sender, out := newSender(t, server, func(*smtp.Config) {})
 		send(t, sender, message("a1"))
 		server.wait()
-		waitFor(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1} })
+		waitFor(t, func() bool { return sender.Metrics() == counts{Sent: 1} })
 		if text := out.String(); !strings.Contains(text, "code 451 4.7.1") || strings.Contains(text, "ann@") {
 			t.Errorf("want the reply code in the log, without the recipient: %s", text)
 		}
@@ -162,7 +221,7 @@ func TestOnlyTemporaryRejectionsAreRetried(t *testing.T) {
 		m := message("a2")
 		m.To = "nobody@example.org"
 		send(t, sender, m)
-		waitFor(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: 1, Failed: 1} })
+		waitFor(t, func() bool { return sender.Metrics() == counts{Sent: 1, Failed: 1} })
 		time.Sleep(time.Hour)
 		if n := server.connectionCount() - calls; n != 1 {
 			t.Errorf("got %d attempts for an unknown recipient, want 1", n)
@@ -223,7 +282,7 @@ func TestAcceptedEmailIsNotResent(t *testing.T) {
 			time.Sleep(2 * time.Hour)
 			server.mu.Lock()
 			defer server.mu.Unlock()
-			if len(server.mails) != 1 || !strings.Contains(server.mails[0].data, "<a1@example.com>") || sender.Metrics() != (smtp.Metrics{Sent: 1}) {
+			if len(server.mails) != 1 || !strings.Contains(server.mails[0].data, "<a1@example.com>") || sender.Metrics() != (counts{Sent: 1}) {
 				t.Errorf("%d emails arrived, and the metrics are %+v; want exactly one", len(server.mails), sender.Metrics())
 			}
 		})
@@ -290,39 +349,6 @@ func TestRejectionCauseIsLogged(t *testing.T) {
 	}
 }
 
-// The hourly limit on emails to one recipient applies to all spellings of the address.
-func TestPerRecipientRateLimit(t *testing.T) {
-	for members, most := range map[int]int64{0: 18, 3: 6, 9: 5} {
-		inBubble(t, fmt.Sprint(members, " members"), func(t *testing.T) {
-			server := newServer(t, func(*server) {})
-			sender, out := newSender(t, server, func(c *smtp.Config) {
-				if members > 0 {
-					c.MemberCount = func() int { return members }
-				}
-			})
-			for hour := range int64(2) {
-				for i := range 60 {
-					m := message(fmt.Sprint("a", hour, i))
-					m.To = []string{"ann@example.org", "Ann@example.org", fmt.Sprintf("ann+%d@example.org", i)}[i%3]
-					send(t, sender, m)
-				}
-				other := message(fmt.Sprint("b", hour))
-				other.To = "bob@example.org"
-				send(t, sender, other)
-				time.Sleep(time.Hour - time.Second)
-				send(t, sender, message(fmt.Sprint("early", hour)))
-				time.Sleep(time.Second)
-				if n := sender.Metrics().Sent; n != (hour+1)*(most+1) {
-					t.Errorf("hour %d: %d emails were sent, want %d to ann and one to bob each hour", hour, n, most)
-				}
-			}
-			if text := out.String(); strings.Count(text, "rate limit reached") != 3 || strings.Contains(text, "@") {
-				t.Errorf("want 3 rate limit messages in the log, without any address: %s", text)
-			}
-		})
-	}
-}
-
 // An address is converted to a form that the server supports. If that is impossible, the email fails.
 func TestAddressesAreConvertedForServer(t *testing.T) {
 	for _, tt := range []struct {
@@ -343,7 +369,7 @@ func TestAddressesAreConvertedForServer(t *testing.T) {
 			m.To = tt.to
 			send(t, sender, m)
 			if tt.rcpt == "" {
-				waitFor(t, func() bool { return sender.Metrics() == smtp.Metrics{Failed: 1} })
+				waitFor(t, func() bool { return sender.Metrics() == counts{Failed: 1} })
 				if text := out.String(); !strings.Contains(text, "level=ERROR") || strings.Contains(text, "example") {
 					t.Errorf("want an error in the log, without the address: %s", text)
 				}
@@ -357,116 +383,25 @@ func TestAddressesAreConvertedForServer(t *testing.T) {
 	}
 }
 
-// Emails that the server has deferred do not block other emails, but still count as waiting.
-func TestDeferredEmailsDoNotBlockQueue(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const put = 4 // the number of emails that are sent concurrently
-		server := newServer(t, func(s *server) {
-			for range 2 * put { // retried after one second, and then after five
-				s.replies = append(s.replies, "451 4.3.0 later")
+// A rate limit slows all emails, whereas a problem of one mailbox must not.
+func TestOnlyRateLimitsAreReportedAsThrottling(t *testing.T) {
+	for reply, want := range map[string]bool{
+		"421 4.4.2 Message submission rate exceeded": true,
+		"451 slow down":              true,
+		"452 4.2.2 Mailbox full":     false,
+		"450 4.1.2 Domain not found": false,
+	} {
+		inBubble(t, reply, func(t *testing.T) {
+			server := newServer(t, func(s *server) {
+				s.quirk = func(verb, _ string) string { return map[string]string{"RCPT": reply}[verb] }
+			})
+			sender, _ := newSender(t, server, func(*smtp.Config) {})
+			err := sender.Deliver(t.Context(), message("a1"))
+			if _, got := errors.AsType[*mail.ThrottledError](err); got != want || err == nil {
+				t.Errorf("got %#v", err)
 			}
 		})
-		sender, out := newSender(t, server, func(*smtp.Config) {})
-		for i := range put {
-			if err := sender.Send(message(fmt.Sprint("aside", i))); err != nil {
-				t.Fatal(err)
-			}
-		}
-		waitFor(t, func() bool { return strings.Count(out.String(), "will retry") == 2*put })
-		if m := sender.Metrics(); m != (smtp.Metrics{Waiting: put}) {
-			t.Errorf("got the metrics %+v, want all deferred emails to be waiting", m)
-		}
-		if err := sender.Send(message("next")); err != nil {
-			t.Fatal(err)
-		}
-		if first := server.wait(); !strings.Contains(first.data, "<next@") {
-			t.Errorf("a deferred email arrived before the new one: %s", first.data)
-		}
-		for range put {
-			server.wait()
-		}
-		waitFor(t, func() bool { return sender.Metrics() == smtp.Metrics{Sent: put + 1} })
-	})
-}
-
-// Close does not wait for deferred emails.
-func TestCloseDoesNotWaitForDeferredEmails(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, func(s *server) { s.replies = []string{"451 4.3.0 later", "451 4.3.0 later"} })
-		sender, out := newSender(t, server, func(*smtp.Config) {})
-		if err := sender.Send(message("a1")); err != nil {
-			t.Fatal(err)
-		}
-		waitFor(t, func() bool { return strings.Count(out.String(), "will retry") == 2 })
-		begun := time.Now()
-		sender.Close()
-		if took := time.Since(begun); took > 3*time.Second || !strings.Contains(out.String(), "mails=1") {
-			t.Errorf("Close took %v, want at most 3s and a log line about the unsent email: %s", took, out)
-		}
-	})
-}
-
-// The result of Send must not reveal whether an account has an email address.
-func TestFullQueueRejectsEveryMessage(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		sender, _ := newSender(t, nil, func(c *smtp.Config) {
-			c.Log = slog.New(slog.DiscardHandler)
-			c.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
-		})
-		for i := range 20 {
-			send(t, sender, message(fmt.Sprint("ann", i)))
-		}
-		for i := 0; sender.Metrics().Waiting < 1024; i++ {
-			send(t, sender, mail.Message{ID: fmt.Sprint("fill", i), To: fmt.Sprintf("user%d@example.org", i)})
-		}
-		for name, m := range map[string]mail.Message{
-			"new recipient":          {ID: "a", To: "bob@example.org"},
-			"no recipient":           {ID: "b"},
-			"rate-limited recipient": message("c"),
-			"duplicate":              {ID: "fill0", To: "user0@example.org"},
-		} {
-			var full *unavailable.Error
-			if err := sender.Send(m); !errors.As(err, &full) {
-				t.Errorf("%s: got %v, want the error for a full queue", name, err)
-			}
-		}
-	})
-}
-
-// An email with the ID of a queued email is not queued again, and the queue is bounded.
-func TestQueueDeduplicatesAndIsBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		server := newServer(t, func(*server) {})
-		sender, _ := newSender(t, server, func(c *smtp.Config) {
-			c.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
-		})
-		for range 3 {
-			if err := sender.Send(message("same")); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if n := sender.Metrics().Waiting; n != 1 {
-			t.Errorf("%d emails are waiting, want 1", n)
-		}
-		var away *unavailable.Error
-		for i := range 5000 {
-			m := message(fmt.Sprint("id", i))
-			m.To = fmt.Sprintf("user%d@example.org", i)
-			if err := sender.Send(m); err != nil {
-				if !errors.As(err, &away) {
-					t.Errorf("full queue: got %v, want an unavailable.Error", err)
-				}
-				break
-			}
-		}
-		if n := sender.Metrics().Waiting; away == nil || n < 1024 || n > 1024+8 {
-			t.Errorf("%d emails are waiting, and the error is %v; want about 1024 and an error", n, away)
-		}
-		sender.Close()
-		if err := sender.Send(message("late")); !errors.As(err, &away) {
-			t.Errorf("after Close: %v", err)
-		}
-	})
+	}
 }
 
 // inBubble runs a subtest under virtual time.
@@ -474,7 +409,7 @@ func inBubble(t *testing.T, name string, f func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { synctest.Test(t, f) })
 }
 
-func send(t *testing.T, s *smtp.Sender, m mail.Message) {
+func send(t *testing.T, s *retrier, m mail.Message) {
 	t.Helper()
 	if err := s.Send(m); err != nil {
 		t.Fatal(err)

@@ -76,7 +76,7 @@ func generalAttributes(b *builder) []attribute {
 		firstURLAttr(postAuth, "loginFailureUrl", &b.FailureURL, "").
 			withDescription("The default redirect URL after a failed login. The `gotoOnFail` parameter and the journey's failure URL take precedence."),
 		mappingListAttr(postAuth, "userAttributeSessionMapping", &b.SessionMapping).
-			withDescription("Copies attributes of the user's profile to properties of each new session."),
+			withDescription("Copies attributes of the user's profile to properties of each new session, except authenticator secrets and security answers."),
 		ignoredAttr(postAuth, "loginPostProcessClass", []string{}, "Sojourn does not run Java classes."),
 		ignoredAttr(postAuth, "usernameGeneratorEnabled", true, "This setting applies to AM's self-registration module, which Sojourn does not have."),
 		ignoredAttr(postAuth, "usernameGeneratorClass", "com.sun.identity.authentication.spi.DefaultUserIDGenerator", "This setting applies to AM's self-registration module, which Sojourn does not have."),

@@ -29,6 +29,7 @@ func clientSojournAttributes(b *clientBuilder) []attribute {
 	created.secret = true
 	return []attribute{
 		boolAttr(groupSojourn, "requireMfa", &b.RequireMFA).withDescription("Requires MFA for users of this client. Users who have no second factor are asked to enroll one."),
+		roleAttr(groupSojourn, &b.Role).withDescription("The client's own administrative role in its realm and the sub-realms. It applies only to a confidential client with the grant type `client_credentials`."),
 		id, created,
 	}
 }

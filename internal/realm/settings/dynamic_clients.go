@@ -59,6 +59,8 @@ func dynamicClientAttributes(p *realm.DynamicClientPolicy) []attribute {
 			withDescription("The audiences that dynamic clients may request with the `resource` parameter, such as the URLs of MCP servers."),
 		groups,
 		journey,
+		boolAttr(groupSojourn, "dynamicClientRequireMfa", &p.RequireMFA).
+			withDescription("Requires MFA for users of dynamic clients. Users who have no second factor are asked to enroll one."),
 		enumAttr(groupSojourn, "dynamicClientTokenFormat", &p.AccessTokenFormat, format{"jwt", realm.AccessTokenJWT}, format{"opaque", realm.AccessTokenOpaque}).
 			withDescription("The format of dynamic clients' access tokens. A JWT is valid for at most 5 minutes if its client can refresh it."),
 		intRangeAttr(groupSojourn, "dynamicClientLimit", &p.MaxClients, 1, maxDynamicClients).

@@ -16,12 +16,10 @@ func mfaAttributes(m *realm.MFA) []attribute {
 			choice[realm.MFAMode]{"enrolled", realm.MFAEnrolled}, choice[realm.MFAMode]{"always", realm.MFAAlways}).
 			withDescription("When the server requires MFA. `journey`: each journey decides. `builtIn`: users who have a second factor " +
 				"must use it in the built-in journeys. `enrolled`: users who have a second factor must use it in every " +
-				"journey. `always`: every user needs a second factor and is asked to enroll one."),
+				"journey. `always`: every user needs a second factor and is asked to enroll one. New installations and new realms start with `enrolled`."),
 		stringListAttr(group, "groups", &m.Groups, checkGroupName).
 			withDescription("Members of these groups always need MFA."),
-		enumAttr(group, "role", &m.Role,
-			choice[realm.Role]{"none", realm.User}, choice[realm.Role]{realm.Reader.String(), realm.Reader},
-			choice[realm.Role]{realm.Support.String(), realm.Support}, choice[realm.Role]{realm.Administrator.String(), realm.Administrator}).
+		roleAttr(group, &m.Role).
 			withDescription("Users with this role or a higher one always need MFA."),
 	}
 }
@@ -31,4 +29,11 @@ func checkGroupName(name string) error {
 		return errors.New("a group name must not be empty")
 	}
 	return nil
+}
+
+// roleAttr defines the attribute "role", whose value is an administrative role or "none".
+func roleAttr(group string, role *realm.Role) attribute {
+	return enumAttr(group, "role", role,
+		choice[realm.Role]{"none", realm.User}, choice[realm.Role]{realm.Reader.String(), realm.Reader},
+		choice[realm.Role]{realm.Support.String(), realm.Support}, choice[realm.Role]{realm.Administrator.String(), realm.Administrator})
 }

@@ -21,6 +21,9 @@ func passwordAttributes(p *realm.PasswordPolicy) []attribute {
 		boolAttr(group, "keepSessions", &p.KeepSessions).
 			withDescription("Keeps the user's sessions and persistent cookies valid after a password change, as AM does. If " +
 				"`false`, a password change revokes all of them except the session that made the change."),
+		boolAttr(group, "restrictFirst", &p.RestrictFirst).
+			withDescription("A password reset gives no first password to an account that came from an identity provider, or whose " +
+				"invitation was revoked. New installations and new realms start with this setting on."),
 	}
 }
 
@@ -31,10 +34,10 @@ func accountAttributes(a *realm.AccountPolicy) []attribute {
 	return []attribute{
 		durationAttr(group, "freshLogin", &a.MaxAuthAge, time.Minute, 0).
 			withDescription("How recent a login must be for a user to remove a device, generate recovery codes, change where " +
-				"codes are sent, or delete the account. 0 allows these actions in any session."),
+				"codes are sent, or delete the account. 0 accepts a login of any age."),
 		boolAttr(group, "strongestLogin", &a.StrongestLogin).
 			withDescription("Users who have a second factor must use it before they change their password, email address, authenticators, " +
-				"recovery codes or linked identity providers. Applies to every journey and to the REST API."),
+				"recovery codes or linked identity providers. Applies to every journey and to the REST API, and always to users who have a role."),
 		stringListAttr(group, "attributes", &a.EditableAttributes, realm.CheckEditableAttribute).
 			withDescription("The profile attributes that users may edit themselves. Attributes that control login or administration are not allowed."),
 		boolAttr(group, "deletion", &a.Deletable).
@@ -58,6 +61,12 @@ func adminLoginAttributes(a *realm.AdminLoginPolicy) []attribute {
 				"(administrator, support or reader). If empty, any journey is accepted."),
 		intAttr(group, "level", &a.Level, 0).
 			withDescription("The minimum authentication level that a session needs for its user's role to apply."),
+		durationAttr(group, "freshLogin", &a.MaxAuthAge, time.Minute, 0).
+			withDescription("How recent a login must be for users of this realm to export secrets, grant roles or change credentials with " +
+				"their role. 0 allows these actions in any session. New installations and new realms start with 15."),
+		boolAttr(group, "providerSession", &a.ProviderSession).
+			withDescription("A role from the group of an identity provider counts only in a session from a login at that provider. " +
+				"New installations and new realms start with `true`."),
 	}
 }
 

@@ -229,7 +229,8 @@ func (c SetAttributes) apply(i Identity) Identity {
 
 // CompareAndSet is a change that applies only if the identity has not changed since the caller read
 // it (optimistic concurrency). Fingerprint is the result of Identity.Fingerprint at the time At.
-// The store returns realm.ErrConflict unless Matches is true. Empty fields are left unchanged.
+// The store returns realm.ErrConflict unless Matches is true. Empty fields are left unchanged. A
+// change without a Fingerprint applies unconditionally.
 type CompareAndSet struct {
 	Fingerprint Digest `json:"Seen"`
 	At          time.Time
@@ -254,9 +255,12 @@ func (c CompareAndSet) IfUnchanged(read Identity, now time.Time) CompareAndSet {
 	return c
 }
 
+// IsConditional reports whether c has a condition.
+func (c CompareAndSet) IsConditional() bool { return c.Fingerprint != Digest{} }
+
 // Matches reports whether the identity is still as the caller read it.
 func (c CompareAndSet) Matches(i Identity) bool {
-	return i.Fingerprint(c.At) == c.Fingerprint && (c.WasRealmAdmin == nil || *c.WasRealmAdmin == i.RealmAdmin)
+	return !c.IsConditional() || i.Fingerprint(c.At) == c.Fingerprint && (c.WasRealmAdmin == nil || *c.WasRealmAdmin == i.RealmAdmin)
 }
 
 // apply sets the password hash, attributes, status, administrator rights and name that c specifies.

@@ -20,12 +20,12 @@ func (i Identity) EmailVerified(address string) bool {
 // values of AttributeEmail, such as "n/a", identify no account and need not be unique.
 func MayBeEmail(value string) bool { return strings.Contains(value, "@") }
 
-// HasEmail reports whether the user has the email address, compared by Key, and whether it is
+// HasEmail reports whether the user has the email address, compared by Key and domain, and whether it is
 // verified.
 func (i Identity) HasEmail(address string) (has, verified bool) {
 	key := Key(address)
 	for _, own := range i.Values(AttributeEmail) {
-		if Key(own) == key {
+		if Key(own) == key && SameAddress(own, address) {
 			has, verified = true, verified || i.EmailVerified(own)
 		}
 	}
@@ -61,7 +61,7 @@ func CheckEmailClaim(user, other Identity, address string) error {
 	switch {
 	case otherVerified, otherHas && !verified:
 		return fmt.Errorf("%w: %s already belongs to user %s", ErrEmailTaken, address, other.Name)
-	case Key(other.Name) == Key(address):
+	case Key(other.Name) == Key(address) && SameAddress(other.Name, address):
 		return fmt.Errorf("%w: %s is the name of another user", ErrEmailTaken, address)
 	}
 	return nil

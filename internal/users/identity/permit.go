@@ -35,6 +35,8 @@ type Guess struct {
 	Key    Digest
 	Until  time.Time
 	Policy realm.Lockout
+	// Roles are the realm's groups that have a role: see Identity.SupportPasswordLapsed.
+	Roles realm.RoleGroups
 	// ClientAddress is the IPv4 address or IPv6 /64 prefix from which the password or code was
 	// submitted (see RateLimitKey), or empty if it is unknown.
 	ClientAddress string

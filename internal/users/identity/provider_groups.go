@@ -102,6 +102,38 @@ func (i Identity) trustedGroups() []string {
 	})
 }
 
+// GroupsGainedSince returns the groups that can give the user a role, and could not in the earlier state.
+// It includes a group that no longer depends on an identity provider.
+func (i Identity) GroupsGainedSince(earlier Identity) (gained []string) {
+	known := groupKeys(earlier.trustedGroups())
+	detached := map[string]bool{}
+	for _, record := range earlier.ProviderGroups() {
+		detached[realm.GroupKey(record.Name)] = true
+	}
+	for _, record := range i.ProviderGroups() {
+		delete(detached, realm.GroupKey(record.Name))
+	}
+	for _, group := range i.trustedGroups() {
+		if !known[realm.GroupKey(group)] || detached[realm.GroupKey(group)] {
+			gained = append(gained, group)
+		}
+	}
+	return gained
+}
+
+// RoleVia is like Role, but counts a group from an identity provider only if accepts returns true for that
+// provider.
+func (i Identity) RoleVia(groups realm.RoleGroups, accepts func(provider string) bool) realm.Role {
+	records := i.ProviderGroups()
+	if len(records) == 0 {
+		return i.Role(groups)
+	}
+	for n, record := range records {
+		records[n].Mapped = record.Mapped && accepts(record.Provider)
+	}
+	return i.withProviderGroups(records).Role(groups)
+}
+
 func groupKeys(groups []string) map[string]bool {
 	keys := make(map[string]bool, len(groups))
 	for _, group := range groups {

@@ -22,10 +22,10 @@ func (i Identity) withName(name string, now time.Time) Identity {
 // before to after, or "" to keep its name. An account whose username is its email address is renamed
 // when that address is replaced by a verified one. The old address is then free for its next owner.
 func NameAfterEmailChange(before, after Identity) string {
-	had, _ := before.HasEmail(before.Name)
-	has, _ := after.HasEmail(before.Name)
+	isName := func(address string) bool { return SameAddress(address, before.Name) }
 	addresses := after.Values(AttributeEmail)
-	if before.InDirectory || !MayBeEmail(before.Name) || !had || has {
+	had := slices.ContainsFunc(before.Values(AttributeEmail), isName)
+	if before.InDirectory || !MayBeEmail(before.Name) || !had || slices.ContainsFunc(addresses, isName) {
 		return ""
 	}
 	usable := slices.IndexFunc(addresses, func(address string) bool {
@@ -34,5 +34,5 @@ func NameAfterEmailChange(before, after Identity) string {
 	if usable < 0 {
 		return ""
 	}
-	return addresses[usable]
+	return NameForAddress(addresses[usable])
 }

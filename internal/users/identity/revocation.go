@@ -37,6 +37,9 @@ type Revocation struct {
 	// revocation. A login step that is retried uses it to detect that its edit is already stored.
 	// It may be zero.
 	Step Digest
+	// Session identifies the session token from which the login in By made the change, or zero. A
+	// client-side session is revoked with the others, but that login still accepts it.
+	Session Digest
 }
 
 // Revocation returns the account's revocation marker, which records when its logins in progress,
@@ -58,6 +61,9 @@ func (i Identity) Revocation() Revocation {
 	if hasStep {
 		_ = r.Step.UnmarshalText([]byte(step)) // if Step is malformed, a retried login step just repeats its edit
 	}
+	if values := i.Attributes[AttributeRevocation]; len(values) > 1 {
+		_ = r.Session.UnmarshalText([]byte(values[1])) // if Session is malformed, the user just logs in again
+	}
 	r.Logins, r.Tokens = fromMicroseconds(logins), fromMicroseconds(tokens)
 	return r
 }
@@ -68,6 +74,7 @@ func (i Identity) Revocation() Revocation {
 func (r Revocation) Next(now time.Time, by Digest, keepTokens bool) Revocation {
 	r.Logins, r.By = maxTime(now.Truncate(time.Microsecond), r.Logins.Add(time.Microsecond)).UTC(), by
 	r.Step = Digest{}
+	r.Session = Digest{}
 	if !keepTokens {
 		r.Tokens = r.Logins
 	}
@@ -84,12 +91,15 @@ func (r Revocation) Merge(other Revocation) Revocation {
 	return r
 }
 
-// Values encodes r for storage in the user attribute AttributeRevocation, as a list with one string
-// of space-separated fields.
+// Values encodes r for storage in the user attribute AttributeRevocation, as one string of
+// space-separated fields. Session is a second string, which release 0.4.0 ignores.
 func (r Revocation) Values() []string {
 	value := fmt.Sprintf("%d %d %s", toMicroseconds(r.Logins), toMicroseconds(r.Tokens), r.By)
 	if r.Step != (Digest{}) {
 		value += " " + r.Step.String()
+	}
+	if r.Session != (Digest{}) {
+		return []string{value, r.Session.String()}
 	}
 	return []string{value}
 }

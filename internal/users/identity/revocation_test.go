@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -20,6 +21,11 @@ func TestRevocationFormat(t *testing.T) {
 	const withStep = stored + " cd000000000000000000000000000000"
 	if got := marker.Values(); got[0] != withStep || withMarker(withStep).Revocation() != marker {
 		t.Errorf("%+v is written as %q, and read as %+v", marker, got, withMarker(withStep).Revocation())
+	}
+	marker.Session = Digest{0xef}
+	withSession := Identity{Attributes: map[string][]string{AttributeRevocation: {withStep, "ef000000000000000000000000000000"}}}
+	if got := marker.Values(); !slices.Equal(got, withSession.Attributes[AttributeRevocation]) || withSession.Revocation() != marker {
+		t.Errorf("%+v is written as %q, and read as %+v", marker, got, withSession.Revocation())
 	}
 	for _, text := range []string{"", "yes", "1 2", "1 2 zz", "1 x " + Digest{}.String()} {
 		if got := withMarker(text).Revocation(); got != (Revocation{}) {

@@ -13,6 +13,7 @@ import (
 
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
+	"sojourn/internal/users/ldap/ldaptest"
 )
 
 // startScriptedServer starts a fake LDAP server with one entry, uid=demo, and returns its address. It answers every bind with
@@ -21,18 +22,18 @@ func startScriptedServer(t *testing.T, code uint16, diagnostic string, attribute
 	t.Helper()
 	demo := &ldap.Entry{DN: "uid=demo,dc=example,dc=com"}
 	for name, value := range attributes {
-		setValues(demo, name, value)
+		ldaptest.SetValues(demo, name, value)
 	}
-	return listen(t, func(c net.Conn) {
-		serveLDAP(c, func(request *ber.Packet, reply replyFunc) {
+	return ldaptest.Listen(t, func(c net.Conn) {
+		ldaptest.Serve(c, func(request *ber.Packet, reply ldaptest.ReplyFunc) {
 			switch request.Tag {
 			case ldap.ApplicationBindRequest:
-				reply(berResult(ldap.ApplicationBindResponse, code, diagnostic))
+				reply(ldaptest.EncodeResult(ldap.ApplicationBindResponse, code, diagnostic))
 			case ldap.ApplicationSearchRequest:
-				reply(encodeEntry(demo, []string{"*"}))
-				reply(berResult(ldap.ApplicationSearchResultDone, ldap.LDAPResultSuccess, ""))
+				reply(ldaptest.EncodeEntry(demo, []string{"*"}))
+				reply(ldaptest.EncodeResult(ldap.ApplicationSearchResultDone, ldap.LDAPResultSuccess, ""))
 			case ldap.ApplicationCompareRequest:
-				reply(berResult(ldap.ApplicationCompareResponse, ldap.LDAPResultInsufficientAccessRights, ""))
+				reply(ldaptest.EncodeResult(ldap.ApplicationCompareResponse, ldap.LDAPResultInsufficientAccessRights, ""))
 			default:
 				_ = c.Close()
 			}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -90,6 +91,7 @@ func TestDirectories(t *testing.T) {
 // TestIdleDirectoryConnectionsAreClosed checks that the connections to an LDAP directory are closed when it is idle, and never while
 // it is in use.
 func TestIdleDirectoryConnectionsAreClosed(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts several servers")
 	s := startSlapd(t)
 	all := NewDirectories(DirectoriesConfig{Allowlist: listed{s.plain}})
 	ask := func(to identity.Directory) error {

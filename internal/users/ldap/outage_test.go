@@ -11,6 +11,7 @@ import (
 
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
+	"sojourn/internal/users/ldap/ldaptest"
 )
 
 // TestServerOutageAndRecovery kills the LDAP server between and during requests.
@@ -87,7 +88,7 @@ func testFailoverToNextServer(t *testing.T, s testServer) {
 // startSilentServer starts a server that accepts connections and never responds, and returns its address.
 func startSilentServer(t *testing.T) string {
 	t.Helper()
-	return listen(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
+	return ldaptest.Listen(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 }
 
 func silentConfig(t *testing.T, addr string) Config {

@@ -14,6 +14,7 @@ import (
 
 	"sojourn/internal/filter"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
@@ -44,6 +45,7 @@ func describeApps(who identity.Identity) string {
 
 // In each case demo has an authenticator app, if the schema allows it, and scarter has none.
 func TestHiddenAuthenticatorsDoNotLookAbsent(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts several servers")
 	schema := defineAttributes(oath, "kbaInfo")
 	for name, tc := range map[string]struct {
 		global, acl   string

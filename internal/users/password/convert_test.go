@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -56,6 +57,7 @@ func foreignVectors() map[string]vector {
 }
 
 func TestHashesOfOtherSystems(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "computes costly hashes")
 	for name, v := range foreignVectors() {
 		t.Run(name, func(t *testing.T) {
 			stored, err := Canonical(v.hash)

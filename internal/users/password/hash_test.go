@@ -10,6 +10,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
@@ -72,6 +73,7 @@ func TestVerifyKnownAnswers(t *testing.T) {
 // TestVerifyReadsTheWholeDigest changes one character of a vector's digest at a time, and checks that the
 // password no longer matches. To stay fast, it tries every eighth character and each of the last 16.
 func TestVerifyReadsTheWholeDigest(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "computes costly hashes")
 	for name, v := range vectors() {
 		if strings.Contains(string(v.hash), "m=19456") || strings.Contains(string(v.hash), "}10000:") {
 			continue // slow, and other vectors cover the same code

@@ -263,6 +263,13 @@ func loginAttribute(name string) string {
 	return ""
 }
 
+// marksMachine reports whether the field would make an account an agent or a thing, which the MFA
+// policy does not cover.
+func (n fieldName) marksMachine() bool {
+	attribute := loginAttribute(n.attribute)
+	return attribute == identity.AttributeAgent || attribute == identity.AttributeThing
+}
+
 // isSourceMetadata reports whether a normalized field name is internal metadata of the exporting
 // system, which is not imported.
 func isSourceMetadata(key string) bool {

@@ -103,11 +103,15 @@ func (u *entry) finishEmail() {
 // decodeFields decodes each field under its own name, or under the names that the operator mapped
 // it to.
 func (u *entry) decodeFields(fields []field) error {
+	isOwnExport := u.isOwnTable && slices.ContainsFunc(fields, func(f field) bool { return f.name == identity.AttributeID })
 	for _, f := range fields {
 		name := u.reader.parseName(f.name)
 		targets, isMapped := u.reader.mapping.find(f.label(), f.name)
 		var err error
 		switch {
+		case !isMapped && !isOwnExport && !f.isEmpty() && name.marksMachine():
+			u.leaveOut(f, reasonUserControlled)
+			u.noteNotImported(f.name)
 		case !isMapped:
 			err = u.decodeField(f, name)
 		case len(targets) == 0:

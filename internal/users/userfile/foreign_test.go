@@ -145,3 +145,17 @@ func TestNonUserLDIFEntries(t *testing.T) {
 		t.Errorf("got %d entries that are not users, want 1", nobody)
 	}
 }
+
+// An agent or a thing is exempt from the MFA policy, so another system's column must not make a person one.
+func TestMachineAttributesNeedAMapping(t *testing.T) {
+	for text, want := range map[string]bool{
+		"Email,agentType\nbob@example.com,Sales\n":                           false,
+		"username,AGENTTYPE\nbob,Sales\n":                                    false,
+		`{"login":"bob","thingType":"device"}`:                               false,
+		"username," + identity.AttributeID + ",agentType\ngw,1234,Gateway\n": true, // Sojourn's export
+	} {
+		if u, _ := readOne(t, text, testOptions()); (identity.Identity{Attributes: u.Attributes}).IsMachine() != want {
+			t.Errorf("%q is imported with the attributes %v; want a machine: %t", text, u.Attributes, want)
+		}
+	}
+}

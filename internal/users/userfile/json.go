@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strings"
 )
@@ -148,6 +149,9 @@ func (r *jsonReader) readObjectField(object *jsonObject) (more bool, err error) 
 	case open == json.Delim('[') && isUserListField(key), open == json.Delim('{') && key == "users":
 		if object.realm == "" && r.options.SourceRealm != "" {
 			return false, errors.New(`cannot tell which realm these users belong to: put the field "realm" before "users", as Keycloak does`)
+		}
+		if target := r.options.ImplicitTarget; target != "" && object.realm != "" && !strings.EqualFold(path.Base(target), path.Base(object.realm)) {
+			return false, fmt.Errorf("the users of the Keycloak realm %.80q would overwrite those of realm %s: name the target with --realm", object.realm, target)
 		}
 		if object.hasUserList = true; object.realm == "" || r.selectRealm(*object) {
 			return r.readUserList(open == json.Delim('{'))

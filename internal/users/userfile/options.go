@@ -29,6 +29,9 @@ type Options struct {
 	RejectUnusablePasswords bool
 	// SourceRealm selects one realm of a Keycloak export.
 	SourceRealm string
+	// ImplicitTarget is the path of the realm whose users would be overwritten, if the operator has not
+	// named it. A Keycloak export of a realm with another name is then refused.
+	ImplicitTarget string
 	// Groups maps the file's groups, by their full or their short name, to the realm's groups. A
 	// file from another system grants one of the groups in Roles only through this mapping.
 	Groups identity.GroupMapping

@@ -110,9 +110,9 @@ func (e *Embedded) UnlockCodes(ctx context.Context, r realm.Name, name string) e
 	return nil
 }
 
-// moveCodeFailures moves the failure counters of a renamed user's codes to the new name. It ignores
+// MoveCodeFailures moves the failure counters of a renamed user's codes to the new name. It ignores
 // errors, because the rename is already stored. A counter that stays behind only expires.
-func (e *Embedded) moveCodeFailures(ctx context.Context, r realm.Name, from, to string) {
+func (e *Embedded) MoveCodeFailures(ctx context.Context, r realm.Name, from, to string) {
 	for _, a := range identity.CodeAuthenticators() {
 		_ = e.moveFailures(ctx, e.authenticatorKey(r, from, a), e.authenticatorKey(r, to, a))
 	}

@@ -79,7 +79,9 @@ func withMarker(user identity.Identity, marker identity.Revocation) identity.Ide
 // advance returns the revocation times in marker, updated for a new revocation, which the last argument
 // describes. The new time is always later than the previous one, even if another revocation came first.
 func advance(marker, to identity.Revocation) identity.Revocation {
-	return marker.Next(to.Logins, to.By, to.Tokens.Before(to.Logins))
+	next := marker.Next(to.Logins, to.By, to.Tokens.Before(to.Logins))
+	next.Session = to.Session
+	return next
 }
 
 // moveMarker advances the revocation times that are stored for a username, without contacting the LDAP

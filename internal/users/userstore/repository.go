@@ -139,9 +139,6 @@ func (e *Embedded) Update(ctx context.Context, r realm.Name, name string, c iden
 	if errors.Is(err, identity.ErrNotFound) {
 		return e.countUnknownUserFailure(ctx, r, name, c)
 	}
-	if change, ok := c.(identity.CompareAndSet); ok && err == nil && change.Name != "" {
-		e.moveCodeFailures(ctx, r, name, user.Name)
-	}
 	return user, err
 }
 
@@ -178,9 +175,21 @@ func (e *Embedded) authenticate(ctx context.Context, r realm.Name, name string, 
 	if identity.CheckPassword(password) != nil {
 		g = identity.Guess{} // a malformed password is never hashed, so it needs no permit
 	}
-	return e.lookupAndCheck(ctx, r, name, g, func(ctx context.Context, user identity.Identity) (bool, error) {
-		return e.verifyPassword(ctx, user.Hash, password)
+	var verified identity.Hash
+	verdict, user, err := e.lookupAndCheck(ctx, r, name, g, func(ctx context.Context, user identity.Identity) (bool, error) {
+		verified = user.Hash
+		ok, err := e.verifyPassword(ctx, user.Hash, password)
+		return ok && !user.SupportPasswordLapsed(g.Roles, e.now()), err
 	})
+	if verdict != identity.Match && verdict != identity.MatchButLocked || user.Hash == verified {
+		return verdict, user, err
+	}
+	// Recording the attempt has returned a newer version of the user, whose hash callers take as verified.
+	// It may be that of another password, or only an upgrade.
+	if ok, err := e.verifyPassword(ctx, user.Hash, password); !ok || err != nil {
+		return mismatchVerdict(user), user, err
+	}
+	return verdict, user, nil
 }
 
 // lookupAndCheck looks up a user and verifies the password with check. It enforces the lockout

@@ -26,8 +26,7 @@ type Config struct {
 	// Members is the number of members to start. It must be at least 1.
 	Members int
 	// Zones is the number of availability zones over which the members are spread round-robin, or
-	// zero for none. Each member starts with the setting cluster.zone, unless it runs the previous
-	// release or HideZones is set.
+	// zero for none. Each member starts with the setting cluster.zone, unless HideZones is set.
 	Zones     int
 	HideZones bool
 	// Standalone starts a single member without a cluster port. Members must be 1.
@@ -35,6 +34,8 @@ type Config struct {
 	// Namespaces runs each member in a separate network namespace, which allows partitions. It
 	// requires root.
 	Namespaces bool
+	// MailServer starts an SMTP server in this process, to which all members send their emails.
+	MailServer bool
 	// Mount, if set, is called to mount a file system on the directory of each new member.
 	Mount func(ctx context.Context, dir string) error
 	// Args are extra command-line arguments for every member. FirstMemberArgs are passed only to
@@ -56,6 +57,7 @@ type Fleet struct {
 	cfg     Config
 	net     network
 	members []*member
+	mail    *mailServer // nil unless Config.MailServer is set
 	// firstStandby is the index of the first standby member, or 0 if there is none.
 	firstStandby int
 }
@@ -98,6 +100,13 @@ func (f *Fleet) start(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+	}
+	if f.cfg.MailServer {
+		var err error
+		if f.mail, err = startMailServer(ctx, f.net.ownHost()); err != nil {
+			return err
+		}
+		f.cfg.Args = slices.Concat(f.mail.args(), f.cfg.Args)
 	}
 	for range f.cfg.Members {
 		if err := f.addMember(ctx, f.cfg.Members, true); err != nil {
@@ -163,7 +172,7 @@ func (f *Fleet) launchMember(ctx context.Context, i, expect int) error {
 	if i == 0 {
 		args = append(args, f.cfg.FirstMemberArgs...)
 	}
-	binary, extraArgs := f.cfg.Binary, slices.Concat(f.cfg.CurrentBinaryArgs, f.zoneArgs(i))
+	binary, extraArgs := f.cfg.Binary, f.cfg.CurrentBinaryArgs
 	if m.previous {
 		binary, extraArgs = f.cfg.PreviousBinary, nil
 	}
@@ -171,7 +180,7 @@ func (f *Fleet) launchMember(ctx context.Context, i, expect int) error {
 	if err != nil {
 		return fmt.Errorf("fleet: shift the clock of %s: %w", m.name, err)
 	}
-	p, err := startProcess(f.net.command(i, binary, slices.Concat(args, extraArgs, f.cfg.Args)), m.log)
+	p, err := startProcess(f.net.command(i, binary, slices.Concat(args, extraArgs, f.zoneArgs(i), f.cfg.Args)), m.log)
 	if err != nil {
 		return fmt.Errorf("fleet: start %s: %w", m.name, err)
 	}
@@ -233,6 +242,17 @@ func (f *Fleet) Process(i int) *Process { return f.members[i].process }
 // Running reports whether member i has a process that has not exited.
 func (f *Fleet) Running(i int) bool {
 	return f.members[i].process != nil && !f.members[i].process.hasExited()
+}
+
+// DivergedMembers returns the names of the members that have recorded in their data directory that
+// their data differs from that of the cluster.
+func (f *Fleet) DivergedMembers() (names []string) {
+	for _, m := range f.members {
+		if _, err := os.Stat(filepath.Join(m.dataDir(), "DIVERGED")); err == nil {
+			names = append(names, m.name)
+		}
+	}
+	return names
 }
 
 // WaitReady waits until each of the given members has printed its "ready" event.
@@ -379,6 +399,9 @@ func (f *Fleet) Close() error {
 			errs = append(errs, m.log.Close())
 			m.log = nil
 		}
+	}
+	if f.mail != nil {
+		f.mail.close()
 	}
 	return errors.Join(append(errs, f.net.close())...)
 }

@@ -21,6 +21,8 @@ type network interface {
 	// ensureHost sets up networking for member i if necessary, and returns its IP address. Repeated
 	// calls return the same address.
 	ensureHost(ctx context.Context, i int) (string, error)
+	// ownHost returns the IP address at which the members reach this process.
+	ownHost() string
 	// command returns a command that runs binary in the network of member i. The command's PID is
 	// that of binary, not of a wrapper.
 	command(i int, binary string, args []string) *exec.Cmd
@@ -32,6 +34,8 @@ type network interface {
 type loopback struct{}
 
 func (loopback) ensureHost(context.Context, int) (string, error) { return "127.0.0.1", nil }
+
+func (loopback) ownHost() string { return "127.0.0.1" }
 
 func (loopback) command(_ int, binary string, args []string) *exec.Cmd {
 	return exec.Command(binary, args...) //nolint:gosec,noctx // the operator chooses the binary, and Fleet.Close kills it
@@ -85,7 +89,7 @@ func newNamespaces(ctx context.Context) (*namespaces, error) {
 	}
 	n.bridge = bridge
 	return n, errors.Join(
-		runIP(ctx, "addr", "add", n.subnet+"1/24", "dev", bridge),
+		runIP(ctx, "addr", "add", n.ownHost()+"/24", "dev", bridge),
 		runIP(ctx, "link", "set", bridge, "up"),
 	)
 }
@@ -111,6 +115,7 @@ func findFreeSubnet() (string, error) {
 // firstHostOctet is the last octet of the first member's IP address.
 const firstHostOctet = 10
 
+func (n *namespaces) ownHost() string   { return n.subnet + "1" }
 func (n *namespaces) addr(i int) string { return n.subnet + strconv.Itoa(firstHostOctet+i) }
 func (n *namespaces) name(i int) string { return fmt.Sprintf("sojourn-%s-%d", n.id, i) }
 

@@ -16,4 +16,7 @@
 // lost, rolled back, duplicated or wrongly rejected. It also checks each login's requests for
 // linearizability, with a model in which each step takes effect once
 // ([JourneyVerdict.NotLinearizable]). [SummarizeStalls] reports how long clients waited for steps.
+//
+// [CheckChanges] checks that each administrative change is whole or absent, and the same on all
+// members.
 package history

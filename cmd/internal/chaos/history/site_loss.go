@@ -9,6 +9,8 @@ import (
 // last had every write until the primary site was gone.
 type LossWindow struct{ From, To time.Duration }
 
+func (w LossWindow) overlaps(start, end time.Duration) bool { return end >= w.From && start <= w.To }
+
 // SiteLoss counts what the loss of the primary site cost within a LossWindow.
 type SiteLoss struct {
 	// Sessions counts the sessions that were created or logged out in the period whose writes the
@@ -31,7 +33,7 @@ type SiteLoss struct {
 func (w LossWindow) Exclude(ops []Op, steps []Step) ([]Op, []Step, SiteLoss) {
 	written := map[int]bool{}
 	for _, op := range ops {
-		if (op.Kind == Login || op.Kind == Logout) && op.Outcome != ConnRefused && op.End >= w.From && op.Start <= w.To {
+		if (op.Kind == Login || op.Kind == Logout) && op.Outcome != ConnRefused && w.overlaps(op.Start, op.End) {
 			written[op.Session] = true
 		}
 	}

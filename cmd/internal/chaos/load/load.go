@@ -38,6 +38,10 @@ type Config struct {
 	// lost while a user is idle. IdlePause is their average wait between steps (default 10 s).
 	Journeys, IdleJourneys int
 	IdlePause              time.Duration
+	// Admins is the number of workers that make administrative changes. WasEmailed reports whether the
+	// members' mail server has accepted an email for an address. If it is nil, the changes cause no email.
+	Admins     int
+	WasEmailed func(address string) bool
 	// StepTimeout is how long a multi-step login waits for a response before it tries another
 	// member. The default is 1 s.
 	StepTimeout time.Duration
@@ -98,10 +102,14 @@ type Load struct {
 	password  wire.Password // shared by all test users
 	app       *App          // nil unless Config.UseApp is set
 
+	passwordHash wire.Password // set by Prepare
+	changeCount  atomic.Int64  // number of administrative changes started
+
 	mu           sync.Mutex
 	members      []*target
 	ops          []history.Op
 	steps        []history.Step
+	changes      []*change
 	sessionCount int // last session number assigned
 	loginCount   int // number of multi-step logins started
 	unfinished   []*multiStepLogin
@@ -113,9 +121,10 @@ type Load struct {
 // target is a cluster member that receives load.
 type target struct {
 	baseURL  string
-	inFlight atomic.Int64 // number of requests that are waiting for this member
-	removed  atomic.Bool  // set by RemoveMember
-	watched  bool         // whether its watchers have started; only runWatchers accesses it
+	admin    *client.Client // has the operator token
+	inFlight atomic.Int64   // number of requests that are waiting for this member
+	removed  atomic.Bool    // set by RemoveMember
+	watched  bool           // whether its watchers have started; only runWatchers accesses it
 }
 
 // session is a session whose token a client has received.
@@ -155,12 +164,13 @@ func New(cfg Config) (*Load, error) {
 // AddMember adds a member to send load to, with the next free index. It may be called while the
 // load is running.
 func (l *Load) AddMember(baseURL string) error {
-	if _, err := client.New(client.Config{Base: baseURL}); err != nil {
+	admin, err := client.New(client.Config{Base: baseURL, Operator: l.cfg.Operator, Timeout: l.cfg.Timeout, Transport: l.newTransport()})
+	if err != nil {
 		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.members = append(l.members, &target{baseURL: baseURL})
+	l.members = append(l.members, &target{baseURL: baseURL, admin: admin})
 	return nil
 }
 
@@ -198,6 +208,9 @@ func (l *Load) Prepare(ctx context.Context) error {
 	}
 	defer c.Close()
 	if err := l.createTestData(ctx, c); err != nil {
+		return err
+	}
+	if err := l.checkAdministrable(ctx, c); err != nil {
 		return err
 	}
 	if l.app != nil {
@@ -245,10 +258,13 @@ func (l *Load) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	group.Go(func() { l.runWatchers(ctx, stop) })
 	sessionWorkers := l.cfg.Writers + l.cfg.Readers
-	for i := range sessionWorkers + l.cfg.Journeys + l.cfg.IdleJourneys {
+	users := sessionWorkers + l.cfg.Journeys + l.cfg.IdleJourneys
+	for i := range users + l.cfg.Admins {
 		w := l.newWorker(i, stop)
 		work := w.validateRandomSession
 		switch {
+		case i >= users:
+			work = (&admin{worker: w}).makeChange
 		case i >= sessionWorkers+l.cfg.Journeys:
 			work = func(ctx context.Context) { w.runMultiStepLogin(ctx, l.cfg.IdlePause) }
 		case i >= sessionWorkers:
@@ -267,6 +283,7 @@ func (l *Load) Run(ctx context.Context) error {
 		})
 	}
 	group.Wait()
+	l.closeAdminClients()
 	if l.app != nil {
 		l.app.HTTP.CloseIdleConnections()
 	}

@@ -115,6 +115,7 @@ func judged(t *testing.T, l *Load, want []string, rude bool) (wrong []string) {
 // TestLoadMeasuresOutage checks that an outage of the whole cluster is measured as a gap of about the same length,
 // for every kind of request.
 func TestLoadMeasuresOutage(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs a load for seconds")
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		const from, outage = 300 * time.Millisecond, 400 * time.Millisecond
 		l := loadFor(t, newFakeOn(t, network, 3, fakeFaults{outage: outageBetween(from, from+outage)}), time.Second)
@@ -131,6 +132,7 @@ func TestLoadMeasuresOutage(t *testing.T) {
 // TestLoadContinuesPastUnresponsiveMember checks that a member that accepts connections but never responds blocks only its share of the
 // workers.
 func TestLoadContinuesPastUnresponsiveMember(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs a load for seconds")
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 3, fakeFaults{})
 		l, err := New(Config{BaseURLs: append(c.baseURLs(), c.startFrozenMember(t)), Dial: c.dial(), Pause: 2 * time.Millisecond, Timeout: 600 * time.Millisecond})

@@ -105,6 +105,7 @@ func TestMultiStepLoginsAndVerdict(t *testing.T) {
 // TestMultiStepLoginsMeasureOutage checks that an outage of the whole cluster is measured as a stall of about the same
 // length, and loses no login.
 func TestMultiStepLoginsMeasureOutage(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs a load for seconds")
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		const from, outage = 200 * time.Millisecond, 400 * time.Millisecond
 		l := travelFor(t, newFakeOn(t, network, 3, fakeFaults{outage: outageBetween(from, from+outage)}), 800*time.Millisecond)
@@ -118,6 +119,7 @@ func TestMultiStepLoginsMeasureOutage(t *testing.T) {
 // TestMultiStepLoginsSurviveUnresponsiveMember checks that a member that accepts connections but never responds delays a step by the client's
 // timeout, and loses no login.
 func TestMultiStepLoginsSurviveUnresponsiveMember(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs a load for seconds")
 	inVirtualTime(t, func(t *testing.T, network *simnet.Network) {
 		c := newFakeOn(t, network, 2, fakeFaults{})
 		l, err := New(Config{

@@ -65,9 +65,10 @@ func (l *Load) createTestData(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return fmt.Errorf("chaos: %w", err)
 	}
+	l.passwordHash = wire.Password(hash)
 	var lines strings.Builder
 	for i := range l.cfg.Users {
-		line, err := wire.User{Name: username(i), Hash: wire.Password(hash)}.MarshalJSON()
+		line, err := wire.User{Name: username(i), Hash: l.passwordHash}.MarshalJSON()
 		if err != nil {
 			return fmt.Errorf("chaos: %w", err)
 		}

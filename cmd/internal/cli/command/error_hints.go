@@ -46,6 +46,9 @@ func (m *Member) ExplainError(ctx context.Context, err error) error {
 func (m *Member) explainHTTPError(ctx context.Context, httpErr *client.Error, err error) error {
 	switch httpErr.Status {
 	case http.StatusUnauthorized, http.StatusForbidden:
+		if m.usesService() {
+			return m.explainServiceRejection(httpErr.Status, err)
+		}
 		if login, _ := m.Login(); login.Session != "" {
 			return explainLoginRejection(login, httpErr, err)
 		}
@@ -77,10 +80,18 @@ func (m *Member) explainHTTPError(ctx context.Context, httpErr *client.Error, er
 var ErrSessionEnded = errors.New(`your session has expired or was ended: run "sojourn login"`)
 
 // explainLoginRejection explains a 401 or 403 response to a user who ran "sojourn login". A 401
-// means that the session has ended, and a 403 that the user lacks a role.
+// means that the session has ended, and a 403 that the user lacks a role, a recent login or a second factor.
 func explainLoginRejection(login SavedLogin, httpErr *client.Error, err error) error {
 	if httpErr.Status == http.StatusUnauthorized {
 		return ErrSessionEnded
+	}
+	if httpErr.NeedsNewLogin() {
+		return errors.New(`this operation requires a recent login: run "sojourn login", and then repeat the command`)
+	}
+	for _, detail := range httpErr.Detail {
+		if detail.Name == "secondFactor" {
+			return fmt.Errorf(`%w; run "sojourn login", which asks for your second factor`, err)
+		}
 	}
 	return fmt.Errorf("%w; you are logged in as %s: ask an administrator for the required role, or use the cluster secret", err, login.DisplayName())
 }

@@ -114,10 +114,12 @@ func (m *Member) URL() string {
 func (m *Member) explicitServer() string { return cmp.Or(m.Server, m.Env.Getenv(EnvServer)) }
 
 // hasExplicitSecret reports whether --secret or an environment variable provides the cluster
-// secret.
-func (m *Member) hasExplicitSecret() bool { return m.SecretFile != "" || m.Env.SecretVariable() != "" }
+// secret or a service client's.
+func (m *Member) hasExplicitSecret() bool {
+	return m.SecretFile != "" || m.Env.SecretVariable() != "" || m.usesService()
+}
 
-// hasSecret reports whether the command authenticates with the cluster secret.
+// hasSecret reports whether the command authenticates with a secret instead of a session.
 func (m *Member) hasSecret() bool {
 	return m.hasExplicitSecret() || m.hasSecretFlag && m.localServer().secretFile != "" && !m.prefersLogin()
 }
@@ -135,10 +137,14 @@ func (e Env) SecretVariable() string {
 
 // Login returns the user's saved login for the server, or the zero value if the command
 // authenticates with the cluster secret. It returns a usage error if there is neither a session nor
-// a secret.
+// a secret. For a service client, only the realm is set.
 func (m *Member) Login() (SavedLogin, error) {
 	if err := m.checkConfig(); err != nil {
 		return SavedLogin{}, err
+	}
+	if m.usesService() {
+		realmPath, err := m.serviceRealm()
+		return SavedLogin{Realm: realmPath}, err
 	}
 	if m.login != nil || m.hasSecret() {
 		return *cmp.Or(m.login, &SavedLogin{}), nil
@@ -212,12 +218,15 @@ func (m *Member) WithRealmClient(ctx context.Context, fn func(ctx context.Contex
 	return m.WithClient(ctx, func(ctx context.Context, c *client.Client) error { return fn(ctx, c, name) })
 }
 
-// newAuthenticatedClient returns a client that authenticates with the user's saved session, or with
-// the operator token if the command uses the cluster secret.
+// newAuthenticatedClient returns a client that authenticates with the user's saved session, as a
+// service client, or with the operator token if the command uses the cluster secret.
 func (m *Member) newAuthenticatedClient() (*client.Client, error) {
 	login, err := m.Login()
 	if err != nil {
 		return nil, err
+	}
+	if m.usesService() {
+		return m.newServiceClient(login.Realm)
 	}
 	if login.Session != "" {
 		return m.NewClient(client.Config{Session: login.Session, Cookie: login.Cookie}, "your session")

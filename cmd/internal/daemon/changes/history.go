@@ -13,12 +13,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sojourn/cts/record"
 	"sojourn/http/changelog"
 	"sojourn/internal/realm"
 )
 
-// Store is the replicated store of documents (cts.Configuration).
+// Store is the replicated store of documents (cts.Store).
 type Store interface {
+	Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error)
 	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
 	ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error
@@ -64,21 +66,27 @@ func (h *History) Changes(ctx context.Context, q changelog.Query) (changelog.Pag
 	return search.Page, err
 }
 
+// RealmCreated returns when a sub-realm was created, or the zero time if that was not recorded.
+func (h *History) RealmCreated(ctx context.Context, name realm.Name) (time.Time, error) {
+	start, err := h.readIfExists(ctx, realm.Document{Kind: realm.KindChange, Realm: name, ID: startID})
+	return changelog.TimeOfID(string(start.Body)), err
+}
+
 // recordTimeout limits the write of an entry for a change that is in effect already.
 const recordTimeout = 10 * time.Second
 
-// Record adds a history entry for a change that has already happened without going through a Recorder.
+// record adds a history entry for a change that has already happened without going through a Recorder.
 // It continues if ctx is canceled, and logs a failure.
-func (h *History) Record(ctx context.Context, origin changelog.Origin, realmName realm.Name, objects ...changelog.Object) {
+func (h *History) record(ctx context.Context, origin changelog.Origin, realmName realm.Name, objects ...changelog.Object) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
 	defer cancel()
-	if _, err := h.Store.WriteDocuments(ctx, h.newEntries(origin, realmName, objects)); err != nil {
+	if _, err := h.Store.WriteDocuments(ctx, h.NewEntries(origin, realmName, objects)); err != nil {
 		h.Log.Error("cannot record a configuration change: the change is in effect, but the change history may lack it", "realm", realmName, "err", err)
 	}
 }
 
-// newEntries returns the writes that record a change of objects in one realm.
-func (h *History) newEntries(origin changelog.Origin, realmName realm.Name, objects []changelog.Object) (writes []realm.DocumentWrite) {
+// NewEntries returns the writes that record a change of objects in one realm.
+func (h *History) NewEntries(origin changelog.Origin, realmName realm.Name, objects []changelog.Object) (writes []realm.DocumentWrite) {
 	for _, pack := range changelog.Pack(objects) {
 		at := h.nextTime()
 		id := changelog.NewID(at, rand.Uint32()) //nolint:gosec // the ID must be unique, not secret

@@ -3,6 +3,7 @@ package changes
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
 
@@ -42,21 +43,56 @@ func (r Recorder) Documents(ctx context.Context, kind realm.DocumentKind, realmN
 // and whether it was created. The write is conditional on the version that was read before it, so that
 // the history describes the version that is really replaced.
 func (r Recorder) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (stored realm.Document, created bool, err error) {
-	_, err = r.apply(ctx, journeyhistory.Publication{Writes: []realm.DocumentWrite{{Document: d}}}, func(t transaction) (err error) {
+	return r.PutDocumentWith(ctx, d, p, nil)
+}
+
+// PutDocumentWith is like PutDocument, and applies other writes in the same transaction.
+func (r Recorder) PutDocumentWith(ctx context.Context, d realm.Document, p realm.Precondition, others []realm.DocumentWrite) (stored realm.Document, created bool, err error) {
+	batch := append([]realm.DocumentWrite{{Document: d}}, others...)
+	_, err = r.apply(ctx, journeyhistory.Publication{Writes: batch}, func(t transaction) (err error) {
 		current := t.replaced[0]
+		if err := r.checkScriptName(ctx, d, current); err != nil {
+			return err
+		}
 		switch {
 		case !journeyhistory.Satisfies(current.Rev, p):
 			return realm.ErrConflict
-		case r.History.canGuard(t):
+		case len(t.guards) == 1 && d.Kind != realm.KindRealm: // the guard does not cover a realm's own document
 			if err = r.History.commitGuarded(ctx, t); err == nil {
 				stored, created = r.readBack(ctx, d), current.Rev == ""
 			}
 			return err
 		}
-		stored, created, err = r.History.Store.PutDocumentWith(ctx, d, unchanged(current), t.attachedWithGuards())
+		stored, created, err = r.History.Store.PutDocumentWith(ctx, d, unchanged(current), slices.Concat(others, t.attachedWithGuards()))
 		return outdatedIfConflict(err)
 	})
 	return stored, created, err
+}
+
+// checkScriptName returns realm.ErrTaken if d is a script that gets the name of another script. The realm's
+// journeyhistory.Guard makes the result hold until the write.
+func (r Recorder) checkScriptName(ctx context.Context, d, replaced realm.Document) error {
+	if d.Kind != realm.KindScript {
+		return nil
+	}
+	name := scriptName(d)
+	if name == scriptName(replaced) {
+		return nil
+	}
+	scripts, err := r.Documents(ctx, d.Kind, d.Realm)
+	if slices.ContainsFunc(scripts, func(other realm.Document) bool { return other.ID != d.ID && scriptName(other) == name }) {
+		return realm.Taken("name", name, "another script")
+	}
+	return err
+}
+
+// scriptName returns "" for a missing or malformed script.
+func scriptName(d realm.Document) string {
+	var script struct {
+		Name string `json:"name"`
+	}
+	_ = json.Unmarshal(d.Body, &script)
+	return script.Name
 }
 
 // readBack returns d, which was just written, with its revision. If d has been replaced already or cannot be
@@ -78,7 +114,7 @@ func (r Recorder) DeleteDocument(ctx context.Context, kind realm.DocumentKind, r
 			return realm.ErrNoDocument
 		case !journeyhistory.Satisfies(deleted.Rev, realm.Precondition{IfMatch: p.IfMatch}):
 			return realm.ErrConflict
-		case r.History.canGuard(t):
+		case len(t.guards) == 1:
 			return r.History.commitGuarded(ctx, t)
 		}
 		_, err := r.History.Store.DeleteDocumentWith(ctx, kind, realmName, id, unchanged(deleted), t.attachedWithGuards())
@@ -98,7 +134,7 @@ func (r Recorder) WriteDocuments(ctx context.Context, batch []realm.DocumentWrit
 }
 
 // PublishJourney writes a whole journey, or returns realm.ErrConflict if the precondition does not
-// hold. The check is atomic with the write, unless the write exceeds one raft entry.
+// hold.
 func (r Recorder) PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error) {
 	t, err := r.applyBatch(ctx, p)
 	return t.result, err
@@ -106,12 +142,22 @@ func (r Recorder) PublishJourney(ctx context.Context, p journeyhistory.Publicati
 
 func (r Recorder) applyBatch(ctx context.Context, p journeyhistory.Publication) (transaction, error) {
 	return r.apply(ctx, p, func(t transaction) error {
-		if r.History.canGuard(t) {
+		if len(t.guards) == 1 {
 			return r.History.commitGuarded(ctx, t)
 		}
 		_, err := r.History.Store.WriteDocumentsWith(ctx, t.batch, t.attachedWithGuards())
 		return err
 	})
+}
+
+// DescribeDeletion returns the history entries for deleting the given documents of a realm that is
+// itself being deleted, and therefore needs no journey versions.
+func (r Recorder) DescribeDeletion(ctx context.Context, stored []realm.Document) []realm.DocumentWrite {
+	writes := make([]Write, len(stored))
+	for i, d := range stored {
+		writes[i] = Write{Kind: d.Kind, Realm: d.Realm, ID: d.ID, Before: d.Body}
+	}
+	return r.entriesFor(ctx, writes)
 }
 
 // maxCompared is the size of the largest batch whose differences are recorded. For a larger one, such as
@@ -127,7 +173,7 @@ func (r Recorder) entriesFor(ctx context.Context, writes []Write) (entries []rea
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byRealm)) {
-		entries = append(entries, r.History.newEntries(r.Origin(ctx), name, byRealm[name])...)
+		entries = append(entries, r.History.NewEntries(r.Origin(ctx), name, byRealm[name])...)
 	}
 	return entries
 }

@@ -110,7 +110,7 @@ func (h *History) RecordRestore(ctx context.Context, origin changelog.Origin, re
 	if err := restore(); err != nil {
 		return err
 	}
-	h.Record(ctx, origin, realm.Root, changelog.Object{Kind: changelog.KindBackup, ID: "all realms", Operation: changelog.Restored})
+	h.record(ctx, origin, realm.Root, changelog.Object{Kind: changelog.KindBackup, ID: "all realms", Operation: changelog.Restored})
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reinstateTimeout)
 	defer cancel()
 	if err := cmp.Or(readErr, h.reinstate(ctx, entries)); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"sojourn/cts/record"
 	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
 )
@@ -17,6 +18,8 @@ type transaction struct {
 	// guards holds the journeyhistory.Guard of each realm whose journeys the batch writes, with the
 	// revision that it had before anything else was read.
 	guards []realm.Document
+	// draft is the stored draft that the transaction deletes, or zero.
+	draft  realm.Document
 	result journeyhistory.Result
 }
 
@@ -67,6 +70,9 @@ func (r Recorder) apply(ctx context.Context, p journeyhistory.Publication, commi
 				r.OnWrite(ctx, w)
 			}
 		}
+		if d := t.draft; d.Rev != "" {
+			r.OnWrite(ctx, Write{Kind: d.Kind, Realm: d.Realm, ID: d.ID, Before: []byte("{}")}) // the content can have secrets
+		}
 		return t, nil
 	}
 }
@@ -87,6 +93,15 @@ func (r Recorder) prepare(ctx context.Context, p journeyhistory.Publication, rea
 	for _, name := range realms {
 		if err := r.addJourneyVersions(ctx, &t, p, name); err != nil {
 			return t, err
+		}
+	}
+	if p.DiscardDraft != "" {
+		draft, err := r.History.readIfExists(ctx, realm.Document{Kind: journeyhistory.KindDraft, Realm: realms[0], ID: p.Journey})
+		if err != nil {
+			return t, err
+		}
+		if draft.Rev == p.DiscardDraft {
+			t.draft = draft
 		}
 	}
 	t.replaced = make([]realm.Document, len(t.batch))
@@ -136,35 +151,21 @@ func (t transaction) listWrites() []Write {
 	return writes
 }
 
-// The limits of a guarded commit, which must fit into one raft entry.
-const (
-	maxGuardedWrites = 4000
-	maxGuardedBytes  = 3 << 20
-)
-
-// canGuard reports whether commitGuarded can commit t.
-func (h *History) canGuard(t transaction) bool {
-	if len(t.guards) != 1 || len(t.batch)+len(t.attached) > maxGuardedWrites {
-		return false
-	}
-	const overhead = 64 // of a write's encoding
-	size := 0
-	for _, w := range slices.Concat(t.batch, t.attached) {
-		size += len(w.Body) + len(w.ID) + len(w.Realm) + overhead
-	}
-	return size <= maxGuardedBytes
-}
-
 // commitGuarded commits t atomically, provided that no journey of its realm has changed since it was
 // prepared.
 func (h *History) commitGuarded(ctx context.Context, t transaction) error {
 	guard := t.guards[0]
-	if guard.Rev == "" || !t.batch[0].Delete {
-		_, _, err := h.Store.PutDocumentWith(ctx, guard, unchanged(guard), slices.Concat(t.batch, t.attached))
-		return outdatedIfConflict(err)
+	tx := record.StoreDocument{Document: guard, Precondition: unchanged(guard), Attached: slices.Concat(t.batch, t.attached)}.Transaction()
+	if guard.Rev != "" && t.batch[0].Delete {
+		// The store accepts a deletion even if disk space is low, so delete the guard and create it again.
+		tx.Documents[0].Delete = true
+		tx.Documents[0].MustExist = true
+		tx.Attached = slices.Concat(t.batch, t.attachedWithGuards())
 	}
-	// The store accepts a deletion even if disk space is low, so delete the guard and create it again.
-	_, err := h.Store.DeleteDocumentWith(ctx, guard.Kind, guard.Realm, guard.ID, unchanged(guard), slices.Concat(t.batch, t.attachedWithGuards()))
+	if t.draft.Rev != "" {
+		tx.Documents = append(tx.Documents, realm.ConditionalWrite{DocumentWrite: realm.DocumentWrite{Document: t.draft, Delete: true}, Precondition: unchanged(t.draft)})
+	}
+	_, err := h.Store.Commit(ctx, tx)
 	if errors.Is(err, realm.ErrNoDocument) {
 		return errOutdated
 	}

@@ -13,14 +13,14 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// toldBy is the environment variable that passes the history directory to the process that TestKillLosesOnlyLatestLogins kills.
-const toldBy = "SOJOURN_TEST_LOGINS"
+// historyDirEnvVar is the environment variable that passes the history directory to the process that TestKillLosesOnlyLatestLogins kills.
+const historyDirEnvVar = "SOJOURN_TEST_LOGINS"
 
 // A killed process loses only the logins that it recorded in its last moments.
 func TestKillLosesOnlyLatestLogins(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "kills a process under load")
 	c := &fakeClock{time.Now()}
-	if folder := os.Getenv(toldBy); folder != "" {
+	if folder := os.Getenv(historyDirEnvVar); folder != "" {
 		b := openTestHistory(t, "one", folder, c, func(c *Config) { c.MaxLogins = 1_000_000 })
 		for n := 0; ; n++ {
 			c.now = time.Now()
@@ -31,7 +31,7 @@ func TestKillLosesOnlyLatestLogins(t *testing.T) {
 	}
 	folder := t.TempDir()
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestKillLosesOnlyLatestLogins$")
-	child.Env = append(os.Environ(), toldBy+"="+folder)
+	child.Env = append(os.Environ(), historyDirEnvVar+"="+folder)
 	out, err := child.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)

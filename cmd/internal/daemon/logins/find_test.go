@@ -16,6 +16,7 @@ import (
 	"sojourn/cluster/placement"
 	"sojourn/http/logbook"
 	"sojourn/internal/realm"
+	"sojourn/internal/testenv"
 )
 
 // singleMemberCluster returns a cluster of one member.
@@ -33,6 +34,7 @@ func (b *History) crash() {
 // Every query returns the same result as a reference model that records each step and scans all of them. This
 // holds whether the steps are in memory or in files, and across restarts and crashes.
 func TestFindMatchesReferenceModel(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	root, runs := t.TempDir(), 0
 	rapid.Check(t, func(t *rapid.T) {
 		runs++

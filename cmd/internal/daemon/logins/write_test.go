@@ -16,6 +16,7 @@ import (
 
 	"sojourn/actors/journey"
 	"sojourn/http/logbook"
+	"sojourn/internal/testenv"
 )
 
 // historyFiles returns the paths of the history files of one kind in a directory.
@@ -31,6 +32,7 @@ func historyFiles(t testing.TB, folder, kind string) []string {
 // A machine crash can truncate a file at any byte. After the next start, the history has everything before the
 // torn frame, and also stores new logins.
 func TestRecoveryFromTruncationAtEachByte(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	for _, key := range [][]byte{nil, make([]byte, 32)} {
 		c, folder := newFakeClock(), t.TempDir()
 		keyed := func(c *Config) { c.Key, c.MaxLogins = key, 1000 }
@@ -126,6 +128,7 @@ func TestLoginTimesOutWhileMemberIsDown(t *testing.T) {
 
 // The journal does not grow without bound.
 func TestJournalSizeIsBounded(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "tries many cases")
 	c, folder := newFakeClock(), t.TempDir()
 	b := closeOnCleanup(t, openTestHistory(t, "one", folder, c))
 	r := report(1, c, nil)

@@ -6,8 +6,10 @@ import (
 	"strconv"
 	"time"
 
+	"sojourn/cluster/placement"
 	"sojourn/cts"
 	"sojourn/cts/logout"
+	"sojourn/http/outbound"
 	"sojourn/internal/telemetry"
 )
 
@@ -195,6 +197,8 @@ func clusterFamilies() []family {
 		{"sojourn_critical_zones", "Availability zones whose loss would cost the quorum. 0 if the cluster survives the loss of any zone, or has no zones.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Members.CriticalZones) })},
 		{"sojourn_views_total", "Changes of the cluster membership that this member has observed.", counter, nil, singleValue(func(s *Sample) float64 { return float64(s.Members.ViewChanges) })},
 		{"sojourn_raft_term", "Current raft term. It increases with each leader election.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.StoreWork.Term) })},
+		{"sojourn_feature_level", "Feature level of the cluster. It rises when an upgrade is complete, and never falls.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.FeatureLevel) })},
+		{"sojourn_feature_level_supported", "Highest feature level that this member's release supports.", gauge, nil, singleValue(func(*Sample) float64 { return placement.Protocol })},
 		{"sojourn_standby", "1 if this member is a standby member, and otherwise 0.", gauge, nil, singleValue(func(s *Sample) float64 { return s.Standby.Flag })},
 		{
 			"sojourn_standby_lag_seconds", "Time since this standby member last had every write of the primary site. A promotion would lose the writes of this period. 0 on other members.",
@@ -269,22 +273,35 @@ func storeFamilies() []family {
 func miscFamilies() []family {
 	return []family{
 		{"sojourn_webhook_calls_total", "Logout webhook calls. sent: delivered. failed: abandoned after errors. dropped: never attempted because the queue was full.", counter, []string{"outcome"}, func(r *rowSet, cur, _ *Sample) {
-			r.addCount(nonNegative(cur.Webhooks.Sent), "sent")
-			r.addCount(nonNegative(cur.Webhooks.Failed), "failed")
-			r.addCount(nonNegative(cur.Webhooks.Dropped), "dropped")
+			calls := cur.Jobs[outbound.LogoutJobKind]
+			r.addCount(nonNegative(calls.Done), "sent")
+			r.addCount(nonNegative(calls.Failed-calls.OverLimit), "failed")
+			r.addCount(nonNegative(calls.OverLimit), "dropped")
 		}},
-		{"sojourn_webhook_waiting", "Logout webhook calls in the queue.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Webhooks.Waiting) })},
+		{"sojourn_webhook_waiting", "Logout webhook calls in the queue.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Jobs[outbound.LogoutJobKind].Pending) })},
 		{"sojourn_backchannel_logouts_total", "Attempts to deliver back-channel logout tokens. delivered: accepted by the application. retrying: failed, and will be repeated. abandoned: failed for the last time, or the client's queue was full.", counter, []string{"outcome"}, func(r *rowSet, cur, _ *Sample) {
 			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Done), "delivered")
 			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Retried), "retrying")
 			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Failed), "abandoned")
 		}},
 		{"sojourn_backchannel_logouts_pending", "Back-channel logout tokens that wait for delivery. Only the leader reports more than 0.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Jobs[logout.JobKind].Pending) })},
+		{"sojourn_jobs_total", "Attempts at background jobs. done: succeeded. retrying: failed, and will be repeated. failed: abandoned.", counter, []string{"kind", "outcome"}, func(r *rowSet, cur, _ *Sample) {
+			for _, kind := range slices.Sorted(maps.Keys(cur.Jobs)) {
+				r.addCount(nonNegative(cur.Jobs[kind].Done), string(kind), "done")
+				r.addCount(nonNegative(cur.Jobs[kind].Retried), string(kind), "retrying")
+				r.addCount(nonNegative(cur.Jobs[kind].Failed), string(kind), "failed")
+			}
+		}},
+		{"sojourn_jobs_pending", "Background jobs that this member has to run. Except during an upgrade, only the leader reports more than 0.", gauge, []string{"kind"}, func(r *rowSet, cur, _ *Sample) {
+			for _, kind := range slices.Sorted(maps.Keys(cur.Jobs)) {
+				r.addCount(nonNegative(int64(cur.Jobs[kind].Pending)), string(kind))
+			}
+		}},
 		{"sojourn_mails_total", "Emails and SMS messages. sent: accepted by the server. failed: abandoned after errors.", counter, []string{"outcome"}, func(r *rowSet, cur, _ *Sample) {
 			r.addCount(nonNegative(cur.Mail.Sent), "sent")
 			r.addCount(nonNegative(cur.Mail.Failed), "failed")
 		}},
-		{"sojourn_mails_waiting", "Emails and SMS messages in the queue.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Mail.Waiting) })},
+		{"sojourn_mails_waiting", "Emails and SMS messages in the queue. The member that sends them, normally the leader, reports them.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Mail.Waiting) })},
 		{"sojourn_audit_dropped_total", "Audit events that could not be written. Absent if the audit log is disabled.", counter, nil, func(r *rowSet, cur, _ *Sample) {
 			if cur.AuditDropped != nil {
 				r.addCount(nonNegative(*cur.AuditDropped))

@@ -6,15 +6,14 @@ import (
 
 	"sojourn/actors"
 	"sojourn/actors/effect"
+	"sojourn/actors/outbox"
 	"sojourn/cluster/clock"
 	"sojourn/cts"
 	"sojourn/cts/grant"
 	"sojourn/cts/job"
 	"sojourn/cts/sessions"
 	"sojourn/http/logbook"
-	"sojourn/http/outbound"
 	"sojourn/http/server"
-	"sojourn/internal/mail/smtp"
 	"sojourn/internal/users/ldap"
 	"sojourn/internal/users/userstore"
 )
@@ -22,6 +21,8 @@ import (
 // Sample is a snapshot of the counters of all components of a member.
 type Sample struct {
 	Standby StandbySample
+	// FeatureLevel is the cluster's feature level, as far as this member has applied it.
+	FeatureLevel int
 	// Version is the version of the Sojourn binary.
 	Version   string
 	Members   MemberCounts
@@ -40,9 +41,8 @@ type Sample struct {
 	PasswordChecks userstore.EmbeddedMetrics
 	Server         server.Metrics
 	Requests       []server.RouteStats
-	Webhooks       outbound.WebhookMetrics
 	Jobs           map[job.Kind]job.Metrics
-	Mail           smtp.Metrics
+	Mail           outbox.Metrics
 	// AuditDropped counts audit events that could not be written. It is nil if the audit log is
 	// disabled.
 	AuditDropped *int64

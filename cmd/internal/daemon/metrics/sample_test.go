@@ -6,6 +6,7 @@ import (
 
 	"sojourn/actors/effect"
 	"sojourn/cts"
+	"sojourn/cts/job"
 	"sojourn/http/logbook"
 	"sojourn/http/server"
 	"sojourn/internal/telemetry"
@@ -21,6 +22,7 @@ func fullSample(routes ...string) Sample {
 	counts := h.Snapshot()
 	s := Sample{
 		Version: "1", ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 9, Failed: 1}}, LoginMedian: new(0.04), AuditDropped: new(int64), CertificateExpiry: map[string]time.Time{"http.tlsCert": time.Unix(1, 0)}, Directories: map[string]ldap.Metrics{"/alpha": {Busy: 1}},
+		Jobs:      map[job.Kind]job.Metrics{},
 		Meters:    map[string]effect.Measurement{"logins": {Count: 2, Total: time.Second}},
 		StoreWork: cts.WorkStats{LeaseRemaining: time.Second, RoundTrip: time.Millisecond, Tables: []int{1, 2}, TableBytes: []int64{3, 4}, QueueLatency: counts, Sweeps: counts, Flushes: counts},
 	}
@@ -29,6 +31,11 @@ func fullSample(routes ...string) Sample {
 	}
 	for _, kind := range []string{"session-blacklist", "authentication-session", "suspended-auth-session", "transaction", "authentication-whitelist", "other"} {
 		s.StoreWork.Operations = append(s.StoreWork.Operations, cts.OperationStats{Token: kind, Operation: "read", Completed: counts, Unavailable: counts})
+	}
+	for _, kind := range []job.Kind{
+		"backchannel-logout", "group-removal", "invitation", "journey-email", "key-rotation", "login-message", "logout-webhook", "realm-deletion", "security-notification", "session-cleanup",
+	} {
+		s.Jobs[kind] = job.Metrics{Done: 2, Pending: 1}
 	}
 	for _, name := range routes {
 		s.Requests = append(s.Requests, server.RouteStats{Route: name, ByClass: [4]telemetry.Snapshot{counts, {}, counts, {}}})

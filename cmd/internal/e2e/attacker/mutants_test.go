@@ -76,10 +76,10 @@ var mutants = []mutant{
 		{enforceFile, "settings.MFA.Mode == realm.MFABuiltIn && e.plan.builtIn", "false"},
 	}},
 	{"journeys change an account with any login", strongestRule, "(changed|added|linked) .* with", []edit{
-		{enforceFile, "if !env.Settings.Account.StrongestLogin {", "if true {"},
+		{enforceFile, "if !required.Strongest {", "if true {"},
 	}},
 	{"REST calls change an account with any recent login", strongestRule, "(changed|added|removed|replaced|linked) .* with", []edit{
-		{"http/api/account.go", "gap := account.Check(user, account.SessionProof(caller), required)", "gap := account.Check(user, account.SessionProof(caller), account.Requirement{Since: required.Since})"},
+		{"http/api/account.go", "gap := account.Check(user, account.SessionMethods(caller), required)", "gap := account.Check(user, account.SessionMethods(caller), account.Requirement{Since: required.Since})"},
 	}},
 	{"the email address is not protected", strongestRule, "changed the email address", []edit{
 		{"actors/account/diff.go", "return c.Password || c.Email ||", "return c.Password ||"},
@@ -105,13 +105,14 @@ var mutants = []mutant{
 		{enforceFile, "isLogin := !e.plan.managesAccount && (", "isLogin := ("},
 	}},
 	{"authorization ignores the client's requirement", policyRule, `got a code for the client "mfa"`, []edit{
-		{"http/oauth2/login.go", "need.MFA = need.MFA || f.client.RequireMFA", ""},
+		{"actors/access/access.go", "MFA: account.Requirement{MFA: c.RequireMFA}, ", ""},
 	}},
 	{"the token endpoint ignores the policy", policyRule, "got tokens", []edit{
-		{"http/oauth2/token.go", " || account.PolicyRequiresMFA(tr.r.Settings, u.Identity)", ""},
+		{"actors/access/access.go", "|| account.PolicyRequiresMFA(", "|| req.Grant == nil && account.PolicyRequiresMFA("},
 	}},
 	{"acr_values replaces the client's journey", policyRule, "without the client's journey", []edit{
-		{"http/oauth2/auth_request.go", "vr.clientJourney = client.Journey", `vr.clientJourney = ""`},
+		{"actors/access/login.go", `if first == "" || first == last {`, "if true {"},
+		{"http/oauth2/login.go", "f.client.Journey, f.validated.journey,", "f.validated.journey, f.client.Journey,"},
 	}},
 
 	{"codes are limited only by account lockout", guessRule, "wrong guesses in a row", []edit{

@@ -137,7 +137,7 @@ func (s *sequence) endSessions() bool {
 
 // setPolicy replaces the realm's MFA policy with one that applies to the victim, or removes it if nil.
 func (s *sequence) setPolicy(policy object) bool {
-	all := object{"mode": nil, "groups": nil, "role": nil}
+	all := object{"mode": "builtIn", "groups": nil, "role": nil}
 	maps.Copy(all, policy)
 	must(s.t, s.server.operator.ChangeSettings(s.t.Context(), s.realm.name, "sojourn", encodeJSON(object{"mfa": all})))
 	s.mfaPolicy = policy != nil

@@ -99,6 +99,7 @@ func (s *server) createRealm(t *testing.T, c realmConfig) *realm {
 		},
 	})))
 	must(t, s.operator.PutSettings(ctx, c.name, "sojourn", encodeJSON(object{
+		"mfa":     object{"mode": "builtIn"}, // the weaker mode, which upgraded realms have
 		"account": object{"attributes": []string{"mail"}},
 		"roles":   object{"readers": []string{readerGroup}, "administrators": []string{adminGroup}},
 	})))

@@ -238,6 +238,7 @@ func TestTimeoutNotifiesOnlyOptedInApplications(t *testing.T) {
 }
 
 func TestLogoutNotificationOutlivesTheLeader(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	withLogoutScene(t, func(s *logoutFixture) {
 		u := s.newUser()
 		all, err := s.clients[0].Members(s.t.Context())

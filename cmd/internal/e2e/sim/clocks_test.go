@@ -213,6 +213,7 @@ func TestStartWithWrongClock(t *testing.T) {
 }
 
 func TestBootstrapWithWrongClock(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	for i := range 3 { // any of the members may be the one that creates the cluster
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()
@@ -251,6 +252,7 @@ func TestClockJumpsWhileAMemberIsDown(t *testing.T) {
 }
 
 func TestClocksOfTwoMembers(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	runClockTest(t, 2, func(t *testing.T, c *clockTest) {
 		wrong := c.leader()
 		right := c.others(wrong)[0]
@@ -271,6 +273,7 @@ func TestClocksOfTwoMembers(t *testing.T) {
 }
 
 func TestAllClocksStepTogether(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	for _, members := range []int{1, 3} {
 		t.Run(fmt.Sprint(members), func(t *testing.T) {
 			runClockTest(t, members, func(_ *testing.T, c *clockTest) {

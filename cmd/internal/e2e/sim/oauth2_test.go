@@ -191,6 +191,7 @@ func TestRefreshTokensAreSingleUse(t *testing.T) {
 
 // A member that is cut off returns 503 for an authorization code, and does not use up the code.
 func TestPartitionedMemberDoesNotConsumeCode(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	withApp(t, func(t *testing.T, s *oauthFixture) {
 		code := s.code(t, s.login(t))
 		s.partition([]int{0}, []int{1, 2})
@@ -296,6 +297,7 @@ func TestLogoutRevokesConcurrentlyIssuedTokens(t *testing.T) {
 // A silent sign-in costs two writes, or one if tokens were already issued in its session. Introspection costs
 // none. All members must learn of the session's first write, so the Raft log also gets a no-op entry after it.
 func TestSilentSignInWriteCount(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	withApp(t, func(t *testing.T, s *oauthFixture) {
 		session := s.login(t)
 		var access string

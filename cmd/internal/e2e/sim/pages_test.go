@@ -16,6 +16,7 @@ import (
 	"sojourn/cmd/internal/daemon"
 	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 const (
@@ -32,6 +33,7 @@ const (
 // at the member that missed the first one, which must not accept it. The other users submit just after another
 // member has crashed, and must get a response within pageTime.
 func TestOpenFirstPagesSurviveMemberRestart(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) { answerPages(t, seed, dir) })
 	})

@@ -103,6 +103,7 @@ func TestSimulatedAutoscaling(t *testing.T) {
 // TestNewMembersJoinExistingCluster starts six members with --expect 3 that reach each other long
 // before they reach the existing cluster. They must not bootstrap a second one.
 func TestNewMembersJoinExistingCluster(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, simnet.New(1, simnet.Options{Latency: time.Millisecond}), minMembers, dir)

@@ -77,6 +77,7 @@ func restartAll(t *testing.T, seed uint64, dir string) {
 // TestRestartedMemberRefusesConnectionsUntilReady checks that a restarted member refuses connections until it is ready, so that clients immediately
 // try another member. If the rest of the cluster is down, it returns 503.
 func TestRestartedMemberRefusesConnectionsUntilReady(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, simnet.New(1, simnet.Options{Latency: time.Millisecond}), minMembers, dir)

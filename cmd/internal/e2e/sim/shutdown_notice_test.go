@@ -8,11 +8,13 @@ import (
 
 	"sojourn/cluster/simnet"
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/testenv"
 )
 
 // TestMemberServesDuringShutdownNotice checks that an idle member that shuts down keeps serving for the notice time, so that a load
 // balancer can see that it is not ready. Its responses close their connections during that time.
 func TestMemberServesDuringShutdownNotice(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		const notice = 3 * time.Second

@@ -14,6 +14,7 @@ import (
 	"sojourn/cluster/simnet"
 	"sojourn/cmd/internal/chaos/history"
 	"sojourn/cmd/internal/chaos/load"
+	"sojourn/internal/testenv"
 )
 
 var (
@@ -34,6 +35,7 @@ func storeOf(seed uint64) string {
 // checks the history of session requests and login steps for consistency. The cluster has three members, and a
 // fourth may be present from the start or join later. Members leave and return, crash, and are cut off.
 func TestSimulatedFaults(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	eachSeed(t, 2, func(t *testing.T, seed uint64, dir string) {
 		var seen runResult
 		synctest.Test(t, func(t *testing.T) { seen = simulate(t, seed, dir) })
@@ -94,14 +96,14 @@ func (r runResult) check(t *testing.T, seed uint64) {
 	if err := errors.Join(sessions.Err(), journeys.Err()); err != nil {
 		t.Errorf("seed %d: %v\n%q", seed, err, r.samples)
 		suspects := journeys.FailedJourneys()
-		for _, n := range suspects[:min(len(suspects), toldOf)] {
+		for _, n := range suspects[:min(len(suspects), maxLoggedSuspects)] {
 			t.Logf("journey %d:\n%s", n, strings.Join(history.FormatJourney(r.journeys, n), "\n"))
 		}
 	}
 }
 
-// toldOf is the maximum number of inconsistent logins whose requests are logged.
-const toldOf = 3
+// maxLoggedSuspects is the maximum number of inconsistent logins whose requests are logged.
+const maxLoggedSuspects = 3
 
 // simulate runs TestSimulatedFaults for one seed.
 func simulate(t *testing.T, seed uint64, dir string) runResult {

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/cluster/simnet"
 	"sojourn/http/wire"
+	"sojourn/internal/testenv"
 )
 
 // lameness is the delay that a slow network adds in each direction between one member and the others.
@@ -16,6 +17,7 @@ const lameness = 30 * time.Millisecond
 // TestSlowNetworkRaisesReportedLoginTime checks that a member's slow network raises the median login time that is reported for that
 // member, and not for the others.
 func TestSlowNetworkRaisesReportedLoginTime(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	eachSeed(t, 1, func(t *testing.T, seed uint64, dir string) {
 		synctest.Test(t, func(t *testing.T) { limp(t, seed, dir) })
 	})

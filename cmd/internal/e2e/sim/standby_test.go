@@ -134,6 +134,7 @@ func (s *sites) beginLogins(m *member) (pages []wire.Step) {
 // The standby is promoted by force while the single primary server still runs. That server then rejoins as a
 // standby, and is promoted back.
 func TestStandbyForcedPromotionAndFailback(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	withSites(t, 1, 1, func(t *testing.T, s *sites) {
 		home, away := s.primary[0], s.standby[0]
 		first := s.login(home)
@@ -161,6 +162,7 @@ func TestStandbyForcedPromotionAndFailback(t *testing.T) {
 
 // The source crashes after it has saved the promotion and before it has changed its raft log.
 func TestStandbyFinishesPromotionAfterCrash(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	withSites(t, 1, 1, func(t *testing.T, s *sites) {
 		home, away := s.primary[0], s.standby[0]
 		token := s.login(home)
@@ -182,6 +184,7 @@ func TestStandbyFinishesPromotionAfterCrash(t *testing.T) {
 // An idle session must expire without waiting for a standby member, even one that the primary site has not seen
 // since its restart.
 func TestStandbyDownDoesNotDelayIdleTimeout(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	withSites(t, 1, 1, func(t *testing.T, s *sites) {
 		home := s.primary[0]
 		must(t, s.clients[home].PutSettings(t.Context(), "/", "session", []byte(`{"dynamic":{"maxIdleTime":1}}`)))
@@ -293,6 +296,7 @@ func (s *sites) wantFencedOrJoined(m *member) {
 }
 
 func TestStandbyThatMissedPromotionJoins(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "simulates a cluster of whole members")
 	withSites(t, 1, 2, func(t *testing.T, s *sites) {
 		s.standby[1].crash()
 		token := s.login(s.primary[0])

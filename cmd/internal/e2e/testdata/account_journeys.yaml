@@ -35,3 +35,19 @@ journeys:
           action.goTo("done");
         outcomes: [done]
         then: success
+
+  UpdatePasswordAndAsk:
+    description: Has another page after the step that has stored the new password.
+    mustRun: true
+    accountLink: {en: Change your password}
+    nodes:
+      New password:
+        type: PageNode
+        nodes: [{type: ValidatedPasswordNode, validateInput: true}]
+        then: Store it
+      Store it:
+        type: PatchObjectNode
+        then: {PATCHED: Ask, FAILURE: failure}
+      Ask:
+        type: UsernameCollectorNode
+        then: success

@@ -1,0 +1,151 @@
+package daemon
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
+)
+
+// nextCode returns the one-time password in the next email, which must go to the given address.
+func (p printedEmails) nextCode(t *testing.T, to string) []string {
+	t.Helper()
+	return regexp.MustCompile(`code: (\d{8})`).FindStringSubmatch(p.expect(t, to, "code: "))[1:]
+}
+
+func TestEmailedCodeProvesOnlyItsRecipient(t *testing.T) {
+	t.Parallel()
+	s, emails := newPrintingServer(t, nil)
+	s.addWithEmail("eve", "eve@example.com")
+	s.addWithEmail("boss", "boss@example.com")
+	wrongCode := []string{"00000000"}
+
+	s.defineGraph("Restart", 1,
+		[3]string{"UsernameCollectorNode", "{}", "outcome=1"},
+		[3]string{"OneTimePasswordGeneratorNode", "{}", "outcome=2"},
+		[3]string{"OneTimePasswordSmtpSenderNode", "{}", "outcome=3"},
+		[3]string{"OneTimePasswordCollectorDecisionNode", "{}", "true=success false=0"})
+	step := s.fill(s.begin("Restart"), []string{"eve"})
+	emails.nextCode(t, "eve@example.com")
+	step = s.fill(s.fill(step, wrongCode), []string{"boss"})
+	wantResponse(t, "the second user's own code", s.fill(step, emails.nextCode(t, "boss@example.com")), http.StatusOK, "tokenId")
+
+	s.defineGraph("Typed", 2,
+		[3]string{"UsernameCollectorNode", "{}", "outcome=1"},
+		[3]string{"OneTimePasswordGeneratorNode", "{}", "outcome=2"},
+		[3]string{"AttributeCollectorNode", `{"attributesToCollect":["mail"]}`, "outcome=3"},
+		[3]string{"OneTimePasswordSmtpSenderNode", "{}", "outcome=4"},
+		[3]string{"OneTimePasswordCollectorDecisionNode", "{}", "true=success false=2"})
+	sendToEve := func() (apiResponse, []string) {
+		return s.fill(s.fill(s.begin("Typed"), []string{"boss"}), []string{"eve@example.com"}), emails.nextCode(t, "eve@example.com")
+	}
+	step, code := sendToEve()
+	wantResponse(t, "a code to a foreign address", s.fill(step, code), http.StatusUnauthorized, "Login failure")
+
+	step, code = sendToEve()
+	step = s.fill(s.fill(step, wrongCode), []string{"boss@example.com"})
+	wantResponse(t, "a code that was then sent to the stored address", s.fill(step, code), http.StatusOK, "StringAttributeInputCallback")
+}
+
+func TestLoginWithoutProofChangesNoCredential(t *testing.T) {
+	t.Parallel()
+	s, _ := newPrintingServer(t, nil)
+	s.addWithEmail("boss", "boss@example.com")
+	s.addUsernameOnlyJourney()
+	name := [3]string{"UsernameCollectorNode", "{}", "outcome=1"}
+	store := [3]string{"PatchObjectNode", "{}", "PATCHED=success FAILURE=failure"}
+	s.defineGraph("Password", 1, name, [3]string{"ValidatedPasswordNode", "{}", "outcome=2"}, store)
+	s.defineGraph("Phone", 2, name, [3]string{"AttributeCollectorNode", `{"attributesToCollect":["telephoneNumber"]}`, "outcome=2"}, store)
+	run := func(journey, value string) apiResponse {
+		return s.fill(s.fill(s.begin(journey), []string{"boss"}), []string{value})
+	}
+	for _, policy := range []string{`{"freshLogin":0}`, `{"strongestLogin":false}`, `{"freshLogin":15,"strongestLogin":true}`} {
+		s.set(realm.DocumentSojourn, `{"account":`+policy+`}`)
+		wantResponse(t, policy+": a new password", run("Password", secondPassword), http.StatusOK, `"PasswordCallback"`)
+		wantResponse(t, policy+": a first phone number", run("Phone", "+15550100"), http.StatusOK, `"PasswordCallback"`)
+		token := s.fill(s.begin("Believing"), []string{"boss"}).field(t, "tokenId")
+		wantResponse(t, policy+": the session of such a login", s.resetPasskeys("boss", token), http.StatusForbidden, "freshLogin")
+	}
+
+	s.defineGraph("Declared", 3, name, [3]string{"ExternalAuthenticationNode", "{}", "outcome=2"}, [3]string{"ValidatedPasswordNode", "{}", "outcome=3"}, store)
+	s.requireOK(s.resetPasskeys("boss", run("Declared", secondPassword).field(t, "tokenId")))
+	s.requireOK(s.loginAs("", "boss", secondPassword))
+}
+
+func TestSessionOfAnotherUserIsNoRecentLogin(t *testing.T) {
+	t.Parallel()
+	s, _ := newPrintingServer(t, nil)
+	_, cookie := s.loginWithCookie("ann")
+	step := s.begin("Remember&requireMfa=true", "Cookie", cookie+"; iPlanetDirectoryPro="+s.token())
+	wantResponse(t, "enrollment with a cookie", step, http.StatusOK, `"PasswordCallback"`)
+}
+
+func TestRemovedAuthenticatorNoLongerCounts(t *testing.T) {
+	t.Parallel()
+	s, _ := newPrintingServer(t, nil)
+	s.addRememberMeJourneys()
+	s.addUserWithApp("ann")
+	const journey = "Remember&requireMfa=true"
+	login := s.fill(s.fill(s.fill(s.begin(journey), []string{"ann"}), []string{firstPassword}), []string{currentCode()})
+	cookie, _, _ := strings.Cut(login.cookie("session-jwt="), ";")
+	setApps := func(apps ...string) {
+		must(s.store.UpdateIdentity(s.context(), alphaRealm, "ann", identity.SetAttributes{Attributes: map[string][]string{string(factor.OATH): apps}}))
+	}
+	const other = `{"uuid":"2","deviceName":"\"uuid\":\"1\"","sharedSecret":"` + totpSecret + `"}`
+
+	setApps(other, `{"uuid": "1", "sharedSecret": "`+totpSecret+`"}`)
+	wantResponse(t, "the cookie, with both apps", s.begin(journey, "Cookie", cookie), http.StatusOK, "tokenId")
+	s.requireOK(s.resetPasskeys("ann", login.field(t, "tokenId")))
+
+	setApps(other)
+	wantResponse(t, "the cookie, without its app", s.begin(journey, "Cookie", cookie), http.StatusOK, "Enter verification code")
+	wantResponse(t, "the session, without its app", s.resetPasskeys("ann", login.field(t, "tokenId")), http.StatusForbidden, "secondFactor")
+}
+
+// Eve has put the name of another user into her profile.
+func TestProofOfOneAccountOpensNoOther(t *testing.T) {
+	t.Parallel()
+	s, emails := newPrintingServer(t, nil)
+	s.addWithEmail("boss", "boss@example.com")
+	s.addWithEmail("eve", "eve@example.com")
+	s.requireOK(s.putUser("eve", `{"cn":"boss"}`))
+	name := [3]string{"UsernameCollectorNode", "{}", "outcome=1"}
+
+	s.defineGraph("ByName", 1, name, [3]string{"EmailTemplateNode", `{"emailTemplateName":"resetPassword","identityAttribute":"cn"}`, "EMAIL_SENT=success EMAIL_NOT_SENT=failure"})
+	wantResponse(t, "a search for the entered name", s.fill(s.begin("ByName"), []string{"boss"}), http.StatusUnauthorized, "Login failure")
+
+	s.defineGraph("ByAddress", 2, name, [3]string{"AttributeCollectorNode", `{"attributesToCollect":["mail"]}`, "outcome=2"},
+		[3]string{"EmailSuspendNode", `{"emailTemplateName":"resetPassword","objectLookup":true,"identityAttribute":"mail"}`, "outcome=success"})
+	s.requireOK(s.fill(s.fill(s.begin("ByAddress"), []string{"boss"}), []string{"eve@example.com"}))
+	link := findLink(t, emails.expect(t, "eve@example.com"))
+	opened := s.do(http.MethodPost, alphaPath+"/authenticate?suspendedId="+link.Query().Get("suspendedId"), "")
+	wantResponse(t, "the link of another account", opened, http.StatusUnauthorized, "Login failure")
+}
+
+// Eve has put values of another user into her profile, so that two searches find different accounts.
+func TestProofDoesNotPassToALaterAccount(t *testing.T) {
+	t.Parallel()
+	s, emails := newPrintingServer(t, nil)
+	s.addWithEmail("boss", "boss@example.com")
+	s.addWithEmail("eve", "eve@example.com")
+	s.requireOK(s.putUser("boss", `{"sn":"Chief"}`))
+	s.requireOK(s.putUser("eve", `{"cn":"Chief","givenName":"boss@example.com"}`))
+	name := [3]string{"UsernameCollectorNode", "{}", "outcome=1"}
+
+	s.defineGraph("ByAddress", 1, name, [3]string{"EmailTemplateNode", `{"emailTemplateName":"resetPassword","identityAttribute":"givenName"}`, "EMAIL_SENT=success EMAIL_NOT_SENT=2"},
+		[3]string{"MessageNode", "{}", "true=failure false=failure"})
+	wantResponse(t, "a search for the entered address", s.fill(s.begin("ByAddress"), []string{"boss@example.com"}), http.StatusOK, "ConfirmationCallback")
+
+	s.defineGraph("Twice", 2, name,
+		[3]string{"EmailSuspendNode", `{"emailTemplateName":"resetPassword","objectLookup":true,"identityAttribute":"cn"}`, "outcome=2"},
+		[3]string{"IdentifyExistingUserNode", `{"identityAttribute":"sn","identifier":"userName"}`, "true=3 false=failure"},
+		[3]string{"PasswordCollectorNode", "{}", "outcome=success"}) // only makes the login wait
+	s.requireOK(s.fill(s.begin("Twice"), []string{"Chief"}))
+	link := findLink(t, emails.expect(t, "eve@example.com"))
+	opened := s.do(http.MethodPost, alphaPath+"/authenticate?suspendedId="+link.Query().Get("suspendedId"), "")
+	wantResponse(t, "the link of the account found first", s.fill(opened, []string{"anything"}), http.StatusUnauthorized, "Login failure")
+}

@@ -1,0 +1,41 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"sojourn/cts/job"
+	"sojourn/http/api"
+	"sojourn/internal/realm"
+)
+
+// keyRotationKind is the job that finishes a key rotation whose request was interrupted.
+const keyRotationKind job.Kind = "key-rotation"
+
+// keyRotationDelay gives the request time to finish, so that its job generates no needless private keys.
+const keyRotationDelay = 5 * time.Second
+
+// queueKeyRotation implements keysConfig.QueueRotation. Concurrent, equal rotations share one job.
+func (d *Daemon) queueKeyRotation(ctx context.Context, planned []rotation) error {
+	payload, err := json.Marshal(planned)
+	if err != nil {
+		return err
+	}
+	return d.jobs.Enqueue(ctx, job.Job{
+		ID: d.jobs.IDOf(payload), Kind: keyRotationKind, Realm: realm.Root, Payload: payload, NextAttempt: d.clock.Now().Add(keyRotationDelay).UTC(),
+	})
+}
+
+func (d *Daemon) finishKeyRotation(ctx context.Context, j job.Job) error {
+	var planned []rotation
+	if err := json.Unmarshal(j.Payload, &planned); err != nil {
+		return job.Permanent(err)
+	}
+	_, err := d.keys.finishRotation(ctx, planned)
+	if _, isFull := errors.AsType[*api.ConflictError](err); isFull {
+		return job.Permanent(err)
+	}
+	return err
+}
