@@ -48,6 +48,10 @@ func (c Changes) NeedStrongestLogin() bool {
 		c.RecoveryCodes || c.Providers || c.SecurityQuestions || c.OptOut
 }
 
+// NeedRecentLogin is like NeedStrongestLogin, but also covers a first phone number. That needs no second factor,
+// because a code to it would be only a first factor.
+func (c Changes) NeedRecentLogin() bool { return c.NeedStrongestLogin() || c.FirstPhone }
+
 // Diff returns the security-relevant changes between two states of an account. It cannot detect
 // password changes in an LDAP directory.
 func Diff(before, after identity.Identity) Changes {

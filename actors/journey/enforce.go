@@ -64,14 +64,14 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if !s.Account.Matches(user) || s.isRevoked(env.JourneyID, user) {
 		return errRevoked
 	}
-	if !changes.NeedStrongestLogin() && !changes.FirstPhone {
+	if !changes.NeedRecentLogin() {
 		return nil
 	}
 	required := account.ChangeRequirement(env.Settings, user, env.Now)
 	if !required.Strongest {
 		required = account.Requirement{AnyMethod: true}
 	}
-	required.Strongest = required.Strongest && changes.NeedStrongestLogin() // a code to a first phone number would be only a first factor
+	required.Strongest = required.Strongest && changes.NeedStrongestLogin()
 	if p.Name == tree.InvitationJourney {
 		if err := s.authorizeInvitedChange(env, user); err != nil {
 			return err

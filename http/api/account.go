@@ -50,10 +50,11 @@ func (r *Request) Actor(name string) (account.Actor, error) {
 	}
 	actor.Session = caller.ID
 	actor.Authorize = func(user identity.Identity, changes account.Changes) error {
-		if !changes.NeedStrongestLogin() {
+		if !changes.NeedRecentLogin() {
 			return r.authorizeAdministrativeChange(user, changes)
 		}
 		required := r.ChangeRequirement(user)
+		required.Strongest = required.Strongest && changes.NeedStrongestLogin()
 		isAdmin, err := r.HasRole(caller, realm.Administrator, r.Realm)
 		if isAdmin {
 			err = r.RequireRecentLogin()

@@ -42,7 +42,7 @@ func WithRecentLogin(run func(*Request) error) func(*Request) error {
 
 // authorizeAdministrativeChange is the account.Actor.Authorize of a caller who acts in a role.
 func (r *Request) authorizeAdministrativeChange(_ identity.Identity, changes account.Changes) error {
-	if changes.NeedStrongestLogin() || changes.FirstPhone || changes.GrantsRole(r.Settings.Roles) {
+	if changes.NeedRecentLogin() || changes.GrantsRole(r.Settings.Roles) {
 		return r.RequireRecentLogin()
 	}
 	return nil

@@ -38,7 +38,7 @@ func (im *importer) actorFor(stored identity.Identity) (account.Actor, error) {
 	actor.KeepSessions = false
 	actor.Bulk = role == realm.User
 	actor.Authorize = func(before identity.Identity, changes account.Changes) error {
-		if (changes.NeedStrongestLogin() || changes.FirstPhone) && !im.allowAdministrators {
+		if changes.NeedRecentLogin() && !im.allowAdministrators {
 			if err := identity.CheckOverwriteCredentials(before.Name, role); err != nil {
 				return err
 			}

@@ -120,7 +120,6 @@ func (c Config) updateOwnProfile(r *api.Request, buildUpdate func(current identi
 }
 
 // authorizeProfileChange returns an error unless users may make these changes to their own profile.
-// Changing an address that receives codes or links also requires a recent login.
 func authorizeProfileChange(r *api.Request, current identity.Identity, u wire.User, changed map[string][]string) error {
 	shown := toWireUser(r, current)
 	switch {
@@ -135,11 +134,6 @@ func authorizeProfileChange(r *api.Request, current identity.Identity, u wire.Us
 		}
 		if len(changed[name]) > maxProfileValues || slices.ContainsFunc(changed[name], func(value string) bool { return utf8.RuneCountInString(value) > maxProfileValueChars }) {
 			return api.InvalidAttribute(name, fmt.Sprintf("at most %d values of %d characters are allowed", maxProfileValues, maxProfileValueChars))
-		}
-		if realm.IsContactAttribute(name) {
-			if err := requireRecentLogin(r, current); err != nil {
-				return err
-			}
 		}
 	}
 	return nil

@@ -2,10 +2,12 @@ package users_test
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
 	"sojourn/http/api/users"
 	"sojourn/internal/realm"
@@ -122,6 +124,37 @@ func TestChangeOwnProfile(t *testing.T) {
 	r.Expect("a phone, long after the login", apitest.Request{Method: "PUT", Path: path, Body: `{"telephoneNumber":"3"}`, Cookie: token}, 403, staleLogin)
 	r.Expect("a name, long after the login", apitest.Request{Method: "PUT", Path: path, Body: `{"sn":"Jensen"}`, Cookie: token}, 200,
 		shown(`"mail":["b@example.com"],"sn":["Jensen"],"telephoneNumber":["1","2"]`))
+}
+
+// The login is checked against the stored account, not against the profile that its user may read, which
+// lacks the authenticators.
+func TestChangeOwnContactDetails(t *testing.T) {
+	for _, tt := range []struct {
+		name, method, body string
+		age                time.Duration
+		status             int
+	}{
+		{name: "an email address with a passkey", method: "passkey", body: `{"mail":"new@example.com"}`, status: 200},
+		{name: "an email address without the passkey", method: "password", body: `{"mail":"new@example.com"}`, status: 403},
+		{name: "a first phone number with a passkey", method: "passkey", body: `{"mobile":"1"}`, status: 200},
+		{name: "a first phone number without the passkey", method: "password", body: `{"mobile":"1"}`, status: 200},
+		{name: "a first phone number long after the login", method: "passkey", body: `{"mobile":"1"}`, age: time.Hour, status: 403},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := apitest.New(t)
+			r.Realms[realm.Root].Account.EditableAttributes = []string{"mail", "mobile"}
+			r.Realms[realm.Root].Administrators.MaxAuthAge = 15 * time.Minute
+			r.Users.All[realm.Root] = map[string]identity.Identity{"ann": {Realm: realm.Root, Name: "ann", Attributes: map[string][]string{
+				"mail": {"ann@example.com"}, "webauthnDeviceProfiles": {`{"uuid":"key"}`},
+			}}}
+			token, _ := r.Login(realm.Root, "ann", func(s *session.Session) {
+				s.Properties[session.PropertyMethods] = fmt.Sprintf("%s=%d", tt.method, r.Now.Add(-tt.age).Unix())
+			})
+			if w := r.Do(apitest.Request{Method: "PUT", Path: "/users/ann", Body: tt.body, Cookie: token}); w.Code != tt.status {
+				t.Errorf("got %d %s, want %d", w.Code, w.Body, tt.status)
+			}
+		})
+	}
 }
 
 // PATCH supports add, remove and replace on anything that an administrator may change, and rejects invalid

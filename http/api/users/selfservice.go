@@ -39,9 +39,3 @@ func (c Config) requireStrongestLogin(r *api.Request, required realm.Role) error
 	}
 	return r.RequireLogin(user, r.ChangeRequirement(user))
 }
-
-// requireRecentLogin returns an error unless the caller has logged in recently, with any
-// authenticator.
-func requireRecentLogin(r *api.Request, user identity.Identity) error {
-	return r.RequireLogin(user, account.Requirement{AnyMethod: true, Since: r.ChangeRequirement(user).Since})
-}
