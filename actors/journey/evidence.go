@@ -86,7 +86,7 @@ func (s *State) IsAuthenticated(env Env) bool { return !s.combinedMethods(env, s
 // before holds the values as that node found them, and wasVerified whether the former user had
 // authenticated.
 func (e *executor) forgetFormerUser(before node.State, wasVerified bool) {
-	e.state.Values.ForgetUser(before)
+	e.state.Values.ForgetUser(before, e.plan.runsScripts)
 	e.state.Login.Counted = false
 	e.wrongPasswordUser = nil
 	if !e.state.Login.isForUser(e.state.User()) {
@@ -125,10 +125,10 @@ func (e *executor) reliesOnForeignProof(name string, profile node.UserResult) bo
 		return false
 	case e.state.Login.ProofDiscarded:
 		return true
+	case !e.state.Login.Methods.IsZero():
+		return !e.mayImpersonate()
 	case e.plan.runsScripts:
 		return false
-	case !e.state.Login.Methods.IsZero():
-		return true
 	}
 	isVerified := func(address string) bool { return identity.SameMailbox(address, verified) }
 	return profile.OK && verified != "" && !slices.ContainsFunc(profile.Identity.Values(identity.AttributeEmail), isVerified)

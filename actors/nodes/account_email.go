@@ -234,7 +234,8 @@ func describeEmailTemplate() node.Help {
 // Process sends the configured email template to the address in the user's profile, and takes the
 // outcome EMAIL_SENT. It takes EMAIL_NOT_SENT if the user is unknown or has no valid email address.
 func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
-	user, err := findIdentifiedUser(c, n.identityAttribute)
+	lookup, ok := buildIdentifiedUserLookup(c, n.identityAttribute)
+	user, err := runUserLookup(c, lookup, ok)
 	if err != nil {
 		return node.Goto(emailNotSent), nil //nolint:nilerr // an unknown user is treated like a user without an email address
 	}
@@ -243,7 +244,7 @@ func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(emailNotSent), nil
 	}
 	if c.State.GetString(node.KeyOTP) != "" {
-		code, err := n.prepareCode(c, user, address)
+		code, err := n.prepareCode(c, otpRecipient{to: address, user: user.Name, stored: true}, lookup.IsUsername)
 		if err != nil {
 			return nil, err
 		}
@@ -257,12 +258,13 @@ func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
 }
 
 // prepareCode returns the one-time password for the template. The template need not use it, so a code
-// that another node has sent stays valid. It is withheld from any account but that of the login's user.
-func (emailTemplate) prepareCode(c *node.Context, user identity.Identity, address string) (string, error) {
-	switch isLoginUser := identity.SameName(user.Name, c.User()); {
-	case !c.State.Has(node.KeyOTPDelivery) && (isLoginUser || c.User() == ""):
-		return prepareOTPDelivery(c, address, isLoginUser, account.EmailCode)
-	case isLoginUser, c.State.GetString(node.KeyOTPDelivery) == otpDeliveryTag(pseudoUsernameForAddress(address), account.EmailCode):
+// that another node has sent stays valid. If the login has a user, the code is withheld from any other
+// account than that user's, or the one that was found by the entered username.
+func (emailTemplate) prepareCode(c *node.Context, r otpRecipient, foundByUsername bool) (string, error) {
+	switch isLoginUser := identity.SameName(r.user, c.User()); {
+	case !c.State.Has(node.KeyOTPDelivery) && (isLoginUser || foundByUsername || c.User() == ""):
+		return prepareOTPDelivery(c, r, account.EmailCode)
+	case isLoginUser, otpReached(c, r.user), otpReached(c, pseudoUsernameForAddress(r.to)):
 		return c.State.GetString(node.KeyOTP), nil
 	}
 	return "", nil

@@ -2,9 +2,7 @@ package nodes
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"crypto/subtle"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"time"
@@ -65,7 +63,7 @@ func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) 
 	if err != nil {
 		return nil, fmt.Errorf("generate a one-time password: %w", err)
 	}
-	c.State.Remove(node.KeyOTPDelivery)
+	c.State.ForgetOTP()
 	c.State.Remove(keyOTPFailures)
 	c.State.PutTransient(node.KeyOTP, code)
 	c.State.PutTransient(node.KeyOTPTime, float64(c.Now.Unix()))
@@ -90,7 +88,7 @@ func oneTimePasswordCollectorType() node.Type {
 		Pure:     true,
 		Refusals: node.Refusals{node.False: {Reason: node.WrongCode, Text: "wrong one-time password"}},
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyOTP, node.KeyOTPTime, node.KeyUsername, node.KeyOTPDelivery, keyOTPFailures)
+			c.Inputs(node.KeyOTP, node.KeyOTPTime, node.KeyUsername, node.KeyOTPDelivery, node.KeyOTPUser, node.KeyOTPAddress, keyOTPFailures)
 			c.Outcomes(node.True, node.False)
 			c.On(node.True, fact.VerifiesCode)
 			return oneTimePasswordCollector{c.Minutes("passwordExpiryTime", "One Time Password Validity Length", node.Default(5))}, nil
@@ -126,63 +124,18 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 	}
 	valid, err := n.verifyCode(c, code)
 	if valid {
-		collected, _ := c.State.Attribute(identity.AttributeEmail).(string)
-		if to := cmp.Or(c.State.GetString(node.KeyEmail), collected); c.State.GetString(node.KeyOTPDelivery) == otpDeliveryTag(pseudoUsernameForAddress(to), account.EmailCode) {
+		// Release 0.4.0 did not record the address.
+		if to := cmp.Or(c.State.GetString(node.KeyOTPAddress), collectedEmail(c, identity.AttributeEmail)); otpWentTo(c, pseudoUsernameForAddress(to), account.EmailCode) {
 			c.VerifiedEmail = to
 		}
-		c.State.Remove(node.KeyOTPDelivery)
+		c.State.ForgetOTP()
 		c.State.Remove(keyOTPFailures)
-		c.State.Remove(node.KeyOTP)
-		c.State.Remove(node.KeyOTPTime)
 	}
 	return node.BoolOutcome(valid), err
 }
 
 // keyOTPFailures is the state key that counts wrong entries of the one-time password.
 const keyOTPFailures = "oneTimePasswordFailures"
-
-// prepareOTPDelivery records to whom the login's one-time password is about to be sent, and returns it.
-// stored is true if the address is in the account of the login's user. A code that has already gone to
-// someone else is replaced, because it could not prove who has received it.
-func prepareOTPDelivery(c *node.Context, address string, stored bool, method account.Method) (string, error) {
-	recipient := pseudoUsernameForAddress(address)
-	if stored {
-		c.DefaultToSessionUser() // or else the user would change unnoticed with the next request's session
-		recipient = c.User()
-	}
-	code := c.State.GetString(node.KeyOTP)
-	earlier := c.State.GetString(node.KeyOTPDelivery)
-	wentTo := func(name string) bool {
-		return earlier == otpDeliveryTag(name, account.EmailCode) || earlier == otpDeliveryTag(name, account.SMSCode)
-	}
-	switch {
-	case earlier == "", wentTo(pseudoUsernameForAddress("")), wentTo(recipient):
-	case address == "": // nothing is sent, so the earlier delivery stands
-		return code, nil
-	default:
-		var err error
-		if code, err = randomDigits(c.Rand, max(len(code), minOTPDigits)); err != nil {
-			return "", fmt.Errorf("generate a one-time password: %w", err)
-		}
-		c.State.PutTransient(node.KeyOTP, code)
-	}
-	c.State.PutTransient(node.KeyOTPDelivery, otpDeliveryTag(recipient, method))
-	return code, nil
-}
-
-// otpDeliveryTag returns a hash that records to which user and by which method a one-time password
-// was sent. The hash has a fixed length, so the size of a login state stored on the client reveals
-// nothing about the account.
-func otpDeliveryTag(username string, method account.Method) string {
-	sum := sha256.Sum256([]byte(method.String() + " " + identity.Key(username)))
-	return hex.EncodeToString(sum[:8])
-}
-
-// pseudoUsernameForAddress returns the name to pass to otpDeliveryTag if a code was sent to an
-// address that is not stored in an account. The name cannot collide with a real username.
-func pseudoUsernameForAddress(address string) string {
-	return "\x00" + hex.EncodeToString([]byte(address))
-}
 
 // verifyCode checks an entered one-time password, with brute-force protection. Wrong attempts are
 // limited per account and, with the same threshold, per generated code. The second limit also
@@ -195,15 +148,16 @@ func (n oneTimePasswordCollector) verifyCode(c *node.Context, code string) (vali
 	if valid = n.matchesGeneratedCode(c, code); !valid {
 		c.State.PutShared(keyOTPFailures, failures+1)
 	}
-	if c.User() == "" {
+	user := otpOwner(c)
+	if user == "" {
 		return valid, nil
 	}
-	prove := node.VerifyProof{User: c.User(), Authenticator: identity.OtherCodeAuthenticator, Proof: otpProof{valid}, Lockout: c.Settings.Lockout}
+	prove := node.VerifyProof{User: user, Authenticator: identity.OtherCodeAuthenticator, Proof: otpProof{valid}, Lockout: c.Settings.Lockout}
 	method := account.EmailCode
-	switch c.State.GetString(node.KeyOTPDelivery) {
-	case otpDeliveryTag(c.User(), account.EmailCode):
+	switch {
+	case otpWentTo(c, user, account.EmailCode):
 		prove.Authenticator = identity.EmailAuthenticator
-	case otpDeliveryTag(c.User(), account.SMSCode):
+	case otpWentTo(c, user, account.SMSCode):
 		prove.Authenticator, method = identity.SMSAuthenticator, account.SMSCode
 	}
 	result := node.Do(c, prove)

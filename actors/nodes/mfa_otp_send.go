@@ -15,9 +15,7 @@ import (
 // otpSender is the node that sends the login's one-time password by email or SMS. If there is no
 // recipient, it continues as if the code had been sent, which prevents account enumeration.
 type otpSender struct {
-	// findRecipient returns the email address or phone number to send the code to, and whether it
-	// is the one stored in the user's profile.
-	findRecipient func(c *node.Context) (to string, stored bool)
+	findRecipient func(c *node.Context) otpRecipient
 	method        account.Method
 	subject, body map[string]string
 	defaultBody   func(locales []string) string
@@ -47,7 +45,7 @@ func otpEmailSenderType() node.Type {
 			attribute := cmp.Or(c.String("emailAttribute", "Email Attribute Name", node.Default("mail")), "mail")
 			n.subject = c.StringMap("emailSubject", "The subject of the email")
 			n.body = c.StringMap("emailContent", "The content of the email")
-			n.method, n.findRecipient = account.EmailCode, func(c *node.Context) (string, bool) { return findEmailRecipient(c, attribute) }
+			n.method, n.findRecipient = account.EmailCode, func(c *node.Context) otpRecipient { return findEmailRecipient(c, attribute) }
 			n.defaultBody = func(locales []string) string {
 				return node.Localize(otpBodies(), locales, "") + "\n\n" + node.Localize(otpWarnings(), locales, "")
 			}
@@ -89,7 +87,7 @@ func otpSMSSenderType() node.Type {
 			n.subject = c.StringMap("smsSubject", "The subject of the message")
 			n.body = c.StringMap("smsContent", "The content of the message")
 			viaEmailGateway := n.webhook == ""
-			n.method, n.findRecipient = account.SMSCode, func(c *node.Context) (string, bool) { return findSMSRecipient(c, number, carrier, viaEmailGateway) }
+			n.method, n.findRecipient = account.SMSCode, func(c *node.Context) otpRecipient { return findSMSRecipient(c, number, carrier, viaEmailGateway) }
 			n.defaultBody = func(locales []string) string { return node.Localize(otpBodies(), locales, "") }
 			c.Always(fact.IdentifiedOrFoundBy(attributeUserName), fact.SendsCode)
 			return n, nil
@@ -164,8 +162,8 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 	if c.State.GetString(node.KeyOTP) == "" {
 		return nil, fmt.Errorf("%w: %s", node.ErrMissingInput, node.KeyOTP)
 	}
-	to, stored := n.findRecipient(c)
-	code, err := prepareOTPDelivery(c, to, stored, n.method)
+	recipient := n.findRecipient(c)
+	code, err := prepareOTPDelivery(c, recipient, n.method)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +172,7 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 		layout = mail.Layout{Language: node.PickLanguage(otpBodies(), c.Request.Locales), Code: mail.Secret(code)}
 	}
 	sent := node.Do(c, node.SendMessage{
-		To:      to,
+		To:      recipient.to,
 		Subject: c.Localize(n.subject, node.Localize(otpSubjects(), c.Request.Locales, "")),
 		Body:    insertOTP(c.Localize(n.body, n.defaultBody(c.Request.Locales)), code),
 		Server:  n.server, PasswordLabel: n.passwordLabel, Webhook: n.webhook, Layout: layout,
@@ -182,29 +180,40 @@ func (n otpSender) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), mailError(sent)
 }
 
+// findOTPUser returns the name under which a sender looks for the user, and that account. An unknown user is
+// treated like a user without an email address or phone number.
+func findOTPUser(c *node.Context) (string, identity.Identity) {
+	lookup, ok := buildIdentifiedUserLookup(c, attributeUserName)
+	user, _ := runUserLookup(c, lookup, ok)
+	return lookup.User, user
+}
+
 // findEmailRecipient returns the email address collected during the login, or else the one in the
-// user's profile. stored reports whether the address is the one in the profile of the login's user.
-func findEmailRecipient(c *node.Context, attribute string) (to string, stored bool) {
-	user, _ := findIdentifiedUser(c, "userName") // an unknown user is treated like a user without an email address
+// user's profile.
+func findEmailRecipient(c *node.Context, attribute string) otpRecipient {
+	name, user := findOTPUser(c)
 	storedAddress := firstAttributeValue(user, attribute)
-	collected, _ := c.State.Attribute(attribute).(string)
-	if to = cmp.Or(c.State.GetString(node.KeyEmail), collected); to == "" && storedAddress != "" {
+	collected := collectedEmail(c, attribute)
+	if collected == "" && storedAddress != "" {
 		// Save the account's email address for later nodes in transient state. PingAM uses shared
 		// state, but here that may be stored on the client, where its size would reveal that the
 		// user has an email address.
 		c.State.PutTransient(node.KeyEmail, storedAddress)
-		to = storedAddress
 	}
-	return to, identity.SameMailbox(to, storedAddress) && identity.SameName(user.Name, c.User())
+	to := cmp.Or(collected, storedAddress)
+	return otpRecipient{to: to, user: name, collected: collected, stored: identity.SameMailbox(to, storedAddress)}
 }
 
-// findSMSRecipient returns the destination for an SMS code: the phone number in the user's profile,
-// or "" if it is missing. If viaEmailGateway is set, the destination is "number@carrier", or ""
-// without a carrier. The carrier's domain comes from carrierAttribute, or else from an "@" suffix
-// of the number. The result stored reports whether the number belongs to the login's user.
-func findSMSRecipient(c *node.Context, numberAttribute, carrierAttribute string, viaEmailGateway bool) (to string, stored bool) {
-	user, _ := findIdentifiedUser(c, "userName")
-	stored = identity.SameName(user.Name, c.User())
+// findSMSRecipient returns the phone number in the user's profile. If viaEmailGateway is set, the
+// destination is "number@carrier", or "" without a carrier. The carrier's domain comes from
+// carrierAttribute, or else from an "@" suffix of the number.
+func findSMSRecipient(c *node.Context, numberAttribute, carrierAttribute string, viaEmailGateway bool) otpRecipient {
+	name, user := findOTPUser(c)
+	to := smsDestination(user, numberAttribute, carrierAttribute, viaEmailGateway)
+	return otpRecipient{to: to, user: name, stored: to != ""}
+}
+
+func smsDestination(user identity.Identity, numberAttribute, carrierAttribute string, viaEmailGateway bool) string {
 	number, carrier, _ := strings.Cut(firstAttributeValue(user, numberAttribute), "@")
 	number = strings.Map(func(r rune) rune {
 		if r >= '0' && r <= '9' || r == '+' {
@@ -213,15 +222,15 @@ func findSMSRecipient(c *node.Context, numberAttribute, carrierAttribute string,
 		return -1 // drop formatting such as spaces, hyphens and parentheses from the phone number
 	}, number)
 	if !viaEmailGateway || number == "" {
-		return number, stored && number != ""
+		return number
 	}
 	if carrierAttribute != "" {
 		carrier = cmp.Or(strings.TrimPrefix(firstAttributeValue(user, carrierAttribute), "@"), carrier)
 	}
 	if carrier == "" {
-		return "", false
+		return ""
 	}
-	return number + "@" + carrier, stored
+	return number + "@" + carrier
 }
 
 // insertOTP replaces "{{OTP}}" in template with code. If template has no such placeholder, the code

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"encoding/base64"
 	"net/http"
 	"regexp"
 	"strings"
@@ -148,4 +149,68 @@ func TestProofDoesNotPassToALaterAccount(t *testing.T) {
 	link := findLink(t, emails.expect(t, "eve@example.com"))
 	opened := s.do(http.MethodPost, alphaPath+"/authenticate?suspendedId="+link.Query().Get("suspendedId"), "")
 	wantResponse(t, "the link of the account found first", s.fill(opened, []string{"anything"}), http.StatusUnauthorized, "Login failure")
+}
+
+// These journeys send a code or link first, and identify the user only after it has come back.
+func TestProofBeforeIdentification(t *testing.T) {
+	t.Parallel()
+	s, emails := newPrintingServer(t, nil)
+	s.addWithEmail("boss", "boss@example.com")
+	s.addWithEmail("eve", "eve@example.com")
+	s.requireOK(s.do(http.MethodPut, alphaPath+"/realm-config/emailTemplates/code",
+		`{"mimeType":"text/plain","subject":{"en":"Code"},"message":{"en":"code: {{object.oneTimePassword}}"}}`, s.operatorHeader()...))
+	const scriptID = "00000003-0000-4000-8000-000000000001"
+	s.requireOK(s.do(http.MethodPut, alphaPath+"/scripts/"+scriptID, `{"name":"log","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+
+		base64.StdEncoding.EncodeToString([]byte(`outcome = "done";`))+`"}`, s.operatorHeader()...))
+
+	for i, c := range []struct{ title, attribute, sender, config, outcomes, eve, boss string }{
+		{title: "template", attribute: "mail", sender: "EmailTemplateNode", config: `{"emailTemplateName":"code","identityAttribute":"mail"}`, outcomes: "EMAIL_SENT=3 EMAIL_NOT_SENT=failure", eve: "eve@example.com", boss: "boss@example.com"},
+		{title: "entered address", attribute: "mail", sender: "OneTimePasswordSmtpSenderNode", config: "{}", outcomes: "outcome=3", eve: "eve@example.com", boss: "boss@example.com"},
+		{title: "stored address", attribute: "userName", sender: "OneTimePasswordSmtpSenderNode", config: "{}", outcomes: "outcome=3", eve: "eve", boss: "boss"},
+	} {
+		collect := `{"attributesToCollect":["` + c.attribute + `"]}`
+		s.defineGraph("Code", i+1,
+			[3]string{"AttributeCollectorNode", collect, "outcome=1"},
+			[3]string{"OneTimePasswordGeneratorNode", "{}", "outcome=2"},
+			[3]string{c.sender, c.config, c.outcomes},
+			[3]string{"AttributeCollectorNode", collect, "outcome=4"},
+			[3]string{"OneTimePasswordCollectorDecisionNode", "{}", "true=5 false=failure"},
+			[3]string{"IdentifyExistingUserNode", `{"identityAttribute":"` + c.attribute + `"}`, "true=success false=failure"})
+		logInAs := func(second string) apiResponse {
+			step := s.fill(s.fill(s.begin("Code"), []string{c.eve}), []string{second})
+			return s.fill(step, emails.nextCode(t, "eve@example.com"))
+		}
+		wantResponse(t, c.title+": the code's own account", logInAs(c.eve), http.StatusOK, "tokenId")
+		wantResponse(t, c.title+": another account", logInAs(c.boss), http.StatusUnauthorized, "Login failure")
+	}
+
+	address := `{"attributesToCollect":["mail"]}`
+	s.defineGraph("Link", 4,
+		[3]string{"AttributeCollectorNode", address, "outcome=1"},
+		[3]string{"EmailSuspendNode", `{"emailTemplateName":"resetPassword","objectLookup":true,"identityAttribute":"mail"}`, "outcome=2"},
+		[3]string{"AttributeCollectorNode", address, "outcome=3"},
+		[3]string{"IdentifyExistingUserNode", `{"identityAttribute":"mail"}`, "true=4 false=failure"},
+		[3]string{"ScriptedDecisionNode", `{"script":"` + scriptID + `","outcomes":["done"]}`, "done=success"})
+	logInAs := func(second string) apiResponse {
+		s.requireOK(s.fill(s.begin("Link"), []string{"eve@example.com"}))
+		link := findLink(t, emails.expect(t, "eve@example.com"))
+		return s.fill(s.do(http.MethodPost, alphaPath+"/authenticate?suspendedId="+link.Query().Get("suspendedId"), ""), []string{second})
+	}
+	wantResponse(t, "the link's own account", logInAs("eve@example.com"), http.StatusOK, "tokenId")
+	wantResponse(t, "another account, in a journey with a script", logInAs("boss@example.com"), http.StatusUnauthorized, "Login failure")
+
+	name := [3]string{"UsernameCollectorNode", "{}", "outcome=1"}
+	generate := [3]string{"OneTimePasswordGeneratorNode", "{}", "outcome=2"}
+	s.defineGraph("SendFirst", 5, name, generate,
+		[3]string{"EmailTemplateNode", `{"emailTemplateName":"code","identityAttribute":"mail"}`, "EMAIL_SENT=3 EMAIL_NOT_SENT=failure"},
+		[3]string{"OneTimePasswordCollectorDecisionNode", "{}", "true=4 false=failure"},
+		[3]string{"IdentifyExistingUserNode", `{"identityAttribute":"mail"}`, "true=success false=failure"})
+	s.defineGraph("GenerateFirst", 6, name, generate,
+		[3]string{"IdentifyExistingUserNode", `{"identityAttribute":"mail"}`, "true=3 false=failure"},
+		[3]string{"OneTimePasswordSmtpSenderNode", "{}", "outcome=4"},
+		[3]string{"OneTimePasswordCollectorDecisionNode", "{}", "true=success false=failure"})
+	for _, journey := range []string{"SendFirst", "GenerateFirst"} {
+		step := s.fill(s.begin(journey), []string{"boss@example.com"})
+		wantResponse(t, journey+": an address entered as the username", s.fill(step, emails.nextCode(t, "boss@example.com")), http.StatusOK, "tokenId")
+	}
 }
