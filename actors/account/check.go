@@ -115,11 +115,17 @@ func PolicyRequiresMFA(settings *realm.Settings, user identity.Identity) bool {
 // ChangeRequirement returns how strong and how recent a login must be for users to change the
 // security settings of their account, such as the password or authenticators. The login's maximum
 // age is counted back from the time now. A role needs the account's second factor, so its holder cannot
-// remove that factor without it, whatever the settings.
+// remove that factor without it, whatever the settings. The setting administrators.freshLogin applies to
+// that holder too, if it is shorter.
 func ChangeRequirement(settings *realm.Settings, user identity.Identity, now time.Time) Requirement {
-	required := Requirement{AnyMethod: true, Strongest: settings.Account.StrongestLogin || user.Role(settings.Roles) > realm.User}
-	if settings.Account.MaxAuthAge > 0 {
-		required.Since = now.Add(-settings.Account.MaxAuthAge)
+	hasRole := user.Role(settings.Roles) > realm.User
+	required := Requirement{AnyMethod: true, Strongest: settings.Account.StrongestLogin || hasRole}
+	maxAge := settings.Account.MaxAuthAge
+	if forRoles := settings.Administrators.MaxAuthAge; hasRole && forRoles > 0 && (maxAge == 0 || forRoles < maxAge) {
+		maxAge = forRoles
+	}
+	if maxAge > 0 {
+		required.Since = now.Add(-maxAge)
 	}
 	return required
 }

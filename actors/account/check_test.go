@@ -120,4 +120,10 @@ func TestChangeRequirement(t *testing.T) {
 	if got := account.ChangeRequirement(&s, identity.Identity{Admin: true}, noon()); !got.Strongest {
 		t.Errorf("switched off, for an administrator: %+v", got)
 	}
+	s.Administrators.MaxAuthAge = 5 * time.Minute
+	for _, s.Account.MaxAuthAge = range []time.Duration{0, time.Hour} {
+		if got := account.ChangeRequirement(&s, identity.Identity{Admin: true}, noon()); !got.Since.Equal(noon().Add(-5 * time.Minute)) {
+			t.Errorf("a shorter time for administrators than %s: %+v", s.Account.MaxAuthAge, got)
+		}
+	}
 }

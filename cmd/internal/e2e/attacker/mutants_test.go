@@ -88,7 +88,7 @@ var mutants = []mutant{
 		{checkFile, "methods = append(methods, Push)", "continue"},
 	}},
 	{"any login is recent enough", strongestRule, "(changed|added|removed|replaced|linked) .* with", []edit{
-		{checkFile, "if settings.Account.MaxAuthAge > 0 {", "if false {"},
+		{checkFile, "if maxAge > 0 {", "if false {"},
 	}},
 
 	{"journeys ignore the policy", policyRule, "got a session", []edit{
