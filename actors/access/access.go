@@ -100,7 +100,7 @@ func Decide(req *Request, user *identity.Identity) Decision {
 	if role < req.Rule.Role {
 		return Decision{Outcome: MissingRole}
 	}
-	if role > realm.User && req.hasLostAllProof(user) {
+	if role > realm.User && req.methods(user).HasLostAllProof(*user, time.Time{}) {
 		return Decision{Outcome: Revoked}
 	}
 	if d := req.checkLogin(req.missingMFA(user)); d.Outcome != Allowed {
@@ -120,17 +120,11 @@ func (req *Request) role(user *identity.Identity) realm.Role {
 	case req.Session.Admin:
 		return realm.Administrator
 	case req.Settings.Administrators.ProviderSession:
-		methods := account.SessionMethods(*req.Session).WithoutRemoved(*user, time.Time{})
+		methods := account.SessionMethods(*req.Session)
 		since := req.Session.Created.Add(-req.Session.Policy.MaxSession) // or else session upgrades would pass the login on forever
-		return user.RoleVia(req.Settings.Roles, func(provider string) bool { return methods.HasProviderSince(provider, since) })
+		return user.RoleVia(req.Settings.Roles, func(provider string) bool { return methods.HasProviderSince(*user, provider, since) })
 	}
 	return user.Role(req.Settings.Roles)
-}
-
-// hasLostAllProof reports whether the login used only authenticators that have since been removed.
-func (req *Request) hasLostAllProof(user *identity.Identity) bool {
-	used := req.methods(user)
-	return !used.IsZero() && used.WithoutRemoved(*user, time.Time{}).IsZero()
 }
 
 // missingMFA returns what the rule and the realm's policy require, or zero if the login meets that. A

@@ -19,7 +19,7 @@ func TestMethodWithoutAuthenticatorNeedsAnOlderDevice(t *testing.T) {
 		{stored: "totp=2000 recoveryCode=3000", want: "totp=2000 recoveryCode=3000"},
 		{stored: "password=1000 totp=1000 recoveryCode=1000", want: "password=1000"},
 		{stored: "passkey=3000", want: ""},
-		{stored: "totp=1", issued: time.Unix(3000, 0), want: "totp=1"},
+		{stored: "totp=1", issued: time.Unix(3000, 0), want: Methods{}.WithAuthenticator(TOTP, factor.TagOf("1"), time.Time{}).String()},
 		{stored: "unrecorded=1 totp=1", issued: time.Unix(1000, 0), want: ""},
 	} {
 		if got := ParseMethods(c.stored).WithoutRemoved(user, c.issued).String(); got != c.want {
@@ -30,10 +30,18 @@ func TestMethodWithoutAuthenticatorNeedsAnOlderDevice(t *testing.T) {
 
 func TestProviderCountsOnlyWhileLinked(t *testing.T) {
 	user := identity.Identity{Attributes: map[string][]string{identity.AttributeLinks: {"my-corp-1-2"}}}
-	for provider, want := range map[string]bool{"my-corp": true, "corp": false, "my-co": false, LegacyProvider: true} {
-		used := Methods{}.WithAuthenticator(IdentityProvider, factor.TagOf(provider), time.Unix(2000, 0))
-		if got := used.WithoutRemoved(user, time.Time{}).Has(IdentityProvider); got != want {
-			t.Errorf("a login at %q counts: %t, want %t", provider, got, want)
+	for name, c := range map[string]struct {
+		tag  factor.Tag
+		want bool
+	}{
+		"the link":             {tag: ProviderTag("my-corp", "my-corp-1-2"), want: true},
+		"a replaced link":      {tag: ProviderTag("my-corp", "my-corp-1")},
+		"a shorter name":       {tag: ProviderTag("my", "my-7")},
+		"a legacy social node": {tag: LegacyProviderTag(), want: true},
+	} {
+		used := Methods{}.WithAuthenticator(IdentityProvider, c.tag, time.Unix(2000, 0))
+		if got := used.WithoutRemoved(user, time.Time{}).Has(IdentityProvider); got != c.want {
+			t.Errorf("a login by %s counts: %t, want %t", name, got, c.want)
 		}
 	}
 }

@@ -5,9 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/node"
 	"sojourn/cts/clientside"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
@@ -48,6 +50,31 @@ func TestCookieWhileDirectoryAwaitsNewPassword(t *testing.T) {
 	} {
 		runner := &Runner{Config{Cookies: &singleCookie{}, Users: singleUser{user: identity.Identity{Name: "bob", InDirectory: true, Directory: tt.state}}}}
 		value, err := runner.sealCookie(t.Context(), node.SealCookie{Cookie: node.PersistentCookie{Realm: realm.Root, User: "bob", Seen: changed}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if opened, err := runner.openCookie(t.Context(), realm.Root, node.OpenCookie{Value: value}); err != nil || opened.OK != tt.valid {
+			t.Errorf("%s: got valid=%t, %v; want %t", name, opened.OK, err, tt.valid)
+		}
+	}
+}
+
+func TestCookieEndsWithItsOnlyProof(t *testing.T) {
+	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	none := account.Methods{}
+	unlinked := none.WithAuthenticator(account.IdentityProvider, factor.TagOf("office-7"), at)
+	for name, tt := range map[string]struct {
+		methods account.Methods
+		valid   bool
+	}{
+		"a removed link":                {methods: unlinked},
+		"a removed link, after renewal": {methods: unlinked.With(account.RememberMe, at)},
+		"a removed link and a password": {methods: unlinked.With(account.Password, at), valid: true},
+		"a script's check":              {methods: none, valid: true},
+		"a cookie of release 0.3.0":     {methods: none.With(account.Unrecorded, at), valid: true},
+	} {
+		runner := &Runner{Config{Cookies: &singleCookie{}, Users: singleUser{user: identity.Identity{Name: "bob"}}}}
+		value, err := runner.sealCookie(t.Context(), node.SealCookie{Cookie: node.PersistentCookie{Realm: realm.Root, User: "bob", Issued: at, Methods: tt.methods}})
 		if err != nil {
 			t.Fatal(err)
 		}

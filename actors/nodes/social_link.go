@@ -9,7 +9,6 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/node/fact"
 	"sojourn/actors/tree"
-	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
@@ -58,9 +57,9 @@ func acceptLinkedAccount(c *node.Context, linked node.UserResult, link string) (
 // recordProviderLogin records that a user has authenticated as the external identity link. The provider of a
 // legacy node is not among those of the realm, so its tag matches none of theirs.
 func recordProviderLogin(c *node.Context, user, link string) {
-	tag := factor.TagOf(account.LegacyProvider)
+	tag := account.LegacyProviderTag()
 	if provider := c.Settings.IdentityProviders.FindByLink(link); provider != nil {
-		tag = factor.TagOf(provider.Name)
+		tag = account.ProviderTag(provider.Name, link)
 	}
 	c.VerifiedDevice(user, account.IdentityProvider, tag)
 }

@@ -11,7 +11,6 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
-	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
 )
 
@@ -116,13 +115,13 @@ func administratorEffects() map[string]func(*testing.T, *testServer) {
 				}
 			}
 			password := account.Methods{}.With(account.Password, time.Now())
-			atProvider := password.WithAuthenticator(account.IdentityProvider, factor.TagOf("corp"), time.Now())
+			atProvider := password.WithAuthenticator(account.IdentityProvider, account.ProviderTag("corp", "corp-1"), time.Now())
 			wantRole(password, realm.User)
 			wantRole(atProvider, realm.User) // the account is not linked
 			must(s.store.UpdateIdentity(s.context(), alphaRealm, "federated", identity.SetAttributes{Attributes: map[string][]string{identity.AttributeLinks: {"corp-1", "other-1"}}}))
 			wantRole(atProvider, realm.Administrator)
 			wantRole(atProvider.WithoutTimes(), realm.User)
-			wantRole(password.WithAuthenticator(account.IdentityProvider, factor.TagOf("other"), time.Now()), realm.User)
+			wantRole(password.WithAuthenticator(account.IdentityProvider, account.ProviderTag("other", "other-1"), time.Now()), realm.User)
 			s.set(realm.DocumentSojourn, `{"roles":{"administrators":["ops"]},"administrators":{"providerSession":false}}`)
 			wantRole(password, realm.Administrator)
 		},

@@ -16,7 +16,7 @@ type Tag uint32
 // Tag returns the tag of the device.
 func (d Device) Tag() Tag { return TagOf(d.UUID) }
 
-// TagOf returns the tag for the UUID of a device, or for the name of an identity provider.
+// TagOf returns the tag for the UUID of a device, or for a link to an identity provider.
 func TagOf(id string) Tag { return Tag(crc32.ChecksumIEEE([]byte(id))) }
 
 // HasDevice reports whether the user has a device with the given tag. It runs for each request that
@@ -31,11 +31,12 @@ func HasDevice(user identity.Identity, kind Kind, tag Tag) bool {
 	return slices.ContainsFunc(Devices(user, kind), func(d Device) bool { return d.Tag() == tag })
 }
 
-// HasDeviceSince reports whether the user has a device that was enrolled by the given time, or at an
-// unknown time.
-func HasDeviceSince(user identity.Identity, kind Kind, at time.Time) bool {
-	return slices.ContainsFunc(user.Values(string(kind)), func(value string) bool {
-		d, _ := parseDevice(value)
-		return d.Created <= at.UnixMilli()
-	})
+// DeviceSince returns the tag of a device that the user enrolled by the given time, or at an unknown time.
+func DeviceSince(user identity.Identity, kind Kind, at time.Time) (Tag, bool) {
+	for _, value := range user.Values(string(kind)) {
+		if d, _ := parseDevice(value); d.Created <= at.UnixMilli() {
+			return d.Tag(), true
+		}
+	}
+	return 0, false
 }
