@@ -199,6 +199,7 @@ func TestMisspelledRuleRefuses(t *testing.T) {
 		{"?realm=/;group=finance", "/", 400},
 		{"/nginx?realm=/&groups=finance", "/", 400},
 		{"/envoy;team=finance/x", "/", 400},
+		{"/envoy;realm=/;group=finance/x", "/", 400},
 		{"?realm=/&requireMfa=true", "/", 401},
 		{"/envoy;requireMfa=true/x", "/", 401},
 		{"?realm=/&requireMfa=false", "/", 200},

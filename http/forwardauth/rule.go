@@ -36,7 +36,7 @@ func parseRule(q api.Query) (r rule) {
 		case strings.Contains(parameter, ";"): // Envoy's separator
 			r.invalid = parameter
 			continue
-		case name == "realm" && (r.realm == "" || r.realm == value):
+		case name == "realm" && value != "" && (r.realm == "" || r.realm == value):
 			r.realm = value
 		case name == "acr" && value != "" && (r.acr == "" || r.acr == value):
 			r.acr = value
