@@ -30,6 +30,8 @@ type Changes struct {
 	SecurityQuestions bool
 	// OptOut is true if a user who has a second factor chose to skip it.
 	OptOut bool
+	// Machine is true if the account became, or ceased to be, an agent or a thing, which need no second factor.
+	Machine bool
 	// Promoted is true if the role that is assigned directly to the account has risen.
 	Promoted bool
 	// Joined lists the groups that newly count for the account's role.
@@ -45,7 +47,7 @@ func (c Changes) GrantsRole(groups realm.RoleGroups) bool {
 // changes to their account only if their login meets ChangeRequirement.
 func (c Changes) NeedStrongestLogin() bool {
 	return c.Password || c.Email || c.Phone || len(c.Added) > 0 || len(c.Removed) > 0 ||
-		c.RecoveryCodes || c.Providers || c.SecurityQuestions || c.OptOut
+		c.RecoveryCodes || c.Providers || c.SecurityQuestions || c.OptOut || c.Machine
 }
 
 // NeedRecentLogin is like NeedStrongestLogin, but also covers a first phone number. That needs no second factor,
@@ -61,6 +63,7 @@ func Diff(before, after identity.Identity) Changes {
 		Email:             changed(identity.AttributeEmail),
 		Providers:         !slices.Equal(before.Links(), after.Links()),
 		SecurityQuestions: changed("kbaInfo"),
+		Machine:           before.IsMachine() != after.IsMachine(),
 		Promoted:          after.Role(realm.RoleGroups{}) > before.Role(realm.RoleGroups{}),
 		Joined:            after.GroupsGainedSince(before),
 	}

@@ -29,6 +29,7 @@ func TestDiff(t *testing.T) {
 		"a removed phone number":     {user("mobile", "1"), user(), account.Changes{Phone: true}},
 		"a linked provider":          {user(), user(identity.AttributeLinks, "google-1"), account.Changes{Providers: true}},
 		"security questions":         {user("kbaInfo", "a"), user("kbaInfo", "b"), account.Changes{SecurityQuestions: true}},
+		"an agent":                   {user(), user(identity.AttributeAgent, "x"), account.Changes{Machine: true}},
 		"a new app":                  {user(), withApp, account.Changes{Added: oath, RecoveryCodes: true}},
 		"a removed app":              {withApp, user(), account.Changes{Removed: oath}},
 		"another secret":             {withApp, editedApp(`"00"`, `"11"`), account.Changes{Added: oath, Removed: oath}},
