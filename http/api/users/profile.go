@@ -67,6 +67,9 @@ func (c Config) readUser(r *api.Request) error {
 	if err != nil {
 		return err
 	}
+	if err := r.RequireLogin(stored, account.Requirement{}); err != nil { // an LDAP entry may have been replaced
+		return err
+	}
 	u := toWireUser(r, redactOwnProfile(r, stored))
 	u.NoPassword, u.PasswordReadOnly = !stored.HasPassword(), stored.Directory.PasswordReadOnly
 	u.Account = describeAccount(r, stored)
