@@ -138,13 +138,17 @@ func (e *executor) counterResets(user identity.Identity) []identity.Change {
 // issuePersistentCookie creates a remember-me cookie and adds it to the response. The user must
 // have a profile, because a login with the cookie looks it up.
 func (e *executor) issuePersistentCookie(spec node.PersistentCookieSpec) error {
+	methods := e.state.combinedMethods(e.env, e.user.Name)
+	if methods.HasLostAllProof(e.user, time.Time{}) {
+		return nil // without methods, the cookie would pass for that of a script's login
+	}
 	var effect node.SealCookie
 	if _, err := io.ReadFull(e.env.Rand, effect.ID[:]); err != nil {
 		return fmt.Errorf("generate a persistent cookie ID: %w", err)
 	}
 	cookie, maxAge := spec.NewCookie(e.env.Now, e.user.Name, e.plan.Realm, e.request.ClientIP)
 	cookie.Account, cookie.Seen = e.user.AccountID(), e.user.Revocation().Logins
-	cookie.Methods = e.state.combinedMethods(e.env, e.user.Name).WithoutRemoved(e.user, time.Time{}).WithoutTimes()
+	cookie.Methods = methods.WithoutRemoved(e.user, time.Time{}).WithoutTimes()
 	effect.Cookie = cookie
 	value := node.Do(&e.context, effect)
 	e.state.Ending.SetCookie(node.Cookie{Name: spec.Name, Value: string(value), MaxAge: maxAge, Secure: spec.Secure, HTTPOnly: spec.HTTPOnly})

@@ -85,8 +85,7 @@ func (s *State) IsAuthenticated(env Env) bool { return !s.combinedMethods(env, s
 // forgetFormerUser discards what the login has derived from its user, after a node has named another one.
 // before holds the values as that node found them, and wasVerified whether the former user had
 // authenticated.
-func (e *executor) forgetFormerUser(before node.State, wasVerified bool) {
-	e.state.Values.ForgetUser(before, e.plan.runsScripts)
+func (e *executor) forgetFormerUser(before node.State, wasVerified bool) error {
 	e.state.Login.Counted = false
 	e.wrongPasswordUser = nil
 	if !e.state.Login.isForUser(e.state.User()) {
@@ -96,6 +95,7 @@ func (e *executor) forgetFormerUser(before node.State, wasVerified bool) {
 	if base := e.env.Settings.DefaultAuthLevel; wasVerified && int(e.state.Values.GetNumber(node.KeyAuthLevel)) > base {
 		e.state.Values.PutShared(node.KeyAuthLevel, base)
 	}
+	return e.state.Values.ForgetUser(before, e.context.Rand)
 }
 
 // mayImpersonate reports whether the journey may move from its verified user to another on purpose, as when a

@@ -1,16 +1,12 @@
 package node
 
-import "reflect"
+import (
+	"io"
+	"reflect"
+)
 
 // Keys of the login state whose values belong to one user.
 const (
-	// KeyOTPDelivery holds a hash of the recipient of the one-time password, and of how it was sent.
-	KeyOTPDelivery = "oneTimePasswordDelivery"
-	// KeyOTPUser and KeyOTPAddress hold the account and the collected email address that the sender of the
-	// one-time password had to choose from, because later nodes may collect others. KeyOTPDelivery tells
-	// which of them received it. The account is omitted if it is that of the login's user.
-	KeyOTPUser    = "oneTimePasswordUser"
-	KeyOTPAddress = "oneTimePasswordAddress"
 	// KeyTwilioVerification holds the credentials and the URL of a verification that Twilio has begun.
 	KeyTwilioVerification = "twilioVerification"
 	// KeyPushMessageID identifies the push notification that awaits a response.
@@ -23,35 +19,20 @@ const (
 )
 
 // ForgetUser removes what was derived from the login's former user. before is the state before the node
-// that has named another user, whose own values remain. A one-time password remains if no one can have
-// received it, which is unknown if the journey runs scripts.
-func (s *State) ForgetUser(before State, runsScripts bool) {
+// that has named another user, whose own values remain. A one-time password is replaced, because a journey
+// may generate it before it knows the user, and may have passed it to a service without a record.
+func (s *State) ForgetUser(before State, random io.Reader) error {
 	isUnchanged := func(key string) bool { return reflect.DeepEqual(s.Get(key), before.Get(key)) }
 	for _, key := range [...]string{
-		KeyUniversalID, KeyObjectID, KeyEmail, KeyTwilioVerification,
+		KeyUniversalID, KeyObjectID, KeyEmail, KeyOTPDelivery, KeyOTPUser, KeyOTPAddress, KeyTwilioVerification,
 		KeyPushMessageID, KeyPendingOATHDevice, KeyPendingPasskey, KeyPendingBinding,
 	} {
 		if isUnchanged(key) {
 			s.Remove(key)
 		}
 	}
-	switch {
-	case !isUnchanged(KeyOTP):
-		s.forgetOTPDelivery()
-	case runsScripts, before.Has(KeyOTPDelivery):
-		s.ForgetOTP()
+	if !s.Has(KeyOTP) || !isUnchanged(KeyOTP) {
+		return nil
 	}
-}
-
-// ForgetOTP removes the one-time password and the record of its delivery.
-func (s *State) ForgetOTP() {
-	s.Remove(KeyOTP)
-	s.Remove(KeyOTPTime)
-	s.forgetOTPDelivery()
-}
-
-func (s *State) forgetOTPDelivery() {
-	s.Remove(KeyOTPDelivery)
-	s.Remove(KeyOTPUser)
-	s.Remove(KeyOTPAddress)
+	return s.ReplaceOTP(random, len(s.GetString(KeyOTP)))
 }

@@ -201,7 +201,7 @@ func emailTemplateType() node.Type {
 		Title: "Email Template Node",
 		Help:  describeEmailTemplate(),
 		New: func(c *node.Config) (node.Node, error) {
-			c.Inputs(node.KeyOTP, node.KeyOTPDelivery)
+			c.Inputs(node.KeyOTP, node.KeyOTPDelivery, node.KeyOTPAddress)
 			c.Outcomes(emailSent, emailNotSent)
 			n := emailTemplate{
 				template:          c.String("emailTemplateName", "Email Template Name", node.Default("welcome"), node.Required),
@@ -257,15 +257,16 @@ func (n emailTemplate) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(emailSent), nil
 }
 
-// prepareCode returns the one-time password for the template. The template need not use it, so a code
-// that another node has sent stays valid. If the login has a user, the code is withheld from any other
-// account than that user's, or the one that was found by the entered username.
+// prepareCode returns the one-time password for the template, or "" to withhold it. The template need not use
+// it, so a code that another node has sent to a collected address stays valid. If the login has a user, the
+// code is only for that user's account, or for the one that was found by the entered username.
 func (emailTemplate) prepareCode(c *node.Context, r otpRecipient, foundByUsername bool) (string, error) {
-	switch isLoginUser := identity.SameName(r.user, c.User()); {
-	case !c.State.Has(node.KeyOTPDelivery) && (isLoginUser || foundByUsername || c.User() == ""):
-		return prepareOTPDelivery(c, r, account.EmailCode)
-	case isLoginUser, otpReached(c, r.user), otpReached(c, pseudoUsernameForAddress(r.to)):
+	switch collected := c.State.GetString(node.KeyOTPAddress); {
+	case otpReached(c, r.user), otpReached(c, pseudoUsernameForAddress(r.to)):
 		return c.State.GetString(node.KeyOTP), nil
+	case collected != "" && otpReached(c, pseudoUsernameForAddress(collected)):
+	case c.User() == "", identity.SameName(r.user, c.User()), foundByUsername:
+		return prepareOTPDelivery(c, r, account.EmailCode)
 	}
 	return "", nil
 }

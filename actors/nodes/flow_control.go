@@ -58,7 +58,7 @@ func describeFlowControl() node.Help {
 
 // Process randomly takes the outcome A for the configured percentage of logins, and B for the rest.
 func (n flowControl) Process(c *node.Context) (node.Action, error) {
-	digits, err := randomDigits(c.Rand, 2)
+	digits, err := node.RandomDigits(c.Rand, 2)
 	if err != nil {
 		return nil, fmt.Errorf("choose a random outcome: %w", err)
 	}

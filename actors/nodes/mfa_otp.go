@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/subtle"
 	"fmt"
-	"io"
 	"time"
 
 	"sojourn/actors/account"
@@ -15,11 +14,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Limits on the length of a one-time password.
-const (
-	minOTPDigits = 6
-	maxOTPDigits = 64
-)
+// maxOTPDigits is the length of the longest one-time password.
+const maxOTPDigits = 64
 
 // oneTimePasswordGenerator is the node that generates a random numeric one-time password. A retried
 // step generates a different code, and only the code in the committed login state is valid.
@@ -33,7 +29,7 @@ func oneTimePasswordGeneratorType() node.Type {
 		Title: "HOTP Generator",
 		Help:  describeOneTimePasswordGenerator(),
 		New: func(c *node.Config) (node.Node, error) {
-			n := oneTimePasswordGenerator{c.Int("length", "One Time Password Length", node.Default(8), node.AtLeast(minOTPDigits))}
+			n := oneTimePasswordGenerator{c.Int("length", "One Time Password Length", node.Default(8), node.AtLeast(node.MinOTPDigits))}
 			c.Always(fact.GeneratesCode)
 			if n.length > maxOTPDigits {
 				return nil, fmt.Errorf("length: %d is more than %d", n.length, maxOTPDigits)
@@ -59,13 +55,11 @@ func describeOneTimePasswordGenerator() node.Help {
 // Process generates a random numeric one-time password, saves it and the current time in transient
 // state, and continues. It replaces any earlier code of this login.
 func (n oneTimePasswordGenerator) Process(c *node.Context) (node.Action, error) {
-	code, err := randomDigits(c.Rand, n.length)
-	if err != nil {
-		return nil, fmt.Errorf("generate a one-time password: %w", err)
-	}
 	c.State.ForgetOTP()
 	c.State.Remove(keyOTPFailures)
-	c.State.PutTransient(node.KeyOTP, code)
+	if err := c.State.ReplaceOTP(c.Rand, n.length); err != nil {
+		return nil, err
+	}
 	c.State.PutTransient(node.KeyOTPTime, float64(c.Now.Unix()))
 	return node.Goto(node.Next), nil
 }
@@ -162,14 +156,13 @@ func (n oneTimePasswordCollector) verifyCode(c *node.Context, code string) (vali
 	}
 	result := node.Do(c, prove)
 	switch {
+	case prove.Authenticator != identity.OtherCodeAuthenticator:
+		return applyProofResult(c, result, method)
 	case result.Identity.Name == "" && valid: // the account does not exist yet, as during self-registration
-		return true, nil
 	case result.Verdict == identity.Locked:
 		return false, errTooManyAttempts
-	case prove.Authenticator == identity.OtherCodeAuthenticator:
-		return valid, nil
 	}
-	return applyProofResult(c, result, method)
+	return valid, nil
 }
 
 // otpProof is a node.Proof for a one-time password that the node has already compared. The
@@ -192,24 +185,4 @@ func (n oneTimePasswordCollector) matchesGeneratedCode(c *node.Context, code str
 	}
 	generatedAt := time.Unix(int64(c.State.GetNumber(node.KeyOTPTime)), 0)
 	return same && c.Now.Before(generatedAt.Add(n.lifetime))
-}
-
-// randomDigits returns n uniformly distributed decimal digits. It uses rejection sampling to avoid
-// modulo bias.
-func randomDigits(random io.Reader, n int) (string, error) {
-	const unbiasedLimit = 256 / 10 * 10
-	code := make([]byte, 0, n)
-	var buf [64]byte
-	for len(code) < n {
-		batch := buf[:min(n-len(code), len(buf))]
-		if _, err := io.ReadFull(random, batch); err != nil {
-			return "", err
-		}
-		for _, b := range batch {
-			if b < unbiasedLimit {
-				code = append(code, '0'+b%10)
-			}
-		}
-	}
-	return string(code), nil
 }

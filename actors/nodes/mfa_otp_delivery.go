@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
@@ -37,11 +36,9 @@ func prepareOTPDelivery(c *node.Context, r otpRecipient, method account.Method) 
 	case r.to == "": // nothing is sent, so the earlier delivery stands
 		return code, nil
 	default:
-		var err error
-		if code, err = randomDigits(c.Rand, max(len(code), minOTPDigits)); err != nil {
-			return "", fmt.Errorf("generate a one-time password: %w", err)
+		if err := c.State.ReplaceOTP(c.Rand, len(code)); err != nil {
+			return "", err
 		}
-		c.State.PutTransient(node.KeyOTP, code)
 	}
 	c.State.PutTransient(node.KeyOTPDelivery, otpDeliveryTag(name, method))
 	c.State.Remove(node.KeyOTPUser)
@@ -52,7 +49,7 @@ func prepareOTPDelivery(c *node.Context, r otpRecipient, method account.Method) 
 	if r.collected != "" {
 		c.State.PutTransient(node.KeyOTPAddress, r.collected)
 	}
-	return code, nil
+	return c.State.GetString(node.KeyOTP), nil
 }
 
 // otpOwner returns the user whose account received the one-time password. If none did, it returns the user

@@ -6,7 +6,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"sojourn/actors/account"
+	"sojourn/cts/session"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
@@ -107,6 +110,25 @@ func TestRemovedAuthenticatorNoLongerCounts(t *testing.T) {
 	wantResponse(t, "the session, without its app", s.resetPasskeys("ann", login.field(t, "tokenId")), http.StatusForbidden, "secondFactor")
 }
 
+func TestSessionWithoutProofGetsNoCookie(t *testing.T) {
+	t.Parallel()
+	s, _ := newPrintingServer(t, nil)
+	s.addUser("ann", firstPassword)
+	s.defineGraph("Trust", 1,
+		[3]string{"SessionDataNode", `{"sessionDataKey":"UserToken","sharedStateKey":"username"}`, "outcome=1"},
+		[3]string{"SetPersistentCookieNode", "{}", "outcome=success"})
+	for method, wantsCookie := range map[account.Method]bool{account.Password: true, account.Passkey: false} {
+		token := s.loginAs("", "ann", firstPassword).field(t, "tokenId")
+		used := account.Methods{}.With(method, time.Now()) // the account has no passkey
+		must(s.sessions.SetProperties(s.context(), s.storedSession(token), map[string]string{session.PropertyMethods: used.String()}, ""))
+		upgraded := s.begin("Trust&ForceAuth=true", "iPlanetDirectoryPro", token)
+		s.requireOK(upgraded)
+		if got := upgraded.cookie("session-jwt=") != ""; got != wantsCookie {
+			t.Errorf("a session by %s gets a cookie: %t, want %t", method, got, wantsCookie)
+		}
+	}
+}
+
 // Eve has put the name of another user into her profile.
 func TestProofOfOneAccountOpensNoOther(t *testing.T) {
 	t.Parallel()
@@ -151,14 +173,48 @@ func TestProofDoesNotPassToALaterAccount(t *testing.T) {
 	wantResponse(t, "the link of the account found first", s.fill(opened, []string{"anything"}), http.StatusUnauthorized, "Login failure")
 }
 
+// addCodeTemplate adds the email template "code", which contains the one-time password.
+func (s *testServer) addCodeTemplate() {
+	s.t.Helper()
+	s.requireOK(s.do(http.MethodPut, alphaPath+"/realm-config/emailTemplates/code",
+		`{"mimeType":"text/plain","subject":{"en":"Code"},"message":{"en":"code: {{object.oneTimePassword}}"}}`, s.operatorHeader()...))
+}
+
+func TestEachRecipientOfATemplateGetsAnotherCode(t *testing.T) {
+	t.Parallel()
+	s, emails := newPrintingServer(t, nil)
+	s.addWithEmail("boss", "boss@example.com")
+	s.addWithEmail("eve", "eve@example.com")
+	s.addCodeTemplate()
+	s.defineGraph("Retry", 1,
+		[3]string{"OneTimePasswordGeneratorNode", "{}", "outcome=1"},
+		[3]string{"AttributeCollectorNode", `{"attributesToCollect":["mail"]}`, "outcome=2"},
+		[3]string{"EmailTemplateNode", `{"emailTemplateName":"code","identityAttribute":"mail"}`, "EMAIL_SENT=3 EMAIL_NOT_SENT=failure"},
+		[3]string{"OneTimePasswordCollectorDecisionNode", "{}", "true=4 false=1"},
+		[3]string{"IdentifyExistingUserNode", `{"identityAttribute":"mail"}`, "true=success false=failure"})
+	step := s.fill(s.begin("Retry"), []string{"boss@example.com"})
+	first := emails.nextCode(t, "boss@example.com")
+	step = s.fill(s.fill(step, []string{"00000000"}), []string{"eve@example.com"})
+	second := emails.nextCode(t, "eve@example.com")
+	if first[0] == second[0] {
+		t.Error("two accounts received the same code")
+	}
+	wantResponse(t, "the second code", s.fill(step, second), http.StatusOK, "tokenId")
+
+	step = s.fill(s.begin("Retry"), []string{"eve@example.com"})
+	code := emails.nextCode(t, "eve@example.com")
+	s.requireOK(s.do(http.MethodDelete, alphaPath+"/users/eve", "", s.operatorHeader()...))
+	s.addWithEmail("successor", "eve@example.com")
+	wantResponse(t, "the code of an account that is gone", s.fill(step, code), http.StatusOK, "StringAttributeInputCallback")
+}
+
 // These journeys send a code or link first, and identify the user only after it has come back.
 func TestProofBeforeIdentification(t *testing.T) {
 	t.Parallel()
 	s, emails := newPrintingServer(t, nil)
 	s.addWithEmail("boss", "boss@example.com")
 	s.addWithEmail("eve", "eve@example.com")
-	s.requireOK(s.do(http.MethodPut, alphaPath+"/realm-config/emailTemplates/code",
-		`{"mimeType":"text/plain","subject":{"en":"Code"},"message":{"en":"code: {{object.oneTimePassword}}"}}`, s.operatorHeader()...))
+	s.addCodeTemplate()
 	const scriptID = "00000003-0000-4000-8000-000000000001"
 	s.requireOK(s.do(http.MethodPut, alphaPath+"/scripts/"+scriptID, `{"name":"log","language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":"`+
 		base64.StdEncoding.EncodeToString([]byte(`outcome = "done";`))+`"}`, s.operatorHeader()...))

@@ -24,7 +24,7 @@ func TestMutantsOfRandomJourneys(t *testing.T) {
 		edits         []mutation.Edit
 	}{
 		{"a code goes to the former user", entered, []mutation.Edit{
-			{File: evidenceFile, Text: "e.state.Values.ForgetUser(before, e.plan.runsScripts)"}, acceptForeignProof,
+			{File: evidenceFile, Text: "return e.state.Values.ForgetUser(before, e.context.Rand)", Replacement: "return nil"}, acceptForeignProof,
 		}},
 		{"the check ignores an entered address", entered, []mutation.Edit{
 			{File: "actors/nodes/mfa_otp_send.go", Text: "fact.AddressIn(attribute), "}, acceptForeignProof,
