@@ -83,8 +83,8 @@ func (s *State) combinedMethods(env Env, name string) account.Methods {
 func (s *State) IsAuthenticated(env Env) bool { return !s.combinedMethods(env, s.User()).IsZero() }
 
 // forgetFormerUser discards what the login has derived from its user, after a node has named another one.
-// before holds the values as that node found them, and wasVerified whether the former user had
-// authenticated.
+// That includes the values that the callers of an inner journey get back. before holds the values as that
+// node found them, and wasVerified whether the former user had authenticated.
 func (e *executor) forgetFormerUser(before node.State, wasVerified bool) error {
 	e.state.Login.Counted = false
 	e.wrongPasswordUser = nil
@@ -94,6 +94,13 @@ func (e *executor) forgetFormerUser(before node.State, wasVerified bool) error {
 	}
 	if base := e.env.Settings.DefaultAuthLevel; wasVerified && int(e.state.Values.GetNumber(node.KeyAuthLevel)) > base {
 		e.state.Values.PutShared(node.KeyAuthLevel, base)
+	}
+	for i, values := range e.callerTransients {
+		caller := node.State{Transient: values}
+		if err := caller.ForgetUser(caller, e.context.Rand); err != nil {
+			return err
+		}
+		e.callerTransients[i] = caller.Transient
 	}
 	return e.state.Values.ForgetUser(before, e.context.Rand)
 }

@@ -11,7 +11,7 @@ const (
 	KeyOTPDelivery = "oneTimePasswordDelivery"
 	// KeyOTPUser and KeyOTPAddress hold the account and the collected email address that the sender of the
 	// one-time password had to choose from, because later nodes may collect others. KeyOTPDelivery tells
-	// which of them received it. The account is omitted if it is that of the login's user.
+	// which of them received it.
 	KeyOTPUser    = "oneTimePasswordUser"
 	KeyOTPAddress = "oneTimePasswordAddress"
 )

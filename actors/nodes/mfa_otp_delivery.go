@@ -43,7 +43,7 @@ func prepareOTPDelivery(c *node.Context, r otpRecipient, method account.Method) 
 	c.State.PutTransient(node.KeyOTPDelivery, otpDeliveryTag(name, method))
 	c.State.Remove(node.KeyOTPUser)
 	c.State.Remove(node.KeyOTPAddress)
-	if r.user != "" && !identity.SameName(r.user, c.User()) {
+	if r.user != "" {
 		c.State.PutTransient(node.KeyOTPUser, r.user)
 	}
 	if r.collected != "" {

@@ -208,6 +208,27 @@ func TestEachRecipientOfATemplateGetsAnotherCode(t *testing.T) {
 	wantResponse(t, "the code of an account that is gone", s.fill(step, code), http.StatusOK, "StringAttributeInputCallback")
 }
 
+func TestUserChangeInAnInnerJourneyEndsTheCode(t *testing.T) {
+	t.Parallel()
+	s, emails := newPrintingServer(t, nil)
+	s.addWithEmail("boss", "boss@example.com")
+	s.addWithEmail("eve", "eve@example.com")
+	s.addCodeTemplate()
+	s.defineGraph("Identify", 1, [3]string{"IdentifyExistingUserNode", `{"identityAttribute":"mail"}`, "true=success false=failure"})
+	s.defineGraph("Outer", 2,
+		[3]string{"UsernameCollectorNode", "{}", "outcome=1"},
+		[3]string{"AttributeCollectorNode", `{"attributesToCollect":["mail"]}`, "outcome=2"},
+		[3]string{"OneTimePasswordGeneratorNode", "{}", "outcome=3"},
+		[3]string{"EmailTemplateNode", `{"emailTemplateName":"code"}`, "EMAIL_SENT=4 EMAIL_NOT_SENT=failure"},
+		[3]string{"InnerTreeEvaluatorNode", `{"tree":"Identify"}`, "true=5 false=failure"},
+		[3]string{"OneTimePasswordSmsSenderNode", "{}", "outcome=6"}, // sends nothing, because no user has a phone
+		[3]string{"OneTimePasswordCollectorDecisionNode", "{}", "true=success false=failure"})
+	for address, status := range map[string]int{"eve@example.com": http.StatusOK, "boss@example.com": http.StatusUnauthorized} {
+		step := s.fill(s.fill(s.begin("Outer"), []string{"eve"}), []string{address})
+		wantResponse(t, address, s.fill(step, emails.nextCode(t, "eve@example.com")), status, "")
+	}
+}
+
 // These journeys send a code or link first, and identify the user only after it has come back.
 func TestProofBeforeIdentification(t *testing.T) {
 	t.Parallel()
