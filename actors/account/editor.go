@@ -140,7 +140,8 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 		return identity.Identity{}, fmt.Errorf("%w: the password is empty", identity.ErrPassword)
 	}
 	op := editOperation{Editor: e, realm: r, edit: edit, actor: actor}
-	for range maxAttempts {
+	for attempt := range maxAttempts {
+		op.isLastAttempt = attempt == maxAttempts-1
 		op.edit.Change.Attributes = withdrawUnlinkedGroups(before, actor.TrackUnverifiedEmail(before, edit.Change.Attributes))
 		after, err := op.tryApply(ctx, before)
 		if !errors.Is(err, realm.ErrConflict) || edit.Change.IsConditional() {
@@ -160,7 +161,8 @@ type editOperation struct {
 	edit  Edit
 	actor Actor
 	// change is the edit's change as the current attempt writes it, including any new name.
-	change identity.CompareAndSet
+	change        identity.CompareAndSet
+	isLastAttempt bool
 	// newHash caches the hash of the new password, so that a retry of the edit does not compute it
 	// again. verifiedHash is the account's stored hash against which the user's current password
 	// was verified.
@@ -340,6 +342,9 @@ func (op *editOperation) prepareConditional(ctx context.Context, before identity
 	}
 	if revoked != revokeNothing {
 		change.Attributes = op.withNextMarker(change.Attributes, before, revoked)
+	}
+	if op.isLastAttempt && !op.actor.SelfService && revoked >= revokeSessions && change.Name == "" {
+		return change, nil // or else a user could keep a session by editing the profile in a loop
 	}
 	return change.IfUnchanged(before, op.Now()), nil
 }

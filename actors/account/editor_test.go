@@ -3,6 +3,7 @@ package account_test
 import (
 	"context"
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -187,6 +188,16 @@ func TestEditorConflicts(t *testing.T) {
 			}
 		}
 		w.wantCalls(t, "write sn")
+	})
+	t.Run("a user who keeps editing cannot prevent being disabled", func(t *testing.T) {
+		w := newEmbeddedFixture()
+		w.before = func(string) error {
+			w.user = identity.Apply(w.user, setAttributes("sn", strconv.Itoa(len(w.calls))))
+			return nil
+		}
+		if err := w.apply(t, account.Edit{Change: identity.CompareAndSet{Status: identity.Inactive}}, account.Actor{}); err != nil || w.user.Status != identity.Inactive {
+			t.Errorf("got the status %q, %v", w.user.Status, err)
+		}
 	})
 	t.Run("retries end", func(t *testing.T) {
 		w := newEmbeddedFixture()

@@ -158,6 +158,9 @@ func (im *importer) errorMessage(err error) string {
 	return cmp.Or(apiErr.Message, api.ReasonPhrase(apiErr.Status))
 }
 
+// maxWriteAttempts limits the attempts to import a user who is being changed concurrently.
+const maxWriteAttempts = 5
+
 // storeLine parses one import line and creates the user, or updates an existing user if overwriting
 // is enabled. It retries after concurrent changes. If it returns an error and created is true, the
 // user did not exist and may have been stored.

@@ -2,6 +2,7 @@ package users_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -12,6 +13,7 @@ import (
 
 	"sojourn/http/api/apitest"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 )
@@ -274,4 +276,28 @@ func TestDeleteEndsSessions(t *testing.T) {
 	}
 	r.Do(apitest.Request{Method: "DELETE", Path: "/users/bob", Header: apitest.Bearer(apitest.OperatorToken)})
 	r.Expect("session", apitest.Request{Path: "/sessions?_action=validate", Cookie: token}, 200, `{"valid":false}`)
+}
+
+// editedWhileRead is a store in which a user changes the profile after each read.
+type editedWhileRead struct{ *apitest.Users }
+
+func (s editedWhileRead) Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
+	user, err := s.Users.Identity(ctx, r, name)
+	if err == nil {
+		_, err = s.UpdateIdentity(ctx, r, name, identity.SetAttributes{Attributes: map[string][]string{"sn": append(user.Values("sn"), "x")}})
+	}
+	return user, err
+}
+
+func TestEditsCannotPreventADeletion(t *testing.T) {
+	r := apitest.New(t, func(c *apitest.Config) {
+		store, _ := c.Users.Store.(*apitest.Users)
+		c.Users.Store = editedWhileRead{Users: store}
+	})
+	if _, err := r.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "bob"}, true); err != nil {
+		t.Fatal(err)
+	}
+	if w := r.Do(apitest.Request{Method: "DELETE", Path: "/users/bob", Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
+		t.Errorf("got %d %s", w.Code, w.Body)
+	}
 }

@@ -288,29 +288,27 @@ func (c Config) deleteUser(r *api.Request) error {
 	return r.WriteOK(append(r.Buf[:0], resp...))
 }
 
-// maxWriteAttempts limits the attempts to delete or import a user who is being changed concurrently.
-const maxWriteAttempts = 5
-
-// deleteAccount deletes the named user if the request's precondition holds, and returns that user.
-func (c Config) deleteAccount(r *api.Request, name string) (stored identity.Identity, err error) {
+// deleteAccount deletes the named user if the request's precondition holds, and returns that user. Without
+// one, the deletion is unconditional, so that users cannot prevent it by editing their profile.
+func (c Config) deleteAccount(r *api.Request, name string) (identity.Identity, error) {
 	ctx, actor := r.AuditContext(r.Context()), r.PlainActor()
-	for range maxWriteAttempts {
-		stored, err = c.Store.Identity(ctx, r.Realm, name)
-		if errors.Is(err, identity.ErrNotFound) { // an interrupted deletion by release 0.4.0 may have left sessions
-			cutoff := account.Deletion(identity.Identity{Realm: r.Realm, Name: name}, actor, r.Now).Cutoff
-			_, cutoffErr := c.Store.Commit(ctx, account.Write{Cutoff: cutoff})
-			return stored, cmp.Or(cutoffErr, err)
-		}
-		precondition, preconditionErr := api.ParsePrecondition(r)
-		if err := cmp.Or(err, preconditionErr); err != nil {
-			return stored, err
-		}
-		if !api.MatchesRevision(precondition, toWireUser(r, stored).Rev) {
-			return stored, realm.ErrConflict
-		}
-		if _, err = c.Store.Commit(ctx, account.Deletion(stored, actor, r.Now)); !errors.Is(err, realm.ErrConflict) {
-			break
-		}
+	stored, err := c.Store.Identity(ctx, r.Realm, name)
+	if errors.Is(err, identity.ErrNotFound) { // an interrupted deletion by release 0.4.0 may have left sessions
+		cutoff := account.Deletion(identity.Identity{Realm: r.Realm, Name: name}, actor, r.Now).Cutoff
+		_, cutoffErr := c.Store.Commit(ctx, account.Write{Cutoff: cutoff})
+		return stored, cmp.Or(cutoffErr, err)
 	}
+	precondition, preconditionErr := api.ParsePrecondition(r)
+	if err := cmp.Or(err, preconditionErr); err != nil {
+		return stored, err
+	}
+	if !api.MatchesRevision(precondition, toWireUser(r, stored).Rev) {
+		return stored, realm.ErrConflict
+	}
+	deletion := account.Deletion(stored, actor, r.Now)
+	if precondition.IfMatch == "" || precondition.IfMatch == "*" {
+		deletion.User.IfUnchanged = nil
+	}
+	_, err = c.Store.Commit(ctx, deletion)
 	return stored, err
 }
