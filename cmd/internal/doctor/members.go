@@ -55,7 +55,7 @@ func CheckCluster(members []wire.ClusterMember) []Finding {
 		}
 	}
 	if voters > 0 && 2*aliveVoters <= voters {
-		remedy := "stop this member, run \"sojourn backup FILE --data DIR\" and restore the backup into a new cluster"
+		remedy := "stop this member, and make it a new cluster with \"sojourn new-cluster DIR NEWDIR --survivor\""
 		if slices.ContainsFunc(members, func(m wire.ClusterMember) bool { return m.Standby }) {
 			remedy = "run \"sojourn standby promote\" on a standby member"
 		}

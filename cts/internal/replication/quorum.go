@@ -18,6 +18,6 @@ func (n *Node) DescribeQuorumLoss() string {
 	if alive = max(alive, 1); len(voters) < 2 || 2*alive > len(voters) {
 		return ""
 	}
-	return fmt.Sprintf("no quorum: %d of %d voting members are reachable, and %d are required. Start the other members. If they are permanently lost, stop this member, run \"sojourn backup FILE --data DIR\" and restore the backup into a new cluster",
+	return fmt.Sprintf("no quorum: %d of %d voting members are reachable, and %d are required. Start the other members. If they are permanently lost, stop this member, and make it a new cluster with \"sojourn new-cluster DIR NEWDIR --survivor\"",
 		alive, len(voters), len(voters)/2+1)
 }
