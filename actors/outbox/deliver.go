@@ -14,10 +14,11 @@ import (
 	"sojourn/internal/telemetry"
 )
 
-// The kinds of job that send a message. Each has its own bound, so that the messages of journeys cannot
-// crowd out a notification.
+// The kinds of job that send a message. Each has its own bound, so that the messages of visitors can
+// crowd out neither a notification nor the code of a second step.
 const (
-	LoginMessage job.Kind = "login-message" // a code or link that a user is waiting for
+	UserMessage  job.Kind = "user-message"  // a code or link that an authenticated user is waiting for
+	LoginMessage job.Kind = "login-message" // one that any visitor can request
 	JourneyEmail job.Kind = "journey-email" // any other email from a journey or script
 	Notification job.Kind = "security-notification"
 	Invitation   job.Kind = "invitation"
@@ -27,12 +28,14 @@ const (
 	// The limits on the pending messages of one kind for one server.
 	maxPendingOfJourneys = 1024
 	maxPendingOfAccounts = 10_000
+	// maxUrgentOfVisitors is the number of pending messages of visitors that suggests a flood.
+	maxUrgentOfVisitors = 32
 	// maxAccountAttempts makes the attempts at a notification or invitation span about eight hours.
 	maxAccountAttempts = 58
 )
 
 // Handlers returns the handlers for the kinds of this package. run must call Outbox.Run. maxPerMinute
-// limits the messages to one server, except for the kind LoginMessage. Zero means no limit.
+// limits the messages to one server, except for codes and links. Zero means no limit.
 func Handlers(run func(context.Context, job.Job) error, maxPerMinute int, log *slog.Logger) map[job.Kind]job.Handler {
 	onFailure := newFailureLogger(log)
 	var interval time.Duration
@@ -42,8 +45,12 @@ func Handlers(run func(context.Context, job.Job) error, maxPerMinute int, log *s
 	ofAccounts := job.Handler{
 		Run: run, OnFailure: onFailure, MaxAttempts: maxAccountAttempts, MaxDelay: 10 * time.Minute, Limit: maxPendingOfAccounts, Workers: 2, Interval: interval,
 	}
+	ofUsers := job.Handler{Run: run, OnFailure: onFailure, MaxDelay: 15 * time.Second, Limit: maxPendingOfJourneys, Workers: 8, Urgent: true}
+	ofVisitors := ofUsers
+	ofVisitors.MaxUrgent = maxUrgentOfVisitors
 	return map[job.Kind]job.Handler{
-		LoginMessage: {Run: run, OnFailure: onFailure, MaxDelay: 15 * time.Second, Limit: maxPendingOfJourneys, Workers: 8, Urgent: true},
+		UserMessage:  ofUsers,
+		LoginMessage: ofVisitors,
 		JourneyEmail: {Run: run, OnFailure: onFailure, MaxDelay: 5 * time.Minute, Limit: maxPendingOfJourneys, Workers: 2, Interval: interval},
 		Notification: ofAccounts,
 		Invitation:   ofAccounts,
@@ -93,7 +100,7 @@ func (o *Outbox) Run(ctx context.Context, j job.Job) error {
 // messageOf returns the message that j sends. It counts a first attempt at a notification or invitation
 // against the hourly limit.
 func (o *Outbox) messageOf(ctx context.Context, j job.Job) (m mail.Message, err error) {
-	if j.Kind == LoginMessage || j.Kind == JourneyEmail {
+	if j.Kind != Notification && j.Kind != Invitation {
 		if json.Unmarshal(j.Payload, &m) != nil {
 			return m, job.Permanent(errors.New("the stored message is malformed"))
 		}

@@ -113,6 +113,9 @@ func (o *Outbox) Send(m mail.Message) error {
 	if m.Lifetime > 0 {
 		j.Kind = LoginMessage
 		j.Expires = o.config.Now().Add(min(m.Lifetime, maxLifetime)).UTC()
+		if m.Account != "" {
+			j.Kind = UserMessage
+		}
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -176,7 +179,7 @@ func (o *Outbox) Metrics() Metrics {
 	total := Metrics{Waiting: int64(o.unstored)}
 	o.mu.Unlock()
 	byKind := o.config.Jobs.Metrics()
-	for _, kind := range []job.Kind{LoginMessage, JourneyEmail, Notification, Invitation} {
+	for _, kind := range []job.Kind{UserMessage, LoginMessage, JourneyEmail, Notification, Invitation} {
 		total.Waiting += int64(byKind[kind].Pending)
 		total.Sent += byKind[kind].Done
 		total.Failed += byKind[kind].Failed

@@ -212,3 +212,14 @@ func TestFullQueueRejectsEveryMessageOfItsKind(t *testing.T) {
 		f.send(mail.Message{To: "bob@example.org", Lifetime: time.Minute})
 	})
 }
+
+func TestAnonymousLinksLeaveRoomForTheCodeOfASecondStep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t, 1, nil)
+		f.queue.SetLeader(false)
+		for i := range maxPendingOfJourneys {
+			f.send(mail.Message{To: fmt.Sprintf("user%d@example.org", i), Lifetime: time.Hour})
+		}
+		f.send(mail.Message{To: "bob@example.org", Account: "bob", Lifetime: time.Minute})
+	})
+}

@@ -89,6 +89,9 @@ type Handler struct {
 	// Urgent means that a user is waiting for the job. It ignores the pace of its destination. Once it
 	// has failed it is useless, so its payload is discarded and operators cannot retry it.
 	Urgent bool
+	// MaxUrgent, if not zero, is the number of pending jobs above which an urgent lane pauses after a refusal.
+	// It is for jobs that strangers can cause.
+	MaxUrgent int
 	// OnFailure, if set, reports a failed attempt or an abandoned job instead of the Queue's log line.
 	// j.State is Pending if there will be a retry.
 	OnFailure func(j Job, err error)

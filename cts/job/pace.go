@@ -15,9 +15,10 @@ const (
 
 // pace spaces the attempts at one destination. The zero value allows any rate.
 type pace struct {
-	next     time.Time     // no attempt starts earlier
-	interval time.Duration // learned from refusals
-	pause    time.Duration // zero unless the last attempt was refused
+	next       time.Time     // no paced attempt starts earlier
+	quietUntil time.Time     // the end of the pause after a refusal
+	interval   time.Duration // learned from refusals
+	pause      time.Duration // zero unless the last attempt was refused
 }
 
 func (p *pace) recordStart(now time.Time, minInterval time.Duration) {
@@ -30,9 +31,18 @@ func (p *pace) recordSuccess() {
 }
 
 func (p *pace) recordRefusal(now time.Time) {
+	if now.Before(p.quietUntil) {
+		return // attempts that ran together count as one
+	}
 	if p.pause == 0 {
 		p.interval = min(max(2*p.interval, firstLearnedInterval), maxLearnedInterval)
 	}
 	p.pause = min(max(2*p.pause, firstPause), maxPause)
-	p.next = latest(p.next, now.Add(p.pause))
+	p.keepQuiet(now.Add(p.pause))
+}
+
+// keepQuiet holds back all jobs but urgent ones until the given time.
+func (p *pace) keepQuiet(until time.Time) {
+	p.quietUntil = latest(p.quietUntil, until)
+	p.next = latest(p.next, until)
 }

@@ -269,6 +269,51 @@ func TestThrottlingSlowsDestinationExceptUrgentJobs(t *testing.T) {
 	})
 }
 
+// The destination has room for one job per second, which a backlog would take whenever it is free.
+func TestRefusedUrgentJobGetsTheNextCapacity(t *testing.T) {
+	for name, backlog := range map[string]job.Handler{"paced": {Workers: 2}, "urgent": {Workers: 8, Urgent: true, MaxUrgent: 8}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var store jobtest.Store
+				var mu sync.Mutex
+				var last time.Time
+				codes := 0
+				limited := func(_ context.Context, j job.Job) error {
+					mu.Lock()
+					defer mu.Unlock()
+					if time.Since(last) < time.Second {
+						return job.Throttled(errors.New("too fast"))
+					}
+					if last = time.Now(); j.Kind == "code" {
+						codes++
+					}
+					return nil
+				}
+				backlog.Run = limited
+				backlog.MaxDelay = 15 * time.Second
+				m := store.Start(t, map[job.Kind]job.Handler{"test": backlog, "code": {Run: limited, MaxDelay: 15 * time.Second, Urgent: true}})
+				m.SetLeader(true)
+				for range 300 {
+					enqueue(t, m, 0, "")
+				}
+				for sent := 1; sent <= 10; sent++ {
+					time.Sleep(7300 * time.Millisecond)
+					if err := m.Enqueue(t.Context(), job.Job{Kind: "code"}); err != nil {
+						t.Fatal(err)
+					}
+					time.Sleep(4 * time.Second)
+					mu.Lock()
+					if codes != sent {
+						t.Errorf("%d of %d codes were accepted in time", codes, sent)
+					}
+					mu.Unlock()
+				}
+				m.Stop()
+			})
+		})
+	}
+}
+
 func TestPayloadIsEncryptedAndSurvivesKeyRotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var store jobtest.Store

@@ -215,6 +215,8 @@ func (s *scheduler) dispatch(l *lane) {
 		start := l.waiting[0].due
 		if isPaced {
 			start = latest(start, d.next)
+		} else if !l.key.overLimit && !s.goesFirst(l) {
+			start = latest(start, d.quietUntil)
 		}
 		if wait := time.Until(start); wait > 0 {
 			l.timer = time.AfterFunc(wait, func() {
@@ -230,6 +232,12 @@ func (s *scheduler) dispatch(l *lane) {
 		l.running++
 		s.startAttempt(l.takeNext(d.interval >= firstLearnedInterval))
 	}
+}
+
+// goesFirst reports whether the jobs of a lane ignore the pace of their destination.
+func (s *scheduler) goesFirst(l *lane) bool {
+	h := s.handlers[l.key.kind]
+	return h.Urgent && (h.MaxUrgent == 0 || l.size <= h.MaxUrgent)
 }
 
 // takeNext removes the job to start, given that the first one is due. If attempts are scarce, an untried job
@@ -262,14 +270,17 @@ func (s *scheduler) startAttempt(e *entry) {
 func (s *scheduler) finishAttempt(e *entry, startSeq uint64, r result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if e.seq == startSeq || r.stored.seq > e.seq { // otherwise, observe has seen this write or a later one
+		e.advance(r.stored)
+	}
 	switch d := s.destinations[e.lane.destination]; {
 	case r.throttled:
 		d.recordRefusal(time.Now())
+		if s.goesFirst(s.lanes[e.lane]) {
+			d.keepQuiet(e.due.Add(firstPause)) // leaves the destination's next capacity to the retry
+		}
 	case r.succeeded:
 		d.recordSuccess()
-	}
-	if e.seq == startSeq || r.stored.seq > e.seq { // otherwise, observe has seen this write or a later one
-		e.advance(r.stored)
 	}
 	e.cancel = nil
 	s.lanes[e.lane].running--
