@@ -106,7 +106,8 @@ type Actor struct {
 	Lockout realm.Lockout
 	// Authorize, if not nil, is called with the account and the planned changes, and rejects the
 	// edit by returning an error. For users who are not in an LDAP directory, the edit is written
-	// only if the account has not changed since that call.
+	// only if the account has not changed since that call, except on the last attempt of an operator's
+	// edit that revokes something.
 	Authorize func(before identity.Identity, changes Changes) error
 }
 
@@ -343,7 +344,7 @@ func (op *editOperation) prepareConditional(ctx context.Context, before identity
 	if revoked != revokeNothing {
 		change.Attributes = op.withNextMarker(change.Attributes, before, revoked)
 	}
-	if op.isLastAttempt && !op.actor.SelfService && revoked >= revokeSessions && change.Name == "" {
+	if op.isLastAttempt && !op.actor.SelfService && revoked != revokeNothing && change.Name == "" {
 		return change, nil // or else a user could keep a session by editing the profile in a loop
 	}
 	return change.IfUnchanged(before, op.Now()), nil

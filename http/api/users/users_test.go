@@ -289,15 +289,17 @@ func (s editedWhileRead) Identity(ctx context.Context, r realm.Name, name string
 	return user, err
 }
 
-func TestEditsCannotPreventADeletion(t *testing.T) {
+func TestEditsCannotPreventADemotionOrDeletion(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) {
 		store, _ := c.Users.Store.(*apitest.Users)
 		c.Users.Store = editedWhileRead{Users: store}
 	})
-	if _, err := r.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "bob"}, true); err != nil {
+	if _, err := r.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "bob", Admin: true}, true); err != nil {
 		t.Fatal(err)
 	}
-	if w := r.Do(apitest.Request{Method: "DELETE", Path: "/users/bob", Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
-		t.Errorf("got %d %s", w.Code, w.Body)
+	for _, method := range []string{"PUT", "DELETE"} {
+		if w := r.Do(apitest.Request{Method: method, Path: "/users/bob", Body: `{"_admin":false}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
+			t.Errorf("%s: got %d %s", method, w.Code, w.Body)
+		}
 	}
 }

@@ -211,7 +211,8 @@ func (c Config) updateUser(r *api.Request, stored identity.Identity, u wire.User
 	if edit.Change.Admin != nil && stored.InDirectory {
 		return stored, api.InvalidAttribute("_admin", "LDAP users become administrators through a group; set roles.administrators")
 	}
-	if edit.Change.Admin != nil || conditional {
+	demoted := u.Admin != nil && !*u.Admin
+	if edit.Change.Admin != nil && !demoted || conditional {
 		edit.Change = edit.Change.IfUnchanged(stored, r.Now)
 	}
 	callerSess, err := callerSession(r)
@@ -222,8 +223,7 @@ func (c Config) updateUser(r *api.Request, stored identity.Identity, u wire.User
 	if err != nil {
 		return stored, err
 	}
-	demoted := u.Admin != nil && !*u.Admin // sessions record administrator status, so a demotion must revoke them
-	if demoted {
+	if demoted { // sessions record administrator status, so a demotion must revoke them
 		edit.Revoke, actor.Session = true, session.ID{}
 	}
 	if edit.Password == "" && len(edit.Change.Changes()) == 0 && edit.Change.Admin == nil && !demoted {
