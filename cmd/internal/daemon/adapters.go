@@ -13,7 +13,6 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/journey"
-	"sojourn/cmd/internal/daemon/changes"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
@@ -21,6 +20,7 @@ import (
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 	"sojourn/internal/textfile"
@@ -44,7 +44,7 @@ type apiStore struct {
 	// none.
 	realmsDir string
 	// recorder writes configuration documents, and records the changes.
-	recorder changes.Recorder
+	recorder config.Recorder
 }
 
 // Writable returns nil if the API may change configuration documents of the given kind. It returns

@@ -12,25 +12,25 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/cmd/internal/daemon/audit"
-	"sojourn/cmd/internal/daemon/changes"
 	"sojourn/http/api"
 	"sojourn/http/changelog"
 	"sojourn/http/journeyhistory"
 	"sojourn/http/server"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
 // changeHistory connects the history of configuration changes to the components that make them.
 type changeHistory struct {
-	*changes.History
+	*config.History
 
 	realms realmsWithFallback
 	trail  *audit.Trail
 }
 
 func (d *Daemon) newChangeHistory(catalog *catalog.Catalog) changeHistory {
-	history := changes.NewHistory(d.store, d.clock.Now, d.config.componentLog("changes"))
+	history := config.NewHistory(d.store, d.clock.Now, d.config.componentLog("changes"))
 	return changeHistory{history, realmsWithFallback{catalog}, d.audit}
 }
 
@@ -43,8 +43,8 @@ func (d *Daemon) versionNumberLookup(types *node.Registry) func(context.Context,
 
 // recorder returns a store for configuration documents that records each write in the history and in
 // the audit log.
-func (h changeHistory) recorder(origin func(context.Context) changelog.Origin) changes.Recorder {
-	return changes.Recorder{History: h.History, NodeTypes: nodes.Builtin(), Origin: origin, OnWrite: func(ctx context.Context, w changes.Write) {
+func (h changeHistory) recorder(origin func(context.Context) changelog.Origin) config.Recorder {
+	return config.Recorder{History: h.History, NodeTypes: nodes.Builtin(), Origin: origin, OnWrite: func(ctx context.Context, w config.Write) {
 		h.trail.LogConfigChange(audit.ConfigChange{
 			RunAs: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Kind: w.Kind, Realm: w.Realm, ID: w.ID, Before: w.Before, After: w.After,
 		})

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"sojourn/cmd/internal/daemon/audit"
-	"sojourn/cmd/internal/daemon/changes"
 	"sojourn/cts/job"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
@@ -20,6 +19,7 @@ import (
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
 	"sojourn/http/changelog"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -125,7 +125,7 @@ func (d realmDeleter) run(ctx context.Context, j job.Job) error {
 		return err
 	}
 	recorder := d.changes.recorder(func(context.Context) changelog.Origin { return p.Origin })
-	recorder.OnWrite = func(context.Context, changes.Write) {} // the request has written the audit event
+	recorder.OnWrite = func(context.Context, config.Write) {} // the request has written the audit event
 	if err := closed.deleteDocuments(ctx, j.Realm, recorder); err != nil {
 		return err
 	}
@@ -254,7 +254,7 @@ func (d closedRealm) finishJobs(ctx context.Context, name realm.Name, hadSession
 }
 
 // deleteDocuments deletes the documents of a realm, and records which objects they were.
-func (d closedRealm) deleteDocuments(ctx context.Context, name realm.Name, recorder changes.Recorder) error {
+func (d closedRealm) deleteDocuments(ctx context.Context, name realm.Name, recorder config.Recorder) error {
 	for _, kind := range append(realm.RealmScopedKinds(), realm.KindVersion, realm.KindRegistration, realm.KindRealmKeys) {
 		for from := ""; ; {
 			var page []realm.DocumentWrite

@@ -51,6 +51,7 @@ func httpRules() importRules {
 				"actors/diagram", "actors/draft", "actors/shortform", "actors/node", "actors/nodes", "actors/tree", "internal/amjson", "internal/realm",
 			},
 
+			"http/service/config": {"actors/node", "actors/tree", "cts/record", "http/changelog", "http/journeyhistory", "internal/amjson", "internal/realm"},
 			"http/oauth2/dynamic": {"http/outbound", "http/wire", "internal/ratelimit", "internal/realm"},
 		},
 		pure: []string{

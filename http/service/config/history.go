@@ -1,9 +1,9 @@
-// Package changes records the history of configuration changes in the replicated store, and reads and
+// Package config records the history of configuration changes in the replicated store, and reads and
 // trims it. Package changelog defines its entries.
 //
 // Entries are documents of realm.KindChange in the top-level realm, so they are replicated and backed up
 // like the configuration itself, and outlive the deletion of their realm.
-package changes
+package config
 
 import (
 	"context"
