@@ -83,7 +83,11 @@ func (s *Configuration) ScanDocuments(ctx context.Context, kind realm.DocumentKi
 func (s *Configuration) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (
 	stored realm.Document, created bool, err error,
 ) {
-	return s.PutDocumentWith(ctx, d, p, nil)
+	result, err := s.actor.writeTransaction(ctx, record.StoreDocument{Document: d, Precondition: p})
+	if err != nil {
+		return stored, false, err
+	}
+	return *result.Document, !result.Existed, nil
 }
 
 // DeleteDocument deletes a configuration document and returns it. It returns realm.ErrNoDocument if
@@ -91,7 +95,11 @@ func (s *Configuration) PutDocument(ctx context.Context, d realm.Document, p rea
 func (s *Configuration) DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (
 	realm.Document, error,
 ) {
-	return s.DeleteDocumentWith(ctx, kind, r, id, p, nil)
+	result, err := s.actor.writeTransaction(ctx, record.RemoveDocument{Kind: kind, Realm: r, ID: id, Precondition: p})
+	if err != nil {
+		return realm.Document{}, err
+	}
+	return *result.Document, nil
 }
 
 // WriteDocuments atomically stores or deletes any number of documents, and reports whether each one

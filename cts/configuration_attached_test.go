@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"sojourn/cts/record"
 	"sojourn/internal/realm"
 )
 
@@ -26,18 +27,15 @@ func TestAttachedWrites(t *testing.T) {
 		}
 		d, stale := realm.Document{Kind: realm.KindTree, Realm: realm.Root, ID: "Login", Body: []byte("{}")}, realm.Precondition{IfMatch: "1"}
 
-		_, _, err := s.PutDocumentWith(ctx, d, realm.Precondition{IfNoneMatch: true}, note("1 put"))
-		expect(err, nil)
-		_, _, err = s.PutDocumentWith(ctx, d, stale, note("2 refused put"))
-		expect(err, realm.ErrConflict)
-		_, err = s.DeleteDocumentWith(ctx, d.Kind, d.Realm, d.ID, stale, note("3 refused deletion"))
-		expect(err, realm.ErrConflict)
-		_, err = s.DeleteDocumentWith(ctx, d.Kind, d.Realm, d.ID, realm.Precondition{}, note("4 deletion"))
-		expect(err, nil)
-		existed, err := s.WriteDocumentsWith(ctx, []realm.DocumentWrite{{Document: d}}, note("5 batch"))
-		if expect(err, nil); !slices.Equal(existed, []bool{false}) {
-			t.Errorf("existed = %v, want one result for the one write", existed)
+		commit := func(op record.ShortForm) error {
+			_, err := s.Commit(ctx, op.Transaction())
+			return err
 		}
+		expect(commit(record.StoreDocument{Document: d, Precondition: realm.Precondition{IfNoneMatch: true}, Attached: note("1 put")}), nil)
+		expect(commit(record.StoreDocument{Document: d, Precondition: stale, Attached: note("2 refused put")}), realm.ErrConflict)
+		expect(commit(record.RemoveDocument{Kind: d.Kind, Realm: d.Realm, ID: d.ID, Precondition: stale, Attached: note("3 refused deletion")}), realm.ErrConflict)
+		expect(commit(record.RemoveDocument{Kind: d.Kind, Realm: d.Realm, ID: d.ID, Attached: note("4 deletion")}), nil)
+		expect(commit(record.Transaction{Documents: []realm.ConditionalWrite{{DocumentWrite: realm.DocumentWrite{Document: d}}}, Attached: note("5 batch")}), nil)
 
 		for from, want := range map[string][]string{"": {"1 put", "4 deletion"}, "2": {"4 deletion", "5 batch"}} {
 			var got []string

@@ -2,6 +2,7 @@ package script
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed" // for the source code of the built-in scripts
 	"encoding/base64"
 	"encoding/json"
@@ -85,6 +86,17 @@ func decodeIfBase64(source string) string {
 // MayRequireLibraries reports whether a script might load libraries with require(). It is a
 // substring test, so false positives are possible.
 func MayRequireLibraries(source string) bool { return strings.Contains(source, "require") }
+
+// requireCall matches a call of require() with a literal name.
+var requireCall = regexp.MustCompile("\\brequire\\s*\\(\\s*(?:\"([^\"\n]+)\"|'([^'\n]+)'|`([^`\n]+)`)\\s*\\)")
+
+// RequiredLibraries returns the names that source passes to require() as literals.
+func RequiredLibraries(source string) (names []string) {
+	for _, match := range requireCall.FindAllStringSubmatch(source, -1) {
+		names = append(names, cmp.Or(match[1:]...))
+	}
+	return names
+}
 
 // addLibraries adds every library whose name occurs in source to p.Libraries, followed recursively
 // by the libraries that those libraries name.

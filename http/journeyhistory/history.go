@@ -23,8 +23,9 @@ import (
 // Kind is the kind of the documents that store versions. They are in the realm of their journey.
 const Kind realm.DocumentKind = "journeyHistory"
 
-// Guard returns the document that serializes the writes of a realm's journeys. Each such write replaces it,
-// so a write that is conditional on its revision fails if any tree, node or script has changed.
+// Guard returns the document that serializes the changes of a realm's configuration. Each change replaces it,
+// so a write that is conditional on its revision fails if anything has changed. Release 0.4.0 replaces it only
+// for a tree, node or script.
 func Guard(r realm.Name) realm.Document {
 	return realm.Document{Kind: Kind, Realm: r, ID: "guard", Body: []byte("{}")}
 }

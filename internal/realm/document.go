@@ -35,12 +35,6 @@ const KindRegistration DocumentKind = "registration"
 // Unset is AM's marker value for "no script" or "no journey" in a document.
 const Unset = "[Empty]"
 
-// RealmScopedKinds returns the kinds of documents that configure a realm and are stored in that
-// realm.
-func RealmScopedKinds() []DocumentKind {
-	return []DocumentKind{KindTree, KindNode, KindScript, KindWebhook, KindEmailTemplate, KindClient, KindIdentityProvider, KindGroup, KindSettings}
-}
-
 // Kinds of documents that hold internal cluster state. No API returns or accepts them. All except
 // KindVersion, KindRealmKeys and KindChange are stored under Root. Package incarnation defines the bodies of
 // KindIncarnation and KindBootstrap, and package catalog the body of KindVersion.

@@ -13,16 +13,12 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/journey"
-	"sojourn/cmd/internal/realmdir"
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
 	"sojourn/http/api"
-	"sojourn/http/journeyhistory"
-	"sojourn/http/service/config"
 	"sojourn/internal/realm"
-	"sojourn/internal/realm/settings"
 	"sojourn/internal/textfile"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
@@ -40,22 +36,6 @@ type apiStore struct {
 	// keepImported is true if the password hashes of imported users are stored unchanged. Otherwise
 	// they are wrapped in a stronger hash.
 	keepImported bool
-	// realmsDir is the directory from which the realm configuration is loaded, or empty if there is
-	// none.
-	realmsDir string
-	// recorder writes configuration documents, and records the changes.
-	recorder config.Recorder
-}
-
-// Writable returns nil if the API may change configuration documents of the given kind. It returns
-// a conflict error if they are read-only, because the server loads them from files (the realmsDir
-// setting).
-func (s apiStore) Writable(kind realm.DocumentKind) error {
-	if s.realmsDir != "" && slices.Contains(realmdir.ManagedKinds(), kind) {
-		return &api.ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, because this server loads them from the directory " + s.realmsDir +
-			" (realmsDir): edit the files instead"}
-	}
-	return nil
 }
 
 // toAPIError converts the store's errors for exceeded limits and invalid backups to
@@ -102,60 +82,6 @@ func (s apiStore) HasPasswordHash(user identity.Identity, hash identity.Hash) bo
 
 func (s apiStore) Hash(ctx context.Context, password identity.Secret) (identity.Hash, error) {
 	return s.hashing.Hash(ctx, password)
-}
-
-// PutDocument stores a configuration document and reports whether it is new. Documents that are
-// loaded from realmsDir are read-only, except for OAuth client secrets.
-func (s apiStore) PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
-	return s.PutDocumentWith(ctx, d, p, nil)
-}
-
-// PutDocumentWith is like PutDocument, and applies other writes in the same transaction.
-func (s apiStore) PutDocumentWith(ctx context.Context, d realm.Document, p realm.Precondition, others []realm.DocumentWrite) (realm.Document, bool, error) {
-	if err := s.Writable(d.Kind); err != nil && !s.changesOnlyClientSecret(ctx, d) {
-		return d, false, err
-	}
-	stored, created, err := s.recorder.PutDocumentWith(ctx, d, p, others)
-	return stored, created, toAPIError(err)
-}
-
-// changesOnlyClientSecret reports whether d differs from the stored OAuth client only in its
-// secret. Such a write is allowed even with realmsDir, because the files there contain no client
-// secrets.
-func (s apiStore) changesOnlyClientSecret(ctx context.Context, d realm.Document) bool {
-	if d.Kind != realm.KindClient {
-		return false
-	}
-	existing, err := s.Document(ctx, d.Kind, d.Realm, d.ID)
-	return err == nil && settings.EqualExceptSecret(existing.Body, d.Body)
-}
-
-func (s apiStore) DeleteDocument(ctx context.Context, kind realm.DocumentKind, realmName realm.Name, id string, p realm.Precondition) (realm.Document, error) {
-	if err := s.Writable(kind); err != nil {
-		return realm.Document{}, err
-	}
-	return s.recorder.DeleteDocument(ctx, kind, realmName, id, p)
-}
-
-// WriteDocuments applies a batch of document writes and reports, for each write, whether the
-// document existed before. It writes nothing if any of the documents is read-only.
-func (s apiStore) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
-	for _, w := range writes {
-		if err := s.Writable(w.Kind); err != nil {
-			return nil, err
-		}
-	}
-	existed, err := s.recorder.WriteDocuments(ctx, writes)
-	return existed, toAPIError(err)
-}
-
-// PublishJourney writes a whole journey, unless journeys are read-only.
-func (s apiStore) PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error) {
-	if err := s.Writable(realm.KindTree); err != nil {
-		return journeyhistory.Result{}, err
-	}
-	result, err := s.recorder.PublishJourney(ctx, p)
-	return result, toAPIError(err)
 }
 
 func (s apiStore) Restore(ctx context.Context, backup io.Reader) error {

@@ -41,10 +41,10 @@ func (d *Daemon) versionNumberLookup(types *node.Registry) func(context.Context,
 	}
 }
 
-// recorder returns a store for configuration documents that records each write in the history and in
-// the audit log.
-func (h changeHistory) recorder(origin func(context.Context) changelog.Origin) config.Recorder {
-	return config.Recorder{History: h.History, NodeTypes: nodes.Builtin(), Origin: origin, OnWrite: func(ctx context.Context, w config.Write) {
+// newService returns a configuration service that also writes each change to the audit log. realmsDir is empty
+// unless the service must leave that directory's documents alone.
+func (h changeHistory) newService(origin func(context.Context) changelog.Origin, realmsDir string) *config.Service {
+	return &config.Service{History: h.History, NodeTypes: nodes.Builtin(), RealmsDir: realmsDir, Origin: origin, OnWrite: func(ctx context.Context, w config.Write) {
 		h.trail.LogConfigChange(audit.ConfigChange{
 			RunAs: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Kind: w.Kind, Realm: w.Realm, ID: w.ID, Before: w.Before, After: w.After,
 		})

@@ -163,7 +163,7 @@ func TestChangeHistory(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "alpha", "settings.json"), []byte(`{"service":{"session":{"dynamic":{"maxIdleTime":9}}}}`), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		syncer, err := realmdir.Open(dir, s.changes.recorder(filesOrigin), realm.DefaultDeployment(), s.changes.Log)
+		syncer, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), realm.DefaultDeployment(), s.changes.Log)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -227,9 +227,9 @@ func BenchmarkChangeHistory(b *testing.B) {
 // import makes them, and in a batch, as a restore does.
 func BenchmarkRecordedWrites(b *testing.B) {
 	m := start(b, testConfig(b, nil), nil)
-	type store interface {
-		PutDocument(context.Context, realm.Document, realm.Precondition) (realm.Document, bool, error)
-		WriteDocuments(context.Context, []realm.DocumentWrite) ([]bool, error)
+	unrecorded := func(ctx context.Context, writes []realm.DocumentWrite) error {
+		_, err := m.store.WriteDocuments(ctx, writes)
+		return err
 	}
 	version := 0
 	newClient := func(i int) realm.Document {
@@ -237,10 +237,10 @@ func BenchmarkRecordedWrites(b *testing.B) {
 		return realm.Document{Kind: realm.KindClient, Realm: realm.Root, ID: fmt.Sprint("client-", i), Body: fmt.Appendf(nil,
 			`{"coreOAuth2ClientConfig":{"userpassword":"%d","redirectionUris":["https://example.com/%[1]d"],"scopes":["openid","profile"]}}`, version)}
 	}
-	for name, s := range map[string]store{"unrecorded": m.store, "recorded": m.changes.recorder(filesOrigin)} {
+	for name, write := range map[string]func(context.Context, []realm.DocumentWrite) error{"unrecorded": unrecorded, "recorded": m.changes.newService(filesOrigin, "").Replace} {
 		b.Run("one/"+name, func(b *testing.B) {
 			for b.Loop() {
-				if _, _, err := s.PutDocument(b.Context(), newClient(0), realm.Precondition{}); err != nil {
+				if err := write(b.Context(), []realm.DocumentWrite{{Document: newClient(0)}}); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -251,7 +251,7 @@ func BenchmarkRecordedWrites(b *testing.B) {
 				for i := range batch {
 					batch[i].Document = newClient(i)
 				}
-				if _, err := s.WriteDocuments(b.Context(), batch); err != nil {
+				if err := write(b.Context(), batch); err != nil {
 					b.Fatal(err)
 				}
 			}

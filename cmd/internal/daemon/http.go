@@ -178,7 +178,7 @@ func (d *Daemon) newAPIHandler(
 ) (*api.Handler, error) {
 	c := d.config
 	stores, shared := auditedStore{apiStore{
-		normalizingStore{d.store}, d.clock.Now, d.hashing, d.userHMACKey(), c.Argon2.KeepImported, c.RealmsDir, d.changes.recorder(requestOrigin),
+		normalizingStore{d.store}, d.clock.Now, d.hashing, d.userHMACKey(), c.Argon2.KeepImported,
 	}, accountWriter{d}, d.changes, d.audit, c.UserSuffix}, deploymentSettings(c.Config)
 	allUsers := accountStore{stores, d.directories, userStore, d.newEditor(userStore)}
 	var operatorTokens [2]api.OperatorToken // the second token is set only during a rotation of the cluster secret
@@ -247,7 +247,7 @@ func (d *Daemon) newAPIHandler(
 		},
 		groups.Config{Groups: d.groups, User: allUsers.Identity, Clients: catalog.ActiveClients},
 		admin.Config{
-			Documents:          stores,
+			Service:            d.changes.newService(requestOrigin, c.RealmsDir),
 			Attachments:        attachmentStore{d.store.Configuration, d.audit},
 			Users:              stores,
 			Realms:             realmDeleter{d},

@@ -14,6 +14,7 @@ import (
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/changelog"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 )
@@ -84,10 +85,11 @@ func TestJourneyIfMatchIsAtomic(t *testing.T) {
 	errs := make([]error, 8)
 	var writers sync.WaitGroup
 	for i := range errs {
-		member := s.newChangeHistory(s.changes.realms.Catalog).recorder(filesOrigin)
+		member := s.newChangeHistory(s.changes.realms.Catalog).newService(filesOrigin, "")
 		script := realm.Document{Kind: realm.KindScript, Realm: alphaRealm, ID: verdictScript, Body: fmt.Appendf(nil, `{"name":"Verdict","script":["// %d"]}`, i)}
 		writers.Go(func() {
-			_, errs[i] = member.PublishJourney(t.Context(), journeyhistory.Publication{Journey: "Verdict", Precondition: precondition, Writes: []realm.DocumentWrite{{Document: script}}})
+			p := journeyhistory.Publication{Journey: "Verdict", Precondition: precondition, Writes: []realm.DocumentWrite{{Document: script}}}
+			_, errs[i] = member.Apply(t.Context(), member.History.Log, func(tx *config.Tx) error { return tx.Publish(t.Context(), p) })
 		})
 	}
 	writers.Wait()
@@ -131,7 +133,7 @@ func TestJourneyVersionsOfEveryPath(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "alpha", "Verdict.json"), []byte(verdictJourney("Verdict", 1, "false")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	syncer, err := realmdir.Open(dir, s.changes.recorder(filesOrigin), realm.DefaultDeployment(), s.changes.Log)
+	syncer, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), realm.DefaultDeployment(), s.changes.Log)
 	if err != nil {
 		t.Fatal(err)
 	}

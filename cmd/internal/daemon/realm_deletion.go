@@ -124,15 +124,17 @@ func (d realmDeleter) run(ctx context.Context, j job.Job) error {
 	if err := closed.finishJobs(ctx, j.Realm, len(signedIn) > 0); err != nil {
 		return err
 	}
-	recorder := d.changes.recorder(func(context.Context) changelog.Origin { return p.Origin })
-	recorder.OnWrite = func(context.Context, config.Write) {} // the request has written the audit event
-	if err := closed.deleteDocuments(ctx, j.Realm, recorder); err != nil {
+	service := d.changes.newService(func(context.Context) changelog.Origin { return p.Origin }, "")
+	service.OnWrite = func(context.Context, config.Write) {} // the request has written the audit event
+	if err := closed.deleteDocuments(ctx, j.Realm, service); err != nil {
 		return err
 	}
 	if err := closed.deleteUsers(ctx, identity.DirectoryRecords(j.Realm)); err != nil {
 		return err
 	}
-	_, err = recorder.DeleteDocument(ctx, realm.KindRealm, realm.Root, declared.ID, realm.Precondition{IfMatch: declared.Rev})
+	_, err = service.Apply(ctx, d.changes.Log, func(tx *config.Tx) error {
+		return tx.Delete(ctx, declared, realm.Precondition{IfMatch: declared.Rev})
+	})
 	return err
 }
 
@@ -254,8 +256,8 @@ func (d closedRealm) finishJobs(ctx context.Context, name realm.Name, hadSession
 }
 
 // deleteDocuments deletes the documents of a realm, and records which objects they were.
-func (d closedRealm) deleteDocuments(ctx context.Context, name realm.Name, recorder config.Recorder) error {
-	for _, kind := range append(realm.RealmScopedKinds(), realm.KindVersion, realm.KindRegistration, realm.KindRealmKeys) {
+func (d closedRealm) deleteDocuments(ctx context.Context, name realm.Name, service *config.Service) error {
+	for _, kind := range append(config.RealmKinds(), realm.KindVersion, realm.KindRegistration, realm.KindRealmKeys) {
 		for from := ""; ; {
 			var page []realm.DocumentWrite
 			var stored []realm.Document
@@ -266,7 +268,7 @@ func (d closedRealm) deleteDocuments(ctx context.Context, name realm.Name, recor
 			})
 			if err = cmp.Or(err, d.checkUnchanged(ctx)); err == nil && len(page) > 0 {
 				tx := record.WriteDocuments{Writes: page}.Transaction()
-				tx.Attached = recorder.DescribeDeletion(ctx, stored) // attached, so that a nearly full disk does not refuse it
+				tx.Attached = service.DescribeDeletion(ctx, stored) // attached, so that a nearly full disk does not refuse it
 				_, err = d.store.Commit(ctx, tx)
 			}
 			if err != nil {

@@ -5,7 +5,7 @@ func cmdRules() importRules {
 	daemonImports := []string{
 		"actors", "actors/*", "actors/script/*", "cluster", "cluster/*", "cts", "cts/*",
 		"http/wire", "http/changelog", "http/journeyhistory", "http/journeytest", "http/logbook", "http/clientstatus", "http/api", "http/api/*", "http/forwardauth", "http/oauth2", "http/oauth2/dynamic", "http/page", "http/console", "http/console/ui", "http/outbound", "http/server",
-		"cmd/internal/config", "cmd/internal/secret", "internal/textfile", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/daemon/*",
+		"cmd/internal/config", "cmd/internal/secret", "internal/textfile", "cmd/internal/realmdir", "cmd/internal/builtin", "cmd/internal/daemon/*", "http/service/config",
 		"internal/filter", "internal/mail", "internal/mail/smtp", "internal/shellword", "internal/realm", "internal/realm/settings", "internal/users/*",
 	}
 	return importRules{
@@ -35,7 +35,7 @@ func cmdRules() importRules {
 			"cmd/internal/doctor":              {"internal/realm/settings", "internal/users/ldap", "internal/users/identity", "cmd/internal/config", "internal/textfile", "http/client", "http/manage/members", "http/wire"},
 			"cmd/internal/builtin":             {"actors/shortform", "internal/textfile", "actors/tree"},
 			"cmd/internal/builtin/builtintest": {"cmd/internal/builtin", "actors/tree"},
-			"cmd/internal/realmdir":            {"internal/textencoding", "internal/amjson", "actors/shortform", "internal/textfile", "http/client", "http/manage/journeys", "actors/node", "actors/nodes", "actors/tree", "internal/realm", "internal/realm/settings"},
+			"cmd/internal/realmdir":            {"http/service/config", "internal/textencoding", "internal/amjson", "actors/shortform", "internal/textfile", "http/client", "http/manage/journeys", "actors/node", "actors/nodes", "actors/tree", "internal/realm", "internal/realm/settings"},
 			"cmd/internal/e2e/attacker":        {},
 			"cmd/internal/e2e/mutation":        {},
 			"cmd/internal/e2e/sim":             {},

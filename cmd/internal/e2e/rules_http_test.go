@@ -5,9 +5,9 @@ func httpRules() importRules {
 		imports: map[string][]string{
 			"http/wire":             {"internal/amjson", "actors/callback", "actors/realm"},
 			"http/api":              {"actors/access", "internal/amjson", "internal/filter", "internal/telemetry", "internal/mail", "internal/users/password", "http/wire", "cts/session", "cts/clientside", "actors/account", "actors/callback", "internal/users/identity", "actors/journey", "internal/realm"},
-			"http/api/*":            append(pureCore(), "http/adminlockout", "internal/ratelimit", "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/clientstatus", "http/changelog", "http/journeyhistory", "http/logbook", "cts/grant", "cts/job", "cts/token", "cts/session", "cts/clientside", "cts/sessions"),
+			"http/api/*":            append(pureCore(), "cts/record", "http/service/config", "http/adminlockout", "internal/ratelimit", "internal/amjson", "internal/filter", "internal/users/factor", "actors/script", "http/api", "http/wire", "http/clientstatus", "http/changelog", "http/journeyhistory", "http/logbook", "cts/grant", "cts/job", "cts/token", "cts/session", "cts/clientside", "cts/sessions"),
 			"http/api/groups":       {"actors/groups", "actors/node", "http/api", "http/wire", "internal/amjson", "internal/filter", "internal/realm", "internal/users/identity"},
-			"http/api/apitest":      append(pureCore(), "internal/amjson", "internal/filter", "internal/users/factor", "actors/groups", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/clientstatus", "http/server", "http/wire", "http/changelog", "http/journeyhistory", "http/logbook", "cts/grant", "cts/job", "cts/token", "cts/session", "cts/sessions"),
+			"http/api/apitest":      append(pureCore(), "cts/record", "http/service/config", "internal/amjson", "internal/filter", "internal/users/factor", "actors/groups", "actors/nodes", "actors/script", "http/api", "http/api/*", "http/client", "http/clientstatus", "http/server", "http/wire", "http/changelog", "http/journeyhistory", "http/logbook", "cts/grant", "cts/job", "cts/token", "cts/session", "cts/sessions"),
 			"http/client":           {"internal/amjson", "http/wire", "http/clientstatus", "http/changelog", "http/logbook"},
 			"http/manage/clients":   {"http/client", "http/clientstatus", "http/wire", "internal/realm", "internal/realm/settings"},
 			"http/manage/journeys":  {"http/changelog", "http/client", "http/journeyhistory", "http/wire", "actors/analysis", "actors/catalog", "actors/nodes", "actors/script", "actors/tree", "internal/realm"},
@@ -51,7 +51,7 @@ func httpRules() importRules {
 				"actors/diagram", "actors/draft", "actors/shortform", "actors/node", "actors/nodes", "actors/tree", "internal/amjson", "internal/realm",
 			},
 
-			"http/service/config": {"actors/node", "actors/tree", "cts/record", "http/changelog", "http/journeyhistory", "internal/amjson", "internal/realm"},
+			"http/service/config": {"actors/catalog", "actors/script", "internal/mail", "internal/realm/settings", "actors/node", "actors/tree", "cts/record", "http/changelog", "http/journeyhistory", "internal/amjson", "internal/realm"},
 			"http/oauth2/dynamic": {"http/outbound", "http/wire", "internal/ratelimit", "internal/realm"},
 		},
 		pure: []string{

@@ -19,14 +19,15 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
 
-// Store holds the configuration documents of realms. WriteDocuments is atomic.
+// Store holds the configuration documents of realms. Replace is atomic.
 type Store interface {
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
-	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error)
+	Replace(ctx context.Context, writes []realm.DocumentWrite) error
 }
 
 // Syncer keeps the stored realm configuration equal to the files in a directory (the realmsDir
@@ -54,12 +55,9 @@ const (
 	resyncInterval = time.Minute
 )
 
-// ManagedKinds returns the kinds of configuration documents that a Syncer loads from its directory.
-func ManagedKinds() []realm.DocumentKind {
-	return []realm.DocumentKind{
-		realm.KindRealm, realm.KindGlobal, realm.KindSettings, realm.KindTree, realm.KindNode, realm.KindScript, realm.KindEmailTemplate, realm.KindClient,
-		realm.KindIdentityProvider,
-	}
+// managedKinds returns the kinds of configuration documents that a Syncer loads from its directory.
+func managedKinds() []config.Kind {
+	return slices.DeleteFunc(config.Kinds(), func(k config.Kind) bool { return !k.InFiles })
 }
 
 // Open returns a Syncer for the realms directory dir. It returns an error if dir does not exist or
@@ -160,22 +158,22 @@ func (s *Syncer) apply(ctx context.Context, desired *desiredState) error {
 				writes = append(writes, realm.DocumentWrite{Document: d})
 			}
 		}
-		if _, err := s.store.WriteDocuments(ctx, writes); err != nil {
+		if err := s.store.Replace(ctx, writes); err != nil {
 			return fmt.Errorf("store configuration: %w", err)
 		}
 		changed += len(writes)
 	}
 	retained := retainedWithDependencies(stored, desired)
-	for _, kind := range slices.Backward(ManagedKinds()) {
+	for _, kind := range slices.Backward(managedKinds()) {
 		var writes []realm.DocumentWrite
 		for key := range stored {
-			if key.kind == kind && !desired.defined[key] && !retained[key] && !desired.incompleteRealms[key.realm] && !desired.incompleteRealms[realm.Name(key.id)] {
+			if key.kind == kind.Name && !desired.defined[key] && !retained[key] && !desired.incompleteRealms[key.realm] && !desired.incompleteRealms[realm.Name(key.id)] {
 				writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: key.kind, Realm: key.realm, ID: key.id}, Delete: true})
 			}
 		}
 		slices.SortFunc(writes, func(a, b realm.DocumentWrite) int { return strings.Compare(b.ID, a.ID) }) // delete child realms before their parents
 		for batch := range slices.Chunk(writes, 500) {
-			if _, err := s.store.WriteDocuments(ctx, batch); err != nil {
+			if err := s.store.Replace(ctx, batch); err != nil {
 				return fmt.Errorf("delete configuration that has no file: %w", err)
 			}
 		}
@@ -215,7 +213,7 @@ func buildStoredBody(d realm.Document, before json.RawMessage) (json.RawMessage,
 	return settings.PrepareClientForStorage(d.ID, d.Body, w)
 }
 
-// loadStoredDocuments returns the stored documents of all ManagedKinds, for every realm that is in
+// loadStoredDocuments returns the stored documents of all managedKinds, for every realm that is in
 // the store or in desired.
 func (s *Syncer) loadStoredDocuments(ctx context.Context, desired *desiredState) (map[documentKey]realm.Document, error) {
 	found := map[documentKey]realm.Document{}
@@ -233,15 +231,15 @@ func (s *Syncer) loadStoredDocuments(ctx context.Context, desired *desiredState)
 		}
 		return err
 	}
-	for _, kind := range ManagedKinds() {
-		if kind == realm.KindRealm || kind == realm.KindGlobal {
-			if err := read(kind, realm.Root); err != nil {
+	for _, kind := range managedKinds() {
+		if kind.Shared {
+			if err := read(kind.Name, realm.Root); err != nil {
 				return nil, err
 			}
 			continue
 		}
 		for r := range realms {
-			if err := read(kind, r); err != nil {
+			if err := read(kind.Name, r); err != nil {
 				return nil, err
 			}
 		}

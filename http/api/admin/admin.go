@@ -3,39 +3,18 @@ package admin
 import (
 	"context"
 	"errors"
+	"net/http"
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
+	"sojourn/cts/record"
 	"sojourn/http/api"
-	"sojourn/http/journeyhistory"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
-
-// Documents stores the configuration of realms. The error realm.ErrNoDocument means that a document
-// definitely does not exist, and realm.ErrConflict that a precondition failed.
-type Documents interface {
-	// Writable returns an *api.ConflictError if documents of this kind cannot be changed through
-	// the API, for example because they are loaded from files.
-	Writable(kind realm.DocumentKind) error
-	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
-	// Documents returns all documents of one kind in a realm, sorted by ID.
-	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
-	// PutDocument stores d and returns it with its new revision. The boolean reports whether the
-	// document was created.
-	PutDocument(ctx context.Context, d realm.Document, p realm.Precondition) (realm.Document, bool, error)
-	// PutDocumentWith is like PutDocument, and applies other writes in the same transaction.
-	PutDocumentWith(ctx context.Context, d realm.Document, p realm.Precondition, others []realm.DocumentWrite) (realm.Document, bool, error)
-	// WriteDocuments applies a batch of writes, atomically if possible, and reports for each write
-	// whether the document already existed.
-	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) (existed []bool, err error)
-	// PublishJourney writes a whole journey if its precondition holds, and records the new version.
-	PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error)
-	// DeleteDocument deletes a document and returns its last version.
-	DeleteDocument(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition) (realm.Document, error)
-}
 
 // Users is the part of the user store that restoring a realm needs. Package users has the endpoints
 // for managing users.
@@ -61,14 +40,14 @@ var ErrStillDeleting = errors.New("the realm is still being deleted")
 // Config holds the dependencies of the configuration endpoints. All fields but DefaultJourney and
 // InitialKeys are required.
 type Config struct {
-	Documents Documents
-	Users     Users
-	Realms    Realms
-	Archive   Archive
-	Logouts   Logouts
-	Jobs      Jobs
-	Clients   ClientStatuses
-	Changes   Changes
+	Service *config.Service
+	Users   Users
+	Realms  Realms
+	Archive Archive
+	Logouts Logouts
+	Jobs    Jobs
+	Clients ClientStatuses
+	Changes Changes
 	// DefaultJourney returns the documents of the built-in journey Login, for a new realm.
 	DefaultJourney func(realm.Name) ([]realm.Document, error)
 	// InitialKeys returns the writes that give a new realm signing keys of its own.
@@ -96,6 +75,9 @@ type Config struct {
 	// a client submits without storing it. Such a draft may omit evaluatorVersion, the field that
 	// selects the version of the script engine.
 	CheckScript, CheckDraft ScriptValidator
+
+	// documents is Service or, within apply, the transaction.
+	documents config.Reader
 }
 
 // ScriptValidator returns the errors that would prevent a script from running. The script may load
@@ -109,9 +91,10 @@ const treesPath = "authentication/authenticationtrees/"
 // settings operations of global-config. All operations except listing realms require an
 // administrator.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Documents == nil || c.Attachments == nil || c.Users == nil || c.Realms == nil || c.Archive == nil || c.Logouts == nil || c.Jobs == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
+	if c.Service == nil || c.Attachments == nil || c.Users == nil || c.Realms == nil || c.Archive == nil || c.Logouts == nil || c.Jobs == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
 		return api.RouteTable{}, errors.New("admin: every field is required")
 	}
+	c.documents = c.Service
 	nodes := c.nodeHandler()
 	realmOps := append(c.treeHandler().operations(treesPath+"trees"),
 		api.Operation{Method: "POST", Path: treesPath + "nodes", Action: "getAllTypes", Run: c.listNodeTypes},
@@ -123,7 +106,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 	for _, path := range []string{treesPath + "nodes/{type}/{id}", treesPath + "nodes/{type}/{version}/{id}"} {
 		realmOps = append(realmOps,
 			api.Operation{Method: "GET", Path: path, Run: c.getNode},
-			api.Operation{Method: "PUT", Path: path, Run: c.putNode},
+			api.Operation{Method: "PUT", Path: path, Run: nodes.put},
 			api.Operation{Method: "DELETE", Path: path, Run: c.deleteNode})
 	}
 	for action, run := range map[string]func(*api.Request) error{
@@ -152,6 +135,19 @@ func (c Config) Mount() (api.RouteTable, error) {
 			{Name: "scripts", Versions: []string{"1.1", "2.0"}, LargeBody: true, Operations: c.scriptOperations()},
 			{Name: "global-config", Versions: []string{"1.0", "2.0"}, LargeBody: true, Scope: api.AllRealms, Operations: globalOps},
 		},
-		MapError: api.MapStoreError,
+		MapError: mapError,
 	}, nil
+}
+
+// mapError converts the errors of the configuration service and the stores to HTTP errors.
+func mapError(err error) (api.Error, bool) {
+	switch conflict, isConflict := errors.AsType[*config.ConflictError](err); {
+	case isConflict:
+		return api.Error{Status: http.StatusConflict, Message: conflict.Reason}, true
+	case errors.Is(err, config.ErrTooLarge):
+		return api.ErrTooLarge, true
+	case errors.Is(err, record.ErrTooLarge):
+		return api.BadRequest(err.Error()), true
+	}
+	return api.MapStoreError(err)
 }

@@ -3,6 +3,7 @@ package admin_test
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -249,7 +250,7 @@ func TestRealms(t *testing.T) {
 		path  = "/global-config/realms"
 		root  = `{"_id":"Lw","_rev":"#","active":true,"aliases":[],"name":"/","parentPath":null}`
 		beta  = `{"_id":"L2JldGE","_rev":"1","active":true,"aliases":[],"name":"beta","parentPath":"/"}`
-		below = `{"_id":"L2JldGEvYw","_rev":"3","active":true,"aliases":["x"],"name":"c","parentPath":"/beta"}`
+		below = `{"_id":"L2JldGEvYw","_rev":"2","active":true,"aliases":["x"],"name":"c","parentPath":"/beta"}`
 	)
 	r := apitest.New(t)
 	steps := []apitest.Step{
@@ -289,6 +290,7 @@ func TestDeletingRealmDeletesItsContent(t *testing.T) {
 		},
 		{Name: "delete", Method: "DELETE", Path: "/global-config/realms/L2JldGE", Status: 200},
 	})
+	maps.DeleteFunc(r.Docs.All, func(key apitest.DocumentKey, _ realm.Document) bool { return isHistory(key) && key.Realm == realm.Root })
 	if len(r.Docs.All) != 0 || len(r.Users.All["/beta"]) != 0 {
 		t.Errorf("documents or users remain after the realm was deleted: %v, %v", r.Docs.All, r.Users.All)
 	}

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"sojourn/http/api/apitest"
-	"sojourn/internal/realm"
 )
 
 // A claims script cannot be deleted while the OpenID provider or an OAuth client uses it.
@@ -14,16 +13,15 @@ func TestClaimsScriptInUseCannotBeDeleted(t *testing.T) {
 		path     = scripts + apitest.NodeID
 		stock    = scripts + "36863ffb-40ec-48b9-94b1-9a99f71cc3b5"
 		client   = alphaClients + "/app"
+		provider = "/realms/root/realms/alpha/realm-config/services/oauth-oidc"
 		document = `{"name":"Claims","context":"OIDC_CLAIMS","language":"JAVASCRIPT","evaluatorVersion":"2.0","script":"({values: claims})"}`
 	)
 	r := apitest.New(t)
-	r.Realms["/alpha"].Provider = &realm.Provider{ClaimsScript: apitest.NodeID}
 	r.RunSteps(t, []apitest.Step{
 		{Name: "write", Method: "PUT", Path: path, Body: document, Status: 201, Location: "/am/json" + path},
-		{Name: "used by that", Method: "DELETE", Path: path, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"The script is used by the OAuth2 provider: remove it from the oauth-oidc settings first"}`},
-	})
-	r.Realms["/alpha"].Provider = nil
-	r.RunSteps(t, []apitest.Step{
+		{Name: "the provider names it", Method: "PUT", Path: provider, Body: `{"pluginsConfig":{"oidcClaimsScript":"` + apitest.NodeID + `"}}`, Status: 201, Location: "/am/json" + provider},
+		{Name: "used by that", Method: "DELETE", Path: path, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"The script is used by settings oauth-oidc: change or delete the settings first"}`},
+		{Name: "the provider goes", Method: "DELETE", Path: provider, Status: 200},
 		{Name: "a client names it", Method: "PUT", Path: client, Body: `{"overrideOAuth2ClientConfig":{"providerOverridesEnabled":true,"oidcClaimsScript":"` + apitest.NodeID + `"}}`, Status: 201, Location: "/am/json" + client},
 		{Name: "used by the client", Method: "DELETE", Path: path, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"The script is used by client app: change or delete the client first"}`},
 		{Name: "the client goes", Method: "DELETE", Path: client, Status: 200},

@@ -5,12 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"slices"
 
 	"sojourn/actors/callback"
 	"sojourn/actors/tree"
 	"sojourn/http/api"
-	"sojourn/internal/mail"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 )
 
@@ -21,9 +20,11 @@ type documentHandler struct {
 	kind realm.DocumentKind
 	// render converts a stored document to the JSON that PingAM returns.
 	render func(r *api.Request, d realm.Document) (json.RawMessage, error)
-	// parse converts the request body to the document to store. If id is empty, the ID comes from
-	// the body or is generated.
+	// parse converts the request body to a document. If id is empty, the ID comes from the body or is
+	// generated.
 	parse func(r *api.Request, id string) (realm.Document, error)
+	// prepare, if set, replaces the kind's own Prepare.
+	prepare func(c Config, r *api.Request, d config.Draft) (json.RawMessage, error)
 	// allowCreate enables creating documents with POST and _action=create.
 	allowCreate bool
 }
@@ -46,7 +47,7 @@ func (h documentHandler) operations(path string) []api.Operation {
 // list responds with the realm's configuration documents of the handler's kind that match the
 // request's _queryFilter.
 func (h documentHandler) list(r *api.Request) error {
-	docs, err := h.Documents.Documents(r.Context(), h.kind, r.Realm)
+	docs, err := h.documents.Documents(r.Context(), h.kind, r.Realm)
 	if err != nil {
 		return err
 	}
@@ -66,7 +67,7 @@ func (h documentHandler) writeList(r *api.Request, docs []realm.Document) error 
 }
 
 func (h documentHandler) get(r *api.Request) error {
-	d, err := h.Documents.Document(r.Context(), h.kind, r.Realm, api.ResourceName(r))
+	d, err := h.documents.Document(r.Context(), h.kind, r.Realm, api.ResourceName(r))
 	return h.writeDocument(r, d, err)
 }
 
@@ -90,11 +91,15 @@ func (h documentHandler) put(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	d, created, err := h.saveDocument(r, d)
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
-	return h.writeSaved(r, d, created, "")
+	result, err := h.save(r, d, p)
+	if err != nil {
+		return err
+	}
+	return h.writeSaved(r, result.Document, result.Created, "")
 }
 
 // writeSaved responds with a document that was just stored: 201 if it was created, and 200
@@ -107,74 +112,34 @@ func (h documentHandler) writeSaved(r *api.Request, d realm.Document, created bo
 	return api.WriteSaved(r, body, d.Rev, created, id)
 }
 
-// saveDocument stores a document, subject to the request's If-Match or If-None-Match header. The
-// boolean reports whether the document was created.
-func (c Config) saveDocument(r *api.Request, d realm.Document) (realm.Document, bool, error) {
-	p, err := api.ParsePrecondition(r)
-	if err != nil {
-		return d, false, err
-	}
-	return c.saveDocumentIf(r, d, p)
+// apply commits the writes of change: see config.Service.Apply. The Config that change receives reads through
+// the transaction, so that what it has checked still holds at the commit.
+func (c Config) apply(r *api.Request, change func(c Config, tx *config.Tx) error) (config.Result, error) {
+	return c.Service.Apply(r.Context(), r.Logger(), func(tx *config.Tx) error {
+		c.documents = tx
+		return change(c, tx)
+	})
 }
 
-// saveDocumentIf stores a document if the precondition holds and the document is within the size
-// limit. The boolean reports whether the document was created.
-func (c Config) saveDocumentIf(r *api.Request, d realm.Document, p realm.Precondition) (realm.Document, bool, error) {
-	if len(d.Body) > realm.MaxDocumentBytes {
-		return d, false, api.ErrTooLarge
-	}
+// save stores a document if the precondition holds.
+func (h documentHandler) save(r *api.Request, d realm.Document, p realm.Precondition) (config.Result, error) {
 	if err := authorizeWrite(r, d.Kind); err != nil {
-		return d, false, err
+		return config.Result{}, err
 	}
-	return c.Documents.PutDocument(r.Context(), d, p)
+	return h.apply(r, func(c Config, tx *config.Tx) error {
+		if h.prepare == nil {
+			return tx.Put(r.Context(), d, p)
+		}
+		return tx.Update(r.Context(), d, p, func(draft config.Draft) (json.RawMessage, error) { return h.prepare(c, r, draft) })
+	})
 }
 
-// authorizeWrite requires a recent login to store the kinds of document that decide who logs in, or that see
-// login codes and links. With one of them, an old session could give itself a recent login.
+// authorizeWrite requires a recent login to store a document with which an old session could give itself one.
 func authorizeWrite(r *api.Request, kind realm.DocumentKind) error {
-	if !slices.Contains([]realm.DocumentKind{realm.KindTree, realm.KindNode, realm.KindScript, realm.KindEmailTemplate, realm.KindWebhook}, kind) {
+	if !config.KindOf(kind).GrantsLogin {
 		return nil
 	}
 	return r.RequireRecentLogin()
-}
-
-// updateDocument does a read-modify-write of a document with optimistic locking. The update
-// function gets the current body, or nil if the document does not exist. After a conflict the
-// update is retried, unless the request has its own precondition. The boolean reports whether the
-// document was created.
-func (c Config) updateDocument(r *api.Request, d realm.Document, update func(current json.RawMessage) (json.RawMessage, error)) (realm.Document, bool, error) {
-	requested, err := api.ParsePrecondition(r)
-	if err != nil {
-		return d, false, err
-	}
-	return c.updateDocumentIf(r, d, requested, update)
-}
-
-// updateDocumentIf is like updateDocument, with the precondition requested instead of the request's.
-func (c Config) updateDocumentIf(
-	r *api.Request, d realm.Document, requested realm.Precondition, update func(current json.RawMessage) (json.RawMessage, error),
-) (realm.Document, bool, error) {
-	for {
-		current, err := c.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
-		p := realm.Precondition{IfMatch: current.Rev}
-		switch {
-		case errors.Is(err, realm.ErrNoDocument):
-			p = realm.Precondition{IfNoneMatch: true}
-		case err != nil:
-			return d, false, err
-		}
-		if requested != (realm.Precondition{}) {
-			p = requested
-		}
-		if d.Body, err = update(current.Body); err != nil {
-			return d, false, err
-		}
-		stored, created, err := c.saveDocumentIf(r, d, p)
-		if errors.Is(err, realm.ErrConflict) && p != requested && r.Context().Err() == nil {
-			continue
-		}
-		return stored, created, err
-	}
 }
 
 // create stores the request body as a new configuration document and responds with 201. It returns
@@ -184,36 +149,41 @@ func (h documentHandler) create(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if d, err = h.createDocument(r, d); err != nil {
-		return err
+	result, err := h.save(r, d, realm.Precondition{IfNoneMatch: true})
+	if err != nil {
+		return existsIfConflict(err)
 	}
-	return h.writeSaved(r, d, true, d.ID)
+	return h.writeSaved(r, result.Document, true, d.ID)
 }
 
-// createDocument stores a new document, or returns a 409 error if its ID is already in use.
-func (c Config) createDocument(r *api.Request, d realm.Document, with ...realm.DocumentWrite) (realm.Document, error) {
-	if err := authorizeWrite(r, d.Kind); err != nil {
-		return d, err
-	}
-	d, _, err := c.Documents.PutDocumentWith(r.Context(), d, realm.Precondition{IfNoneMatch: true}, with)
+// existsIfConflict converts the failed precondition of a creation to PingAM's error.
+func existsIfConflict(err error) error {
 	if errors.Is(err, realm.ErrConflict) {
-		err = errExists
+		return api.Error{Status: http.StatusConflict, Message: "Unable to save config: Service already exists"}
 	}
-	return d, err
+	return err
 }
-
-// errExists is PingAM's error for creating a document that already exists.
-var errExists = api.Error{Status: http.StatusConflict, Message: "Unable to save config: Service already exists"}
 
 // remove deletes the configuration document that the URL names, and responds with the deleted
 // document.
 func (h documentHandler) remove(r *api.Request) error {
+	d, err := h.deleteNamed(r)
+	return h.writeDocument(r, d, err)
+}
+
+// deleteNamed deletes the document that the URL names, subject to If-Match, and returns its last version.
+func (h documentHandler) deleteNamed(r *api.Request) (realm.Document, error) {
 	p, err := api.ParsePrecondition(r)
 	if err != nil {
-		return err
+		return realm.Document{}, err
 	}
-	d, err := h.Documents.DeleteDocument(r.Context(), h.kind, r.Realm, api.ResourceName(r), p)
-	return h.writeDocument(r, d, err)
+	if err := h.Service.Writable(h.kind); err != nil {
+		return realm.Document{}, err
+	}
+	result, err := h.apply(r, func(_ Config, tx *config.Tx) error {
+		return tx.Delete(r.Context(), realm.Document{Kind: h.kind, Realm: r.Realm, ID: api.ResourceName(r)}, p)
+	})
+	return result.Document, err
 }
 
 // definitionError converts an error from decoding a journey, node or script to PingAM's 400 error.
@@ -240,36 +210,29 @@ func definitionError(err error) api.Error {
 // webhookHandler returns the handler for a realm's named webhooks, which are called when a session
 // ends. If a session refers to a deleted webhook, the session ends without that call.
 func (c Config) webhookHandler() documentHandler {
-	return c.verbatimHandler(realm.KindWebhook, api.ResourceType{ID: "webhooks", Name: "Webhook Service", Collection: true}, func(name string, body []byte) error {
-		if err := realm.CheckWebhookName(name); err != nil {
-			return err
-		}
-		w, err := realm.DecodeWebhook(body)
+	h := c.verbatimHandler(realm.KindWebhook, api.ResourceType{ID: "webhooks", Name: "Webhook Service", Collection: true})
+	h.prepare = func(c Config, _ *api.Request, d config.Draft) (json.RawMessage, error) {
+		body, err := config.KindOf(d.Kind).Prepare(d)
 		if err != nil {
-			return err
+			return nil, err
 		}
+		w, _ := realm.DecodeWebhook(body) // Prepare has accepted it
 		if err := c.CheckWebhook(w); err != nil {
-			return &realm.SettingError{Attribute: "url", Detail: err.Error()}
+			return nil, &realm.SettingError{Attribute: "url", Detail: err.Error()}
 		}
-		return nil
-	})
+		return body, nil
+	}
+	return h
 }
 
 // emailTemplateHandler returns the handler for email templates. The JSON format is PingIDM's, and
 // the URL path is specific to Sojourn because PingAM has no email templates.
 func (c Config) emailTemplateHandler() documentHandler {
-	return c.verbatimHandler(realm.KindEmailTemplate, api.ResourceType{ID: "emailTemplates", Name: "Email Templates", Collection: true}, func(name string, body []byte) error {
-		if err := mail.CheckTemplateName(name); err != nil {
-			return err
-		}
-		_, err := mail.DecodeTemplate(body)
-		return err
-	})
+	return c.verbatimHandler(realm.KindEmailTemplate, api.ResourceType{ID: "emailTemplates", Name: "Email Templates", Collection: true})
 }
 
-// verbatimHandler returns a handler for documents that are stored and returned as the client sent
-// them, once validate has accepted them.
-func (c Config) verbatimHandler(kind realm.DocumentKind, resourceType api.ResourceType, validate func(name string, body []byte) error) documentHandler {
+// verbatimHandler returns a handler for documents that are returned as they are stored.
+func (c Config) verbatimHandler(kind realm.DocumentKind, resourceType api.ResourceType) documentHandler {
 	return documentHandler{
 		Config: c, kind: kind,
 		render: func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
@@ -277,17 +240,7 @@ func (c Config) verbatimHandler(kind realm.DocumentKind, resourceType api.Resour
 		},
 		parse: func(r *api.Request, name string) (realm.Document, error) {
 			body, err := r.Body()
-			if err != nil {
-				return realm.Document{}, err
-			}
-			if err := validate(name, body); err != nil {
-				return realm.Document{}, err
-			}
-			stored, err := api.WithoutMeta(body, false)
-			if err != nil {
-				return realm.Document{}, api.ErrNotJSON
-			}
-			return realm.Document{Kind: kind, Realm: r.Realm, ID: name, Body: stored}, nil
+			return realm.Document{Kind: kind, Realm: r.Realm, ID: name, Body: body}, err
 		},
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"sojourn/actors/node"
 	"sojourn/http/api"
+	"sojourn/http/service/config"
 	"sojourn/http/wire"
 	"sojourn/internal/mail"
 	"sojourn/internal/ratelimit"
@@ -59,12 +60,12 @@ const (
 type emailHandler struct {
 	Emails
 
-	documents Documents
+	documents config.Reader
 	limiter   *ratelimit.Limiter[string]
 }
 
 func (c Config) emailOperations() []api.Operation {
-	h := emailHandler{c.Emails, c.Documents, ratelimit.New[string](maxTestSenders, ratelimit.Refill{Attempts: testEmailsPerHour, Interval: time.Hour})}
+	h := emailHandler{c.Emails, c.documents, ratelimit.New[string](maxTestSenders, ratelimit.Refill{Attempts: testEmailsPerHour, Interval: time.Hour})}
 	return []api.Operation{
 		{Method: "GET", Path: "sojourn/emails", Run: h.list},
 		{Method: "POST", Path: "sojourn/emails", Action: "preview", Run: h.preview},

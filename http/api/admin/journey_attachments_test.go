@@ -9,7 +9,6 @@ import (
 
 	"sojourn/http/api/apitest"
 	"sojourn/http/client"
-	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
 
@@ -22,7 +21,7 @@ func wantStatus(t *testing.T, what string, err error, status int, text string) {
 
 func TestJourneyDraft(t *testing.T) {
 	rig, ctx := apitest.New(t), t.Context()
-	rig.Docs.FromFiles = realm.RealmScopedKinds()
+	rig.Service.RealmsDir = "realms"
 	c := rig.Client(t)
 	const name, content = "a/b <c>", "{\"z\": 1.0,\n\"a\":\"<\\n>\"}"
 

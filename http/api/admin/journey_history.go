@@ -34,7 +34,7 @@ func (c Config) journeyOperations() []api.Operation {
 // withHistory returns an operation that calls run with the realm's history and the journey's name.
 func (c Config) withHistory(run func(r *api.Request, h *journeyhistory.History, name string) error) func(*api.Request) error {
 	return func(r *api.Request) error {
-		h, err := journeyhistory.Load(r.Context(), c.Documents, r.Realm, c.NodeTypes)
+		h, err := journeyhistory.Load(r.Context(), c.documents, r.Realm, c.NodeTypes)
 		if err != nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func (c Config) rollBackJourney(r *api.Request, h *journeyhistory.History, name 
 	if json.Unmarshal(body, &request) != nil || request.Version < 1 {
 		return api.BadRequest(`The body must specify the version to restore, as in {"version":3}`)
 	}
-	if err := c.Documents.Writable(realm.KindTree); err != nil {
+	if err := c.Service.Writable(realm.KindTree); err != nil {
 		return err
 	}
 	j, secretWarnings, err := h.Restore(name, request.Version)
@@ -153,7 +153,7 @@ func (c Config) rollBackJourney(r *api.Request, h *journeyhistory.History, name 
 		return err
 	}
 	p.RestoredFrom, p.warnings = request.Version, append(secretWarnings, p.warnings...)
-	result, err := c.publish(r, h, p)
+	result, err := c.publish(r, p)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"sojourn/http/api"
 	"sojourn/http/changelog"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service/config"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
@@ -33,7 +34,7 @@ func (c Config) putJourney(r *api.Request, h *journeyhistory.History, name strin
 		return err
 	}
 	p.DiscardDraft = r.Query.Get("discardDraft")
-	result, err := c.publish(r, h, p)
+	result, err := c.publish(r, p)
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func (c Config) deleteJourney(r *api.Request, h *journeyhistory.History, name st
 		Writes: []realm.DocumentWrite{{Document: realm.Document{Kind: realm.KindTree, Realm: r.Realm, ID: name}, Delete: true}},
 	}}
 	c.deleteUnusedNodes(r, h, p)
-	if _, err := c.Documents.PublishJourney(r.Context(), p.Publication); err != nil {
+	if _, err := c.apply(r, func(_ Config, tx *config.Tx) error { return tx.Publish(r.Context(), p.Publication) }); err != nil {
 		return err
 	}
 	return api.WriteSuccess(r)
@@ -99,7 +100,7 @@ func (c Config) previewJourney(r *api.Request, h *journeyhistory.History, name s
 		return err
 	}
 	p.warnings = append(p.warnings, warnings...)
-	result, err := c.publish(r, h, p)
+	result, err := c.publish(r, p)
 	if err != nil {
 		return err
 	}
@@ -198,15 +199,16 @@ func (c Config) addWrites(r *api.Request, p *publication, j tree.Journey) error 
 	names := journeyhistory.NodeNames(j)
 	for _, d := range slices.Concat(providers, documents) {
 		if d.Kind == realm.KindNode {
-			stored, err := c.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
+			stored, err := c.documents.Document(r.Context(), d.Kind, d.Realm, d.ID)
 			if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 				return err
 			}
 			var dropped []string
-			if d.Body, dropped, err = c.keepNodeSecrets(p.log, d, stored.Body); err != nil {
+			if d.Body, dropped, err = c.NodeTypes.KeepDocumentSecrets(d.Body, stored.Body); err != nil {
 				return err
 			}
 			for _, secret := range dropped {
+				p.log.Warn("removed a stored secret from a node: set it again if the node needs it", "reason", node.DroppedSecretReason, "node", d.ID, "attributes", secret)
 				p.warnings = append(p.warnings, fmt.Sprintf("node %q loses its secret %s, because %s", names[tree.NodeID(d.ID)], secret, node.DroppedSecretReason))
 			}
 		}
@@ -228,13 +230,17 @@ func (c Config) deleteUnusedNodes(r *api.Request, h *journeyhistory.History, p *
 }
 
 // publish commits p, or only computes its result if it is a dry run.
-func (c Config) publish(r *api.Request, h *journeyhistory.History, p *publication) (result journeyhistory.Result, err error) {
+func (c Config) publish(r *api.Request, p *publication) (journeyhistory.Result, error) {
+	change := func(tx *config.Tx) error { return tx.Publish(r.Context(), p.Publication) }
 	if p.dryRun {
-		_, result, err = h.Plan(p.Publication, changelog.Origin{}, r.Now)
-	} else if err = authorizeWrite(r, realm.KindTree); err == nil {
-		result, err = c.Documents.PublishJourney(r.Context(), p.Publication)
+		result, err := c.Service.DryRun(r.Context(), change)
+		return result.Journey, explainJourneyConflict(err)
 	}
-	return result, explainJourneyConflict(err)
+	if err := authorizeWrite(r, realm.KindTree); err != nil {
+		return journeyhistory.Result{}, err
+	}
+	result, err := c.Service.Apply(r.Context(), p.log, change)
+	return result.Journey, explainJourneyConflict(err)
 }
 
 // explainJourneyConflict adds a message to the failure of a journey's precondition.

@@ -53,7 +53,7 @@ func TestPreviewJourney(t *testing.T) {
 	wantStatus(t, "creating an existing journey", err, http.StatusPreconditionFailed, "")
 	_, revision, _ := c.ExportJourney(ctx, "/alpha", "Gate")
 
-	fixture.Docs.FromFiles = realm.RealmScopedKinds()
+	fixture.Service.RealmsDir = "realms"
 	for attributes, wanted := range map[string][]string{
 		`"hostName":"a.example","password":null`:      {`"version":0`, `"objects":[]`, `"unchanged":true`},
 		`"hostName":"a.example","password":"s3cret2"`: {`"version":0`, `{"path":"password","secret":true}`},

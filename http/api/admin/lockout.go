@@ -71,7 +71,7 @@ func (c lockoutCheck) findJourneyRisk() (string, error) {
 		if len(allowed) > 0 && !slices.Contains(allowed, journey.after) {
 			return fmt.Sprintf("The %s of realm %s, %q, would not be in journeys.allowedForLogin, so users could not sign in with it", journey.purpose, c.realm, journey.after), nil
 		}
-		switch _, err := c.Documents.Document(c.r.Context(), realm.KindTree, c.realm, journey.after); {
+		switch _, err := c.documents.Document(c.r.Context(), realm.KindTree, c.realm, journey.after); {
 		case errors.Is(err, realm.ErrNoDocument) && journey.after != journey.before:
 			return fmt.Sprintf("Realm %s has no journey %q, so users could not sign in with its %s", c.realm, journey.after, journey.purpose), nil
 		case err != nil && !errors.Is(err, realm.ErrNoDocument):

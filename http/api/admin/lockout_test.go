@@ -34,7 +34,7 @@ func TestSettingsCannotLockOutAdministrators(t *testing.T) {
 			r := apitest.New(t)
 			r.Users.PutIdentity(t.Context(), identity.Identity{Realm: realm.Root, Name: "chief", Admin: true}, false)
 			for _, journey := range []string{"Login", "Strong"} {
-				r.Docs.PutDocument(t.Context(), realm.Document{Kind: realm.KindTree, Realm: realm.Root, ID: journey}, realm.Precondition{})
+				r.Docs.PutDocument(t.Context(), realm.Document{Kind: realm.KindTree, Realm: realm.Root, ID: journey, Body: []byte("{}")}, realm.Precondition{})
 			}
 			token, _ := r.Login(realm.Root, "chief", apitest.AsAdmin, apitest.WithPassword, func(s *session.Session) { s.Trees = []string{"Login"} })
 			patch := func(query, body string) (int, string) {

@@ -26,15 +26,10 @@ func (c Config) getNode(r *api.Request) error {
 
 // deleteNode deletes the journey node that the URL names, and responds with the deleted node.
 func (c Config) deleteNode(r *api.Request) error {
-	p, err := api.ParsePrecondition(r)
-	if err != nil {
-		return err
-	}
 	if _, err := c.findNodeDocument(r); err != nil {
 		return err
 	}
-	d, err := c.Documents.DeleteDocument(r.Context(), realm.KindNode, r.Realm, api.ResourceName(r), p)
-	return c.nodeHandler().writeDocument(r, d, err)
+	return c.nodeHandler().remove(r)
 }
 
 // nodeTypeFromPath returns the node type in the request's URL, which is the path segment after
@@ -86,7 +81,7 @@ func (c Config) describeNode(r *api.Request, n tree.Config) (tree.Description, e
 
 // loadNode reads and decodes the node with the given ID from the request's realm.
 func (c Config) loadNode(r *api.Request, id string) (tree.Config, error) {
-	d, err := c.Documents.Document(r.Context(), realm.KindNode, r.Realm, id)
+	d, err := c.documents.Document(r.Context(), realm.KindNode, r.Realm, id)
 	if err != nil {
 		return tree.Config{}, err
 	}
@@ -98,7 +93,7 @@ func (c Config) loadNode(r *api.Request, id string) (tree.Config, error) {
 // findNodeDocument returns the stored node that the URL names. A node whose type differs from the
 // type in the URL counts as not found.
 func (c Config) findNodeDocument(r *api.Request) (realm.Document, error) {
-	d, err := c.Documents.Document(r.Context(), realm.KindNode, r.Realm, api.ResourceName(r))
+	d, err := c.documents.Document(r.Context(), realm.KindNode, r.Realm, api.ResourceName(r))
 	if err == nil && storedNodeType(d) != tree.BaseType(nodeTypeFromPath(r)) {
 		err = realm.ErrNoDocument
 	}
@@ -134,7 +129,7 @@ func (c Config) listAllNodes(r *api.Request) error { return c.listNodes(r, "") }
 
 // listNodes responds with the realm's nodes of one type, or with all nodes if typeName is empty.
 func (c Config) listNodes(r *api.Request, typeName string) error {
-	documents, err := c.Documents.Documents(r.Context(), realm.KindNode, r.Realm)
+	documents, err := c.documents.Documents(r.Context(), realm.KindNode, r.Realm)
 	if err != nil {
 		return err
 	}

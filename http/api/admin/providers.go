@@ -17,12 +17,12 @@ import (
 // POST use the type.
 func (c Config) providerOperations() []api.Operation {
 	const service = "services/SocialIdentityProviders"
-	h := documentHandler{Config: c, kind: realm.KindIdentityProvider, render: renderProvider}
+	h := documentHandler{Config: c, kind: realm.KindIdentityProvider, render: renderProvider, parse: parseProvider}
 	return []api.Operation{
 		{Method: "GET", Path: service, Run: c.getProviderService},
 		{Method: "POST", Path: service, Action: "nextdescendents", Run: h.listProviders},
 		{Method: "GET", Path: service + "/{type}/{id}", Run: h.get},
-		{Method: "PUT", Path: service + "/{type}/{id}", Run: api.WithRecentLogin(h.putProvider)},
+		{Method: "PUT", Path: service + "/{type}/{id}", Run: h.put},
 		{Method: "POST", Path: service + "/{type}/{id}", Action: "check", Run: c.checkProvider},
 		{Method: "POST", Path: service + "/{type}/{id}", Action: "startTrial", Run: c.ProviderTrials.start},
 		{Method: "POST", Path: service + "/{type}/{id}", Action: "finishTrial", Run: c.ProviderTrials.finish},
@@ -50,7 +50,7 @@ func renderProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 
 // listProviders responds with all external identity providers of the realm.
 func (h documentHandler) listProviders(r *api.Request) error {
-	all, err := h.Documents.Documents(r.Context(), h.kind, r.Realm)
+	all, err := h.documents.Documents(r.Context(), h.kind, r.Realm)
 	bodies := make([][]byte, len(all))
 	for i := 0; err == nil && i < len(all); i++ {
 		bodies[i], err = renderProvider(r, all[i])
@@ -103,21 +103,10 @@ func (c Config) checkProvider(r *api.Request) error {
 	return r.WriteOK(body)
 }
 
-// putProvider creates or replaces the external identity provider that the URL names. The provider's
-// type is taken from the URL.
-func (h documentHandler) putProvider(r *api.Request) error {
+// parseProvider returns the external identity provider in the request, with the type from the URL.
+func parseProvider(r *api.Request, name string) (realm.Document, error) {
 	body, err := readProviderBody(r)
-	if err != nil {
-		return err
-	}
-	d := realm.Document{Kind: h.kind, Realm: r.Realm, ID: api.ResourceName(r)}
-	d, created, err := h.updateDocument(r, d, func(current json.RawMessage) (json.RawMessage, error) {
-		return realm.PrepareProviderForStorage(d.ID, body, current)
-	})
-	if err != nil {
-		return err
-	}
-	return h.writeSaved(r, d, created, "")
+	return realm.Document{Kind: realm.KindIdentityProvider, Realm: r.Realm, ID: name, Body: body}, err
 }
 
 // missingProviders returns the identity providers of an imported journey that the realm does not
@@ -127,7 +116,7 @@ func (c Config) missingProviders(r *api.Request, j tree.Journey) ([]realm.Docume
 	if len(j.Providers) == 0 {
 		return nil, nil
 	}
-	existing, err := c.Documents.Documents(r.Context(), realm.KindIdentityProvider, r.Realm)
+	existing, err := c.documents.Documents(r.Context(), realm.KindIdentityProvider, r.Realm)
 	missing := slices.DeleteFunc(j.ProviderDocuments(r.Realm), func(d realm.Document) bool {
 		return slices.ContainsFunc(existing, func(other realm.Document) bool { return other.ID == d.ID })
 	})

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"sojourn/http/api"
+	"sojourn/http/service/config"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
@@ -21,8 +22,8 @@ func (c Config) getRealmContents(r *api.Request) error {
 		return err
 	}
 	contents := wire.RealmContents{Users: min(len(users), maxCountedUsers), MoreUsers: len(users) > maxCountedUsers, Documents: map[string]int{}}
-	for _, kind := range realm.RealmScopedKinds() {
-		documents, err := c.Documents.Documents(r.Context(), kind, name)
+	for _, kind := range config.RealmKinds() {
+		documents, err := c.documents.Documents(r.Context(), kind, name)
 		if err != nil {
 			return err
 		}
@@ -36,7 +37,7 @@ func (c Config) getRealmContents(r *api.Request) error {
 
 // listSubrealms returns the paths of all realms below a realm. The list is not nil.
 func (c Config) listSubrealms(r *api.Request, parent realm.Name) ([]string, error) {
-	all, err := c.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
+	all, err := c.documents.Documents(r.Context(), realm.KindRealm, realm.Root)
 	paths := []string{}
 	for _, d := range all {
 		if name := realm.Name(d.ID); name != parent && name.IsWithin(parent) {

@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"sojourn/actors/callback"
 	"sojourn/http/api"
+	"sojourn/http/service/config"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
@@ -92,7 +94,7 @@ func (c Config) findRealmDocument(r *api.Request) (realm.Document, error) {
 	case name == realm.Root:
 		return rootDocument(), nil
 	}
-	return c.Documents.Document(r.Context(), realm.KindRealm, realm.Root, string(name))
+	return c.documents.Document(r.Context(), realm.KindRealm, realm.Root, string(name))
 }
 
 func (c Config) getRealm(r *api.Request) error {
@@ -103,7 +105,7 @@ func (c Config) getRealm(r *api.Request) error {
 // listRealms responds with the realms, including the top-level realm, that match the request's
 // _queryFilter.
 func (c Config) listRealms(r *api.Request) error {
-	documents, err := c.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
+	documents, err := c.documents.Documents(r.Context(), realm.KindRealm, realm.Root)
 	if err != nil {
 		return err
 	}
@@ -140,8 +142,8 @@ func parseRealm(r *api.Request) (realm.Document, error) {
 	if err != nil || body.Name == "" || strings.Contains(body.Name, "/") || name == realm.Root || len(name.Segments()) != len(parent.Segments())+1 {
 		return realm.Document{}, api.InvalidAttribute("name", "")
 	}
-	active, path := true, string(parent)
-	body.Active, body.ParentPath = &active, &path
+	body.Active = new(true)
+	body.ParentPath = new(string(parent))
 	if body.Aliases == nil {
 		body.Aliases = []string{}
 	}
@@ -155,40 +157,55 @@ func (c Config) createRealm(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(c.validateRealmNames(r, d, nil), c.checkNoOrphanedUsers(r, realm.Name(d.ID))); err != nil {
-		return err
-	}
-	parts := realm.Name(d.ID).Segments()
-	if len(parts) > 1 {
-		parent := "/" + strings.Join(parts[:len(parts)-1], "/")
-		_, err := c.Documents.Document(r.Context(), realm.KindRealm, realm.Root, parent)
-		if errors.Is(err, realm.ErrNoDocument) {
-			return api.InvalidAttribute("parentPath", "")
+	result, err := c.apply(r, func(c Config, tx *config.Tx) error {
+		name := realm.Name(d.ID)
+		if err := cmp.Or(c.validateRealmNames(r, d, nil), c.checkNoOrphanedUsers(r, name), c.checkParentExists(r, name)); err != nil {
+			return err
 		}
+		if err := tx.Put(r.Context(), d, realm.Precondition{IfNoneMatch: true}); err != nil {
+			return err
+		}
+		initial, err := c.initialDocuments(r, name)
 		if err != nil {
 			return err
 		}
-	}
-	initial, err := c.initialSettings(r, realm.Name(d.ID))
+		return tx.Write(r.Context(), initial...)
+	})
 	if err != nil {
-		return err
+		return existsIfConflict(err)
+	}
+	return c.realmHandler().writeSaved(r, result.Document, true, realmID(realm.Name(d.ID)))
+}
+
+func (c Config) checkParentExists(r *api.Request, name realm.Name) error {
+	parent := path.Dir(string(name))
+	if parent == string(realm.Root) {
+		return nil
+	}
+	_, err := c.documents.Document(r.Context(), realm.KindRealm, realm.Root, parent)
+	if errors.Is(err, realm.ErrNoDocument) {
+		return api.InvalidAttribute("parentPath", "")
+	}
+	return err
+}
+
+// initialDocuments returns the writes of a new realm's settings and keys and, on request, its default journey.
+func (c Config) initialDocuments(r *api.Request, name realm.Name) ([]realm.DocumentWrite, error) {
+	initial, err := c.initialSettings(r, name)
+	if err != nil {
+		return nil, err
 	}
 	if c.InitialKeys != nil {
-		initial = append(initial, c.InitialKeys(realm.Name(d.ID))...)
+		initial = append(initial, c.InitialKeys(name)...)
 	}
-	if r.Query.Get(wire.ParamDefaultJourney) == "true" && c.DefaultJourney != nil {
-		documents, err := c.DefaultJourney(realm.Name(d.ID))
-		if err != nil {
-			return err
-		}
-		for _, document := range documents {
-			initial = append(initial, realm.DocumentWrite{Document: document})
-		}
+	if r.Query.Get(wire.ParamDefaultJourney) != "true" || c.DefaultJourney == nil {
+		return initial, nil
 	}
-	if d, err = c.createDocument(r, d, initial...); err != nil {
-		return err
+	documents, err := c.DefaultJourney(name)
+	for _, document := range documents {
+		initial = append(initial, realm.DocumentWrite{Document: document})
 	}
-	return c.realmHandler().writeSaved(r, d, true, realmID(realm.Name(d.ID)))
+	return initial, err
 }
 
 // initialSettings returns the write that gives a new realm the security baseline, unless it inherits that.
@@ -207,6 +224,11 @@ func (c Config) initialSettings(r *api.Request, name realm.Name) ([]realm.Docume
 
 // putRealm updates the aliases of an existing realm. A realm cannot be renamed.
 func (c Config) putRealm(r *api.Request) error {
+	result, err := c.apply(r, func(c Config, tx *config.Tx) error { return c.updateRealm(r, tx) })
+	return c.realmHandler().writeDocument(r, result.Document, err)
+}
+
+func (c Config) updateRealm(r *api.Request, tx *config.Tx) error {
 	old, err := c.findRealmDocument(r)
 	if err != nil {
 		return err
@@ -228,11 +250,11 @@ func (c Config) putRealm(r *api.Request) error {
 	if err := c.validateRealmNames(r, d, &old); err != nil {
 		return err
 	}
-	d, _, err = c.saveDocument(r, d)
+	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
 	}
-	return c.realmHandler().writeDocument(r, d, nil)
+	return tx.Put(r.Context(), d, p)
 }
 
 // deleteRealm deletes a realm and all its contents, so that a new realm with the same name starts
@@ -259,7 +281,7 @@ func (c Config) deleteRealm(r *api.Request) error {
 	if len(subrealms) > 0 {
 		return api.Error{Status: http.StatusConflict, Message: "The realm has subrealms: delete them first"}
 	}
-	if err := c.Documents.Writable(realm.KindRealm); err != nil {
+	if err := c.Service.Writable(realm.KindRealm); err != nil {
 		return err
 	}
 	if err := c.deleteAndWait(r, d); err != nil {
@@ -308,7 +330,7 @@ func (c Config) validateRealmNames(r *api.Request, d realm.Document, old *realm.
 			return api.InvalidAttribute("aliases", err.Error())
 		}
 	}
-	realms, err := c.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
+	realms, err := c.documents.Documents(r.Context(), realm.KindRealm, realm.Root)
 	if err != nil {
 		return err
 	}

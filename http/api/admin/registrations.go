@@ -22,7 +22,7 @@ func (c Config) registrationOperations() []api.Operation {
 
 // listRegistrations responds with the registrations that have not expired.
 func (h documentHandler) listRegistrations(r *api.Request) error {
-	docs, err := h.Documents.Documents(r.Context(), h.kind, r.Realm)
+	docs, err := h.documents.Documents(r.Context(), h.kind, r.Realm)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/http/api"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service/config"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -52,7 +53,7 @@ func (c Config) restoreRealm(r *api.Request) error {
 		currentRealms: map[realm.Name]realm.Document{}, backupRealms: map[realm.Name]realm.Document{}, currentHashes: map[documentKey][sha256.Size]byte{},
 	}
 	if rr.userKey == "" {
-		if err := c.Documents.Writable(realm.KindRealm); err != nil {
+		if err := c.Service.Writable(realm.KindRealm); err != nil {
 			return err
 		}
 	}
@@ -136,7 +137,7 @@ func (rr *realmRestorer) run() error {
 // if the realm is not in the backup, its parent does not exist, or one of its aliases now belongs
 // to another realm.
 func (rr *realmRestorer) loadRealms() error {
-	all, err := rr.Documents.Documents(rr.r.Context(), realm.KindRealm, realm.Root)
+	all, err := rr.documents.Documents(rr.r.Context(), realm.KindRealm, realm.Root)
 	if err != nil {
 		return err
 	}
@@ -247,7 +248,7 @@ func (rr *realmRestorer) eachUserBatch(realmName realm.Name, visit func([]identi
 // documentKinds returns the kinds of configuration documents to restore from a backup. The stored
 // snapshots of journey versions are left untouched, because logins in progress still need them.
 func (rr *realmRestorer) documentKinds() []realm.DocumentKind {
-	kinds := realm.RealmScopedKinds()
+	kinds := config.RealmKinds()
 	if rr.rootRealm == realm.Root {
 		kinds = append(kinds, realm.KindGlobal)
 	}
@@ -262,7 +263,7 @@ func (rr *realmRestorer) restoreDocuments() error {
 			continue
 		}
 		for _, kind := range rr.documentKinds() {
-			all, err := rr.Documents.Documents(rr.r.Context(), kind, name)
+			all, err := rr.documents.Documents(rr.r.Context(), kind, name)
 			if err != nil {
 				return err
 			}
@@ -327,7 +328,7 @@ func (rr *realmRestorer) flush() error {
 	if len(rr.writes) == 0 {
 		return nil
 	}
-	_, err := rr.Documents.WriteDocuments(rr.r.Context(), rr.writes)
+	_, err := rr.apply(rr.r, func(_ Config, tx *config.Tx) error { return tx.Restore(rr.r.Context(), rr.writes...) })
 	rr.writes, rr.writesSize = nil, 0
 	return err
 }

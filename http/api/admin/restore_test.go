@@ -13,25 +13,22 @@ import (
 	"time"
 
 	"sojourn/actors/account"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
-	"sojourn/http/api"
 	"sojourn/http/api/apitest"
+	"sojourn/http/journeyhistory"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
 )
 
-// embeddedDocuments is an alias that lets apitest.Documents be embedded without its field name hiding one of its methods.
-type embeddedDocuments = apitest.Documents
-
-// cut wraps the user and document stores. It allows left more writes and fails all later ones.
+// cut wraps the user store. Together with cutDocuments, it allows left more writes and fails all later ones.
 type cut struct {
 	*apitest.Users
-	*embeddedDocuments
 
 	mu   sync.Mutex
 	left int
-	from string // the directory that realms are loaded from, if any
 }
 
 var errCut = errors.New("the member was killed")
@@ -52,18 +49,17 @@ func (c *cut) Commit(ctx context.Context, w account.Write) (identity.Identity, e
 	return c.Users.Commit(ctx, w)
 }
 
-func (c *cut) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
-	if err := c.write(); err != nil {
-		return nil, err
-	}
-	return c.embeddedDocuments.WriteDocuments(ctx, writes)
+type cutDocuments struct {
+	config.Store
+
+	cut *cut
 }
 
-func (c *cut) Writable(realm.DocumentKind) error {
-	if c.from != "" {
-		return &api.ConflictError{Reason: "they come from " + c.from}
+func (d cutDocuments) Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error) {
+	if err := d.cut.write(); err != nil {
+		return record.OperationResult{}, err
 	}
-	return nil
+	return d.Store.Commit(ctx, tx)
 }
 
 // restoreFixture is a test fixture with a backup, and with realms that have changed since the backup was taken.
@@ -88,8 +84,9 @@ func newRestoreFixture(t *testing.T, options ...func(*apitest.Config)) *restoreF
 	}}, cut: &cut{left: 1 << 30}}
 	s.Fixture = apitest.New(t, func(c *apitest.Config) {
 		s.cut.Users, _ = c.Admin.Users.(*apitest.Users)
-		s.cut.embeddedDocuments, _ = c.Admin.Documents.(*apitest.Documents)
-		c.Admin.Users, c.Admin.Documents, c.Admin.Archive = s.cut, s.cut, s.backup
+		c.Admin.Users = s.cut
+		c.Admin.Archive = s.backup
+		c.Admin.Service.History.Store = cutDocuments{Store: c.Admin.Service.History.Store, cut: s.cut}
 		for _, apply := range options {
 			apply(c)
 		}
@@ -133,11 +130,17 @@ func (f *restoreFixture) restore(query string) (status int, body string) {
 	return w.Code, w.Body.String()
 }
 
-// bodies returns the bodies of all stored documents, by key.
+func isHistory(key apitest.DocumentKey) bool {
+	return key.Kind == realm.KindChange || key.Kind == journeyhistory.Kind
+}
+
+// bodies returns the bodies of all stored documents but the history, by key.
 func (f *restoreFixture) bodies() map[string]string {
 	all := map[string]string{}
 	for key, d := range f.Docs.All {
-		all[fmt.Sprint(key)] = string(d.Body)
+		if !isHistory(key) {
+			all[fmt.Sprint(key)] = string(d.Body)
+		}
 	}
 	return all
 }
@@ -268,7 +271,7 @@ func TestRestoreRealmRefuses(t *testing.T) {
 		"a backup taken during the deletion": {"realm=/alpha&yes=true", func(s *restoreFixture) {
 			s.backup.Documents[1] = document(realm.KindRealm, "/", "/alpha", `{"sojournState":"deleting"}`)
 		}, 409, "only a part of the realm /alpha"},
-		"from a folder": {"realm=/alpha&yes=true", func(s *restoreFixture) { s.cut.from = "/etc/realms" }, 409, "/etc/realms"},
+		"from a folder": {"realm=/alpha&yes=true", func(s *restoreFixture) { s.Service.RealmsDir = "/etc/realms" }, 409, "/etc/realms"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newRestoreFixture(t)

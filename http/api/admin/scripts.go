@@ -16,28 +16,28 @@ import (
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/http/api"
+	"sojourn/http/service/config"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
-	"sojourn/internal/realm/settings"
 )
 
 // scriptOperations returns the operations of the scripts endpoint.
 func (c Config) scriptOperations() []api.Operation {
-	h := documentHandler{Config: c, kind: realm.KindScript, render: renderScript, parse: c.parseScript}
+	h := documentHandler{Config: c, kind: realm.KindScript, render: renderScript, parse: c.parseScript, prepare: Config.prepareScript}
 	return []api.Operation{
 		{Method: "GET", Run: h.list},
 		{Method: "POST", Action: "create", Run: h.create},
 		{Method: "POST", Action: "validate", Run: c.validateScript},
 		{Method: "GET", Path: "{id}", Run: h.getScript},
 		{Method: "PUT", Path: "{id}", Run: h.put},
-		{Method: "DELETE", Path: "{id}", Run: c.deleteScript},
+		{Method: "DELETE", Path: "{id}", Run: h.deleteScript},
 	}
 }
 
 // getScript responds with a stored script. It falls back to the default scripts that ship with
 // PingAM, because journeys refer to them by ID.
 func (h documentHandler) getScript(r *api.Request) error {
-	d, err := h.Documents.Document(r.Context(), h.kind, r.Realm, api.ResourceName(r))
+	d, err := h.documents.Document(r.Context(), h.kind, r.Realm, api.ResourceName(r))
 	if stock, ok := script.Builtin(api.ResourceName(r)); ok && errors.Is(err, realm.ErrNoDocument) {
 		d = realm.Document{ID: api.ResourceName(r), Rev: "0"}
 		d.Body, err = json.Marshal(map[string]any{
@@ -62,8 +62,7 @@ func renderScript(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 	return api.WithMeta(raw, d.ID, d.Rev, nil)
 }
 
-// parseScript validates the script in the request body and returns the document to store. It
-// returns 409 if another script in the realm has the same name.
+// parseScript validates the script in the request body and returns its document.
 func (c Config) parseScript(r *api.Request, id string) (realm.Document, error) {
 	body, err := r.Body()
 	if err != nil {
@@ -86,33 +85,39 @@ func (c Config) parseScript(r *api.Request, id string) (realm.Document, error) {
 	case s.Name == "":
 		return realm.Document{}, api.InvalidAttribute("name", "")
 	}
-	documents, err := c.Documents.Documents(r.Context(), realm.KindScript, r.Realm)
-	if err != nil {
-		return realm.Document{}, err
-	}
-	var previous tree.Script
-	for _, d := range documents {
-		if d.ID == id {
-			if other, err := tree.DecodeScript(d.Body); err == nil {
-				previous = other
-			}
-			continue
-		}
-		if name, err := wire.Member(d.Body, "name"); err == nil && name == s.Name { // read only the name, to avoid decoding each script's source
-			return realm.Document{}, api.Error{Status: http.StatusConflict, Message: "Script with name " + api.Shorten(s.Name) + " already exist in the realm"}
-		}
-	}
-	setAuthorAttributes(r, &s, previous)
 	s.ID = id
 	if _, err := c.collectScriptWarnings(r, r.Logger(), s); err != nil {
 		return realm.Document{}, err
 	}
+	return realm.Document{Kind: realm.KindScript, Realm: r.Realm, ID: id, Body: body}, nil
+}
+
+// prepareScript returns the body to store for a script. Like PingAM, it returns 409 if the script gets the name
+// of another, upon which the frodo tool chooses a new one. Only the names of libraries must really be unique.
+func (c Config) prepareScript(r *api.Request, d config.Draft) (json.RawMessage, error) {
+	s, err := decodeScript(d.Body)
+	if err != nil {
+		return nil, err
+	}
+	previous, _ := tree.DecodeScript(d.Stored) // a new script has no name or author
+	if s.Name != previous.Name {
+		others, err := c.documents.Documents(r.Context(), d.Kind, d.Realm)
+		if err != nil {
+			return nil, err
+		}
+		for _, other := range others {
+			if name, _ := wire.Member(other.Body, "name"); name == s.Name { // read only the name, to avoid decoding each script's source
+				return nil, api.Error{Status: http.StatusConflict, Message: "Script with name " + api.Shorten(s.Name) + " already exist in the realm"}
+			}
+		}
+	}
+	setAuthorAttributes(r, &s, previous)
+	s.ID = d.ID
 	raw, err := tree.EncodeScript(s)
 	if err != nil {
-		return realm.Document{}, err
+		return nil, err
 	}
-	stored, err := api.WithoutMeta(raw, false)
-	return realm.Document{Kind: realm.KindScript, Realm: r.Realm, ID: id, Body: stored}, err
+	return api.WithoutMeta(raw, false)
 }
 
 // decodeScript decodes the script in a request body. Invalid UTF-8 in the base64-encoded source is
@@ -142,7 +147,7 @@ func (c Config) validateScript(r *api.Request) error {
 	if s.Text == "" {
 		return api.InvalidAttribute("script", "")
 	}
-	documents, err := c.Documents.Documents(r.Context(), realm.KindScript, r.Realm)
+	documents, err := c.documents.Documents(r.Context(), realm.KindScript, r.Realm)
 	if err != nil {
 		return err
 	}
@@ -188,7 +193,7 @@ func decodeScripts(documents []realm.Document) []tree.Script {
 func (c Config) collectScriptWarnings(r *api.Request, log *slog.Logger, scripts ...tree.Script) (warnings []string, err error) {
 	libraries := scripts
 	if slices.ContainsFunc(scripts, func(s tree.Script) bool { return script.MayRequireLibraries(s.Text) }) {
-		stored, err := c.Documents.Documents(r.Context(), realm.KindScript, r.Realm)
+		stored, err := c.documents.Documents(r.Context(), realm.KindScript, r.Realm)
 		if err != nil {
 			return nil, err
 		}
@@ -222,60 +227,11 @@ func setAuthorAttributes(r *api.Request, s *tree.Script, previous tree.Script) {
 	}
 }
 
-// deleteScript deletes a script and responds with only its ID, as PingAM does. It returns 409 if
-// the script is still in use.
-func (c Config) deleteScript(r *api.Request) error {
-	p, err := api.ParsePrecondition(r)
+// deleteScript deletes a script and responds with only its ID, as PingAM does.
+func (h documentHandler) deleteScript(r *api.Request) error {
+	d, err := h.deleteNamed(r)
 	if err != nil {
 		return err
 	}
-	id := api.ResourceName(r)
-	nodes, err := c.Documents.Documents(r.Context(), realm.KindNode, r.Realm)
-	if err != nil {
-		return err
-	}
-	for _, d := range nodes {
-		n, err := tree.DecodeNode(d.Body)
-		if err != nil {
-			continue
-		}
-		if strings.EqualFold(n.ScriptID(), id) {
-			return api.Error{Status: http.StatusConflict, Message: "The script is used by node " + d.ID + ": change or delete the node first"}
-		}
-	}
-	if err := c.checkScriptUnused(r, id); err != nil {
-		return err
-	}
-	if _, err := c.Documents.DeleteDocument(r.Context(), realm.KindScript, r.Realm, id, p); err != nil {
-		return err
-	}
-	return r.WriteOK(append(wire.AppendString(append(r.Buf[:0], `{"_id":`...), id), '}'))
-}
-
-// checkScriptUnused returns a 409 error if the OpenID provider settings, an OAuth client or an
-// identity provider uses the script. PingAM's default scripts can always be deleted, because a
-// built-in version replaces them.
-func (c Config) checkScriptUnused(r *api.Request, id string) error {
-	if _, stock := script.Builtin(id); stock {
-		return nil
-	}
-	if p := r.Settings.Provider; p != nil && (strings.EqualFold(p.ClaimsScript, id) || strings.EqualFold(p.AccessTokens.Script, id)) {
-		return api.Error{Status: http.StatusConflict, Message: "The script is used by the OAuth2 provider: remove it from the oauth-oidc settings first"}
-	}
-	for _, p := range r.Settings.IdentityProviders {
-		if strings.EqualFold(p.TransformScript, id) {
-			return api.Error{Status: http.StatusConflict, Message: "The script is used by identity provider " + p.Name + ": change or delete the identity provider first"}
-		}
-	}
-	clients, err := c.Documents.Documents(r.Context(), realm.KindClient, r.Realm)
-	if err != nil {
-		return err
-	}
-	for _, d := range clients {
-		if client, err := settings.DecodeStoredClient(d.ID, d.Body); err == nil && client.Overrides != nil &&
-			(strings.EqualFold(client.Overrides.ClaimsScript, id) || strings.EqualFold(client.Overrides.AccessTokenScript, id)) {
-			return api.Error{Status: http.StatusConflict, Message: "The script is used by client " + api.Shorten(d.ID) + ": change or delete the client first"}
-		}
-	}
-	return nil
+	return r.WriteOK(append(wire.AppendString(append(r.Buf[:0], `{"_id":`...), d.ID), '}'))
 }

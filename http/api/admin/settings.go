@@ -7,6 +7,7 @@ import (
 	"reflect"
 
 	"sojourn/http/api"
+	"sojourn/http/service/config"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
@@ -107,7 +108,7 @@ func (h settingsHandler) resourceID() string {
 // from the content.
 func (h settingsHandler) render(r *api.Request, resourceID string) (body json.RawMessage, rev string, err error) {
 	stored := h.emptyDocument(r)
-	d, err := h.Documents.Document(r.Context(), stored.Kind, stored.Realm, h.id)
+	d, err := h.documents.Document(r.Context(), stored.Kind, stored.Realm, h.id)
 	if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 		return nil, "", err
 	}
@@ -146,7 +147,7 @@ func (c Config) loadSettingsLayers(r *api.Request, realmName realm.Name) (settin
 // loadSettingsBodies returns the bodies of all documents of one kind in a realm, keyed by document
 // ID.
 func (c Config) loadSettingsBodies(r *api.Request, kind realm.DocumentKind, realmName realm.Name) (map[string]json.RawMessage, error) {
-	documents, err := c.Documents.Documents(r.Context(), kind, realmName)
+	documents, err := c.documents.Documents(r.Context(), kind, realmName)
 	bodies := make(map[string]json.RawMessage, len(documents))
 	for _, d := range documents {
 		bodies[d.ID] = d.Body
@@ -173,7 +174,7 @@ func (h settingsHandler) parsePrecondition(r *api.Request) (realm.Precondition, 
 		return p, err
 	}
 	d := h.emptyDocument(r)
-	if _, err := h.Documents.Document(r.Context(), d.Kind, d.Realm, d.ID); !errors.Is(err, realm.ErrNoDocument) {
+	if _, err := h.documents.Document(r.Context(), d.Kind, d.Realm, d.ID); !errors.Is(err, realm.ErrNoDocument) {
 		return p, err
 	}
 	_, rev, err := h.render(r, "")
@@ -200,14 +201,21 @@ func (h settingsHandler) put(r *api.Request) error {
 // create stores the request body as the settings document and responds with 201. It fails if the
 // document is already stored.
 func (h settingsHandler) create(r *api.Request) error {
-	_, err := h.saveBody(r, realm.Precondition{IfNoneMatch: true})
-	if errors.Is(err, realm.ErrConflict) {
-		err = errExists
-	}
-	if err != nil {
-		return err
+	if _, err := h.saveBody(r, realm.Precondition{IfNoneMatch: true}); err != nil {
+		return existsIfConflict(err)
 	}
 	return h.writeSettings(r, true)
+}
+
+// update stores the body that prepare returns for the stored one, which may be nil, if the precondition holds.
+func (h settingsHandler) update(
+	r *api.Request, p realm.Precondition, prepare func(h settingsHandler, current json.RawMessage) (json.RawMessage, error),
+) (created bool, err error) {
+	result, err := h.apply(r, func(c Config, tx *config.Tx) error {
+		h.Config = c
+		return tx.Update(r.Context(), h.emptyDocument(r), p, func(d config.Draft) (json.RawMessage, error) { return prepare(h, d.Stored) })
+	})
+	return result.Created, err
 }
 
 // saveBody validates the request body and stores it as the settings document if the precondition
@@ -217,7 +225,7 @@ func (h settingsHandler) saveBody(r *api.Request, p realm.Precondition) (created
 	if err != nil {
 		return false, err
 	}
-	_, created, err = h.updateDocumentIf(r, h.emptyDocument(r), p, func(current json.RawMessage) (json.RawMessage, error) {
+	return h.update(r, p, func(h settingsHandler, current json.RawMessage) (json.RawMessage, error) {
 		prepared, err := h.prepareBody(r, body)
 		switch {
 		case err != nil:
@@ -227,7 +235,6 @@ func (h settingsHandler) saveBody(r *api.Request, p realm.Precondition) (created
 		}
 		return h.keepBaseline(r, prepared)
 	})
-	return created, err
 }
 
 // keepBaseline returns body, which replaces the whole settings document, with the settings of the security
@@ -257,7 +264,7 @@ func (h settingsHandler) patch(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	_, _, err = h.updateDocumentIf(r, h.emptyDocument(r), p, func(current json.RawMessage) (json.RawMessage, error) {
+	_, err = h.update(r, p, func(h settingsHandler, current json.RawMessage) (json.RawMessage, error) {
 		if current == nil && h.isOptional() {
 			return nil, realm.ErrNoDocument
 		}
@@ -310,9 +317,6 @@ func (h settingsHandler) prepareBody(r *api.Request, body json.RawMessage) (json
 // responds with those values. For a document that exists only while it is stored, it responds with
 // the deleted values. The settings of the security baseline return to their initial values instead.
 func (h settingsHandler) reset(r *api.Request) error {
-	if err := h.validateChange(r, nil); err != nil {
-		return err
-	}
 	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
@@ -321,22 +325,29 @@ func (h settingsHandler) reset(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	d := h.emptyDocument(r)
-	if d.Body, err = h.keepBaseline(r, nil); err != nil {
-		return err
-	}
-	if d.Body != nil {
-		_, _, err = h.saveDocumentIf(r, d, p)
-	} else {
-		_, err = h.Documents.DeleteDocument(r.Context(), d.Kind, d.Realm, d.ID, p)
-	}
-	if err != nil {
+	if _, err := h.apply(r, func(c Config, tx *config.Tx) error {
+		return settingsHandler{Config: c, id: h.id, global: h.global}.resetIn(r, tx, p)
+	}); err != nil {
 		return err
 	}
 	if h.isOptional() {
 		return api.WriteResource(r, previous, rev)
 	}
 	return h.writeSettings(r, false)
+}
+
+func (h settingsHandler) resetIn(r *api.Request, tx *config.Tx, p realm.Precondition) (err error) {
+	if err := h.validateChange(r, nil); err != nil {
+		return err
+	}
+	d := h.emptyDocument(r)
+	if d.Body, err = h.keepBaseline(r, nil); err != nil {
+		return err
+	}
+	if d.Body == nil {
+		return tx.Delete(r.Context(), d, p)
+	}
+	return tx.Put(r.Context(), d, p)
 }
 
 // writeSettings responds with the current settings document, with status 201 if it was just
@@ -355,7 +366,7 @@ func (h settingsHandler) writeSettings(r *api.Request, created bool) error {
 func (h settingsHandler) validateChange(r *api.Request, body json.RawMessage) error {
 	realms := []realm.Name{r.Realm}
 	if h.global {
-		documents, err := h.Documents.Documents(r.Context(), realm.KindRealm, realm.Root)
+		documents, err := h.documents.Documents(r.Context(), realm.KindRealm, realm.Root)
 		if err != nil {
 			return err
 		}

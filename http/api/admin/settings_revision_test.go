@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"sojourn/http/api/apitest"
-	"sojourn/internal/realm"
 )
 
 // Of two writes that start from the same revision of a settings document, the second is refused,
@@ -40,6 +39,6 @@ func TestConfigSource(t *testing.T) {
 	r := apitest.New(t)
 	get := apitest.Request{Method: http.MethodGet, Path: "/realm-config/sojourn/source", Header: apitest.Bearer(apitest.OperatorToken)}
 	r.Expect("from the store", get, http.StatusOK, `{"fromFiles":false,"readOnly":[]}`)
-	r.Docs.FromFiles = []realm.DocumentKind{realm.KindRealm, realm.KindSettings}
-	r.Expect("from files", get, http.StatusOK, `{"fromFiles":true,"readOnly":["settings","realm"]}`)
+	r.Service.RealmsDir = "realms"
+	r.Expect("from files", get, http.StatusOK, `{"fromFiles":true,"readOnly":["realm","global","settings","tree","node","script","emailTemplate","client","identityProvider"]}`)
 }

@@ -5,10 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"sojourn/actors/nodes"
 	"sojourn/http/changelog"
-	"sojourn/http/journeyhistory"
-	"sojourn/internal/realm"
 )
 
 // Changes is a change history that a test fills. If Fail is set, queries return that error.
@@ -40,20 +37,4 @@ func (m *Changes) Changes(_ context.Context, q changelog.Query) (changelog.Page,
 		}
 	}
 	return search.Page, m.Fail
-}
-
-// PublishJourney writes a journey and its new version, not atomically. No other write records a version.
-func (m *Documents) PublishJourney(ctx context.Context, p journeyhistory.Publication) (journeyhistory.Result, error) {
-	history, err := journeyhistory.Load(ctx, m, p.Writes[0].Realm, nodes.Builtin())
-	if err != nil {
-		return journeyhistory.Result{}, err
-	}
-	versions, result, err := history.Plan(p, changelog.Origin{Via: changelog.ViaREST}, Noon)
-	if draft, _ := m.Document(ctx, journeyhistory.KindDraft, p.Writes[0].Realm, p.Journey); p.DiscardDraft != "" && draft.Rev == p.DiscardDraft {
-		versions = append(versions, realm.DocumentWrite{Document: draft, Delete: true})
-	}
-	if err == nil {
-		_, err = m.WriteDocuments(ctx, slices.Concat(p.Writes, versions))
-	}
-	return result, err
 }

@@ -26,7 +26,9 @@ import (
 	"sojourn/http/api/login"
 	"sojourn/http/api/session"
 	"sojourn/http/api/users"
+	"sojourn/http/changelog"
 	"sojourn/http/clientstatus"
+	"sojourn/http/service/config"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
@@ -58,6 +60,7 @@ type Fixture struct {
 	Store     *Sessions
 	Users     *Users
 	Docs      *Documents
+	Service   *config.Service // changes Docs
 	Changes   *Changes
 	Grants    *Grants
 	Clients   *Clients
@@ -108,6 +111,12 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 	}
 	r.Clients = &Clients{Recorder: clientstatus.NewRecorder(Noon), fixture: r}
 	r.Users.sessions = r.Store
+	r.Service = &config.Service{
+		History:   config.NewHistory(r.Docs, func() time.Time { return r.Now }, slog.New(slog.DiscardHandler)),
+		NodeTypes: nodes.Builtin(),
+		Origin:    func(context.Context) changelog.Origin { return changelog.Origin{Via: changelog.ViaREST} },
+		OnWrite:   func(context.Context, config.Write) {},
+	}
 	editor := &account.Editor{Users: r.Users, Hash: r.Users.HashPassword, Store: r.Users, Now: func() time.Time { return r.Now }}
 	cfg := Config{
 		API: api.Config{
@@ -133,7 +142,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
 		Groups:  r.groupsConfig(),
 		Admin: admin.Config{
-			Documents: r.Docs, Attachments: r.Docs, Users: r.Users, Realms: realmDeleter{r}, Archive: &Backup{}, Logouts: noLogouts{}, Jobs: noJobs{}, Changes: r.Changes, Clients: r.Clients,
+			Service: r.Service, Attachments: r.Docs, Users: r.Users, Realms: realmDeleter{r}, Archive: &Backup{}, Logouts: noLogouts{}, Jobs: noJobs{}, Changes: r.Changes, Clients: r.Clients,
 			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
 			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,

@@ -68,7 +68,7 @@ func (s groupStore) commit(ctx context.Context, c groups.Change) (rev string, er
 		rev = cmp.Or(rev, stored.Rev)
 	}
 	for _, w := range c.Members {
-		if _, err := s.Commit(ctx, w); err != nil {
+		if _, err := s.Users.Commit(ctx, w); err != nil {
 			return "", err
 		}
 	}

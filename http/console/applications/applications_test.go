@@ -217,7 +217,7 @@ func TestOnlyTheRealmsAdministratorsHaveAccess(t *testing.T) {
 
 func TestRealmFromFilesAllowsOnlyNewSecrets(t *testing.T) {
 	f := newFixture(t)
-	f.Docs.FromFiles = []realm.DocumentKind{realm.KindClient, realm.KindSettings}
+	f.Service.RealmsDir = "realms"
 	if page := f.chief.Get(view).Expect(http.StatusOK, "managed from files", "Rotate secret"); strings.Contains(page.HTML, "/applications/edit") {
 		t.Error("the page offers to edit the application")
 	}

@@ -124,7 +124,7 @@ func TestRolesFilesAndOutage(t *testing.T) {
 	s, b := newServer(t, nil)
 	s.SignIn("/", "helper").Get("/branding/preview").Expect(http.StatusForbidden)
 	s.SignIn("/alpha", "local").Get("/branding/emails?realm=/").Expect(http.StatusForbidden)
-	s.Docs.FromFiles = []realm.DocumentKind{realm.KindSettings, realm.KindEmailTemplate}
+	s.Service.RealmsDir = "realms"
 	paths := []string{"/branding", "/branding/texts", "/branding/emails", "/branding/emails/edit?name=invitation", "/branding/emails/reset?name=invitation"}
 	for _, path := range paths {
 		if page := b.Get(path).Expect(http.StatusOK, "managed from files"); regexp.MustCompile(`<button class="(primary|danger)`).MatchString(page.HTML) {

@@ -23,7 +23,7 @@ func createDraft(viewer *consoletest.Browser, name, source string) consoletest.P
 
 func TestCreateJourney(t *testing.T) {
 	s, chief := newServer(t)
-	s.Docs.FromFiles = realm.RealmScopedKinds()
+	s.Service.RealmsDir = "realms"
 	createDraft(chief, "<b>Staff", "").Expect(http.StatusOK, "<b>Staff Draft", "Check password")
 	if s.hasDocument(realm.KindTree, "<b>Staff") {
 		t.Error("the new journey is published")
@@ -78,7 +78,7 @@ func TestDeleteIsRefused(t *testing.T) {
 	chief.Get("/journeys/delete?name=Login").Expect(http.StatusUnprocessableEntity, "lock administrators out")
 	chief.Post("/journeys/delete?name=Login", url.Values{"acknowledged": {"true"}}).Expect(http.StatusUnprocessableEntity)
 
-	s.Docs.FromFiles = realm.RealmScopedKinds()
+	s.Service.RealmsDir = "realms"
 	chief.Get("/journeys/delete?name=Factor").Expect(http.StatusConflict, "managed from files")
 	if strings.Contains(chief.Get("/journeys").Text(), "Delete") {
 		t.Error("the list offers to delete journeys that are managed from files")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 )
 
@@ -15,7 +16,8 @@ import (
 func (s server) publishRetryLimit(limit int, note string) {
 	s.T.Helper()
 	d := realm.Document{Kind: realm.KindNode, Realm: realm.Root, ID: nodeID("Again"), Body: fmt.Appendf(nil, `{"retryLimit":%d,"_type":{"_id":"RetryLimitDecisionNode"}}`, limit)}
-	if _, err := s.Docs.PublishJourney(s.T.Context(), journeyhistory.Publication{Journey: "Login", Note: note, Writes: []realm.DocumentWrite{{Document: d}}}); err != nil {
+	p := journeyhistory.Publication{Journey: "Login", Note: note, Writes: []realm.DocumentWrite{{Document: d}}}
+	if _, err := s.Service.Apply(s.T.Context(), s.Service.History.Log, func(tx *config.Tx) error { return tx.Publish(s.T.Context(), p) }); err != nil {
 		s.T.Fatal(err)
 	}
 }
@@ -37,9 +39,9 @@ func TestHistoryAndRollback(t *testing.T) {
 	dialog.Submit("Roll back", nil).Expect(http.StatusBadRequest, "Check this box")
 	dialog.Submit("Roll back", confirmed).Expect(http.StatusOK, "Version 4 Current too strict Rollback to version 1", "Removed: 3 Added: 7")
 
-	s.Docs.FromFiles = []realm.DocumentKind{realm.KindRealm, realm.KindSettings, realm.KindTree}
+	s.Service.RealmsDir = "realms"
 	if page := chief.Get(history); strings.Contains(page.Text(), "Roll back") {
 		t.Error("a journey from files can be rolled back")
 	}
-	chief.Get(rollback).Expect(http.StatusConflict, "loaded from files")
+	chief.Get(rollback).Expect(http.StatusConflict, "edit the files instead")
 }

@@ -270,13 +270,13 @@ func TestPublishNewJourney(t *testing.T) {
 func TestReviewInRealmFromFiles(t *testing.T) {
 	p := newPublishFixture(t)
 	form := p.edit("Factor", changeAttribute("Deny", "retryLimit", "2"))
-	p.Docs.FromFiles = realm.RealmScopedKinds()
+	p.Service.RealmsDir = "realms"
 	review := p.review("Factor").Expect(http.StatusOK, "Added: 2", "managed from files")
 	expectNoText(t, review, ">Publish<")
 	if file := p.admin.Get(findLink(t, review, ">Download<")); !strings.Contains(file.HTML, "retryLimit: 2") {
 		t.Errorf("downloaded %s", file.HTML)
 	}
-	form.Submit("Publish", nil).Expect(http.StatusConflict, "loaded from files")
+	form.Submit("Publish", nil).Expect(http.StatusConflict, "edit the files instead")
 }
 
 // Each journey is published as it was opened, and after an edit and its undo. Without the variable CORPUS,

@@ -150,7 +150,7 @@ func TestRolesFilesAndOutage(t *testing.T) {
 	addOffice(b, "office")
 	s.SignIn("/", "helper").Get("/providers").Expect(http.StatusForbidden)
 	s.SignIn("/alpha", "local").Post("/providers/delete?realm=/&name=office", nil).Expect(http.StatusForbidden)
-	s.Docs.FromFiles = []realm.DocumentKind{realm.KindIdentityProvider}
+	s.Service.RealmsDir = "realms"
 	for _, path := range []string{"", "/show", "/edit", "/delete", "/disable"} {
 		page := b.Get("/providers"+path+"?name=office").Expect(http.StatusOK, "managed from files")
 		if regexp.MustCompile(`<button class="(primary|danger)|/providers/(add|edit|delete)\?`).MatchString(page.HTML) {
@@ -176,11 +176,11 @@ func TestAddBuiltInJourneys(t *testing.T) {
 	const notOffered, button = "does not offer identity providers yet", "Add the built-in journeys"
 	s, b := newServer(t)
 	page := addOffice(b, "office").Expect(http.StatusOK, notOffered)
-	s.Docs.FromFiles = []realm.DocumentKind{realm.KindTree}
+	s.Service.RealmsDir = "realms"
 	if text := b.Get("/providers").Expect(http.StatusOK, notOffered, "realms directory").Text(); strings.Contains(text, button) {
 		t.Errorf("a realm that is managed from files offers the form: %s", text)
 	}
-	s.Docs.FromFiles = nil
+	s.Service.RealmsDir = ""
 	if text := page.Submit(button, nil).Expect(http.StatusOK, "Added 1 journey: Provider.").Text(); strings.Contains(text, notOffered) {
 		t.Errorf("the warning remains: %s", text)
 	}

@@ -139,7 +139,7 @@ func TestLockoutWarning(t *testing.T) {
 func TestFromFiles(t *testing.T) {
 	s, chief := newServer(t)
 	form := chief.Get(idleTime)
-	s.Docs.FromFiles = []realm.DocumentKind{realm.KindRealm, realm.KindSettings}
+	s.Service.RealmsDir = "realms"
 	form.Submit("Save", value("15")).Expect(http.StatusConflict, "read-only")
 	for _, path := range []string{idleTime, "/realms"} {
 		if page := chief.Get(path).Expect(http.StatusOK, "managed from files"); strings.Contains(page.Text(), "Save") || strings.Contains(page.Text(), "Add a realm") {

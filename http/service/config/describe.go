@@ -2,8 +2,10 @@ package config
 
 import (
 	"bytes"
+	"context"
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"net/url"
 	"slices"
 
@@ -14,84 +16,115 @@ import (
 	"sojourn/internal/realm"
 )
 
-// describe returns the change history's description of the write w. If compare is true, the description
-// includes the changed fields. The result changed is false if the write changes nothing, or concerns
-// data that is not configuration.
-func describe(w Write, nodeTypes *node.Registry, compare bool) (object changelog.Object, changed bool) {
-	if !slices.Contains(changelog.Kinds(), string(w.Kind)) || bytes.Equal(w.Before, w.After) {
-		return object, false
+// DescribeDeletion returns the history entries for deleting the given documents of a realm that is
+// itself being deleted, and therefore needs no journey versions.
+func (s *Service) DescribeDeletion(ctx context.Context, stored []realm.Document) []realm.DocumentWrite {
+	writes := make([]Write, len(stored))
+	for i, d := range stored {
+		writes[i] = Write{Kind: d.Kind, Realm: d.Realm, ID: d.ID, Before: d.Body}
 	}
-	object = changelog.Object{Kind: string(w.Kind), ID: w.ID, Operation: changelog.Modified, Incomplete: !compare}
+	return s.entriesFor(ctx, writes)
+}
+
+// maxCompared is the size of the largest batch whose differences are recorded. For a larger one, such as
+// a restore, the history only names the objects.
+const maxCompared = 500
+
+// entriesFor returns the history entries for writes, which are none if nothing changes.
+func (s *Service) entriesFor(ctx context.Context, writes []Write) (entries []realm.DocumentWrite) {
+	byRealm := map[realm.Name][]changelog.Object{}
+	for _, w := range writes {
+		if kind := KindOf(w.Kind); kind.Name != "" && !bytes.Equal(w.Before, w.After) {
+			byRealm[w.owner()] = append(byRealm[w.owner()], kind.describe(w, s.NodeTypes, len(writes) <= maxCompared))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byRealm)) {
+		entries = append(entries, s.History.NewEntries(s.Origin(ctx), name, byRealm[name])...)
+	}
+	return entries
+}
+
+// describe returns the change history's description of the write w. If compare is true, the description
+// includes the changed fields.
+func (k Kind) describe(w Write, types *node.Registry, compare bool) changelog.Object {
+	object := changelog.Object{Kind: string(w.Kind), ID: w.ID, Operation: changelog.Modified, Incomplete: !compare}
 	latest := w.After
 	switch {
 	case w.Before == nil:
 		object.Operation = changelog.Created
 	case w.After == nil:
-		object.Operation, latest = changelog.Deleted, w.Before
+		object.Operation = changelog.Deleted
+		latest = w.Before
 	}
-	if name := readName(w.Kind, latest); name != w.ID {
-		object.Name = name
+	if k.DisplayName != nil && k.DisplayName(latest) != w.ID {
+		object.Name = k.DisplayName(latest)
 	}
-	if compare {
-		secrets := slices.Concat(secretPaths(w.Kind, w.Before, nodeTypes), secretPaths(w.Kind, w.After, nodeTypes))
-		object.Fields = changelog.Compare(readable(w.Kind, w.Before), readable(w.Kind, w.After), secrets)
+	if !compare {
+		return object
 	}
-	return object, true
+	var secrets []string
+	if k.Secrets != nil {
+		secrets = slices.Concat(k.Secrets(w.Before, types), k.Secrets(w.After, types))
+	}
+	if k.Readable != nil {
+		w.Before = k.Readable(w.Before)
+		w.After = k.Readable(w.After)
+	}
+	object.Fields = changelog.Compare(w.Before, w.After, secrets)
+	return object
 }
 
-// readName returns a document's display name, or "" if the document has no name other than its ID.
-func readName(kind realm.DocumentKind, body []byte) string {
-	switch kind {
-	case realm.KindNode:
-		config, _ := tree.DecodeNode(body) // an invalid node has no type
-		return config.Type
-	case realm.KindScript, realm.KindGroup:
-		fields, _ := amjson.Object(body) // an invalid document has no name
-		name, _ := amjson.String(fields["name"])
-		return name
-	default:
-		return ""
-	}
+func readNodeType(body []byte) string {
+	n, _ := tree.DecodeNode(body) // an invalid node has no type
+	return n.Type
 }
 
-// secretPaths returns the attributes of a document that can contain a secret, in addition to those that
-// changelog.Compare recognizes by name.
-func secretPaths(kind realm.DocumentKind, body []byte, nodeTypes *node.Registry) []string {
-	switch kind {
-	case realm.KindNode:
-		config, _ := tree.DecodeNode(body) // an invalid node has no attributes
-		_, secrets := nodeTypes.OmitSecrets(config)
-		return secrets
-	case realm.KindWebhook:
-		return []string{"url", "headers", "body"}
-	case realm.KindClient:
-		return []string{"advancedOAuth2ClientConfig.customProperties", "signEncOAuth2ClientConfig.jwkSet"}
-	default:
-		return nil
-	}
+func readName(body []byte) string {
+	fields, _ := amjson.Object(body) // an invalid document has no name
+	name, _ := amjson.String(fields["name"])
+	return name
 }
 
-// readable converts a configuration document to the form that the change history shows. It decodes a
-// script's source from base64. For a webhook it adds the field "host", because the full URL can contain
-// a secret and is not shown.
-func readable(kind realm.DocumentKind, body []byte) json.RawMessage {
-	if kind != realm.KindScript && kind != realm.KindWebhook {
-		return body
-	}
+func listNodeSecrets(body []byte, types *node.Registry) []string {
+	n, _ := tree.DecodeNode(body) // an invalid node has no attributes
+	_, secrets := types.OmitSecrets(n)
+	return secrets
+}
+
+func fixedSecrets(paths ...string) func([]byte, *node.Registry) []string {
+	return func([]byte, *node.Registry) []string { return paths }
+}
+
+// withPlainSource decodes a script's source from base64.
+func withPlainSource(body []byte) json.RawMessage {
+	return deriveField(body, "script", "script", func(encoded string) (string, bool) {
+		source, err := base64.StdEncoding.DecodeString(encoded)
+		return string(source), err == nil
+	})
+}
+
+// withHost adds a webhook's host, because its full URL can contain a secret and is not shown.
+func withHost(body []byte) json.RawMessage {
+	return deriveField(body, "url", "host", func(target string) (string, bool) {
+		u, err := url.Parse(target)
+		if err != nil {
+			return "", false
+		}
+		return u.Host, true
+	})
+}
+
+// deriveField returns body with the field named to set from the text in the field named from. It returns body
+// unchanged if there is no such text, or derive rejects it.
+func deriveField(body []byte, from, to string, derive func(string) (string, bool)) json.RawMessage {
 	var fields map[string]any
-	if json.Unmarshal(body, &fields) != nil || fields == nil {
+	_ = json.Unmarshal(body, &fields) // an invalid document has no fields
+	text, isText := fields[from].(string)
+	derived, ok := derive(text)
+	if !isText || !ok {
 		return body
 	}
-	if encoded, ok := fields["script"].(string); ok {
-		if source, err := base64.StdEncoding.DecodeString(encoded); err == nil {
-			fields["script"] = string(source)
-		}
-	}
-	if target, ok := fields["url"].(string); ok {
-		if u, err := url.Parse(target); err == nil {
-			fields["host"] = u.Host
-		}
-	}
+	fields[to] = derived
 	encoded, _ := amjson.Marshal(fields) // cannot fail, because the fields were decoded from JSON
 	return encoded
 }

@@ -1,8 +1,3 @@
-// Package config records the history of configuration changes in the replicated store, and reads and
-// trims it. Package changelog defines its entries.
-//
-// Entries are documents of realm.KindChange in the top-level realm, so they are replicated and backed up
-// like the configuration itself, and outlive the deletion of their realm.
 package config
 
 import (
@@ -16,21 +11,20 @@ import (
 	"sojourn/cts/record"
 	"sojourn/http/changelog"
 	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // Store is the replicated store of documents (cts.Store).
 type Store interface {
+	Reader
 	Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error)
-	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
-	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
 	ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error
-	PutDocumentWith(ctx context.Context, d realm.Document, p realm.Precondition, attached []realm.DocumentWrite) (realm.Document, bool, error)
-	DeleteDocumentWith(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string, p realm.Precondition, attached []realm.DocumentWrite) (realm.Document, error)
-	WriteDocumentsWith(ctx context.Context, writes, attached []realm.DocumentWrite) ([]bool, error)
 	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error)
 }
 
-// History is the change history. It is safe for concurrent use.
+// History is the change history, whose entries package changelog defines. They are documents of
+// realm.KindChange in the top-level realm, so they are replicated and backed up like the configuration itself,
+// and outlive the deletion of their realm. History is safe for concurrent use.
 type History struct {
 	Store Store
 	Now   func() time.Time
@@ -38,15 +32,26 @@ type History struct {
 
 	lastMicros atomic.Int64 // the time of this member's latest entry
 	grown      atomic.Bool  // entries were written since the last check of the limits
-	// journeyTurn is a semaphore that allows one write of journeys at a time, because concurrent writes
-	// would conflict with each other.
-	journeyTurn chan struct{}
+	// turn is a semaphore that a change holds while it is repeated after a conflict. This member's other changes
+	// wait for it, so that a stream of quick ones cannot starve a slow one.
+	turn chan struct{}
 }
 
 // NewHistory returns the history in store.
 func NewHistory(store Store, now func() time.Time, log *slog.Logger) *History {
-	return &History{Store: store, Now: now, Log: log, journeyTurn: make(chan struct{}, 1)}
+	return &History{Store: store, Now: now, Log: log, turn: make(chan struct{}, 1)}
 }
+
+func (h *History) takeTurn(ctx context.Context) error {
+	select {
+	case h.turn <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return unavailable.FromContextError(ctx.Err())
+	}
+}
+
+func (h *History) endTurn() { <-h.turn }
 
 // startID is the ID of a document in each sub-realm that points to the history entry for the realm's
 // creation. Earlier entries belong to a deleted realm of the same name, so they are shown only in the
@@ -75,7 +80,7 @@ func (h *History) RealmCreated(ctx context.Context, name realm.Name) (time.Time,
 // recordTimeout limits the write of an entry for a change that is in effect already.
 const recordTimeout = 10 * time.Second
 
-// record adds a history entry for a change that has already happened without going through a Recorder.
+// record adds a history entry for a change that has already happened without going through a Service.
 // It continues if ctx is canceled, and logs a failure.
 func (h *History) record(ctx context.Context, origin changelog.Origin, realmName realm.Name, objects ...changelog.Object) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)

@@ -1,0 +1,128 @@
+package config
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"sojourn/actors/node"
+	"sojourn/http/changelog"
+	"sojourn/http/journeyhistory"
+	"sojourn/internal/realm"
+)
+
+// Reader reads configuration documents. A Service reads the stored ones, and a Tx also sees its own writes.
+type Reader interface {
+	// Document returns realm.ErrNoDocument only if the document definitely does not exist.
+	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
+	// Documents returns all documents of one kind in a realm, sorted by ID.
+	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
+}
+
+// Service changes the configuration on behalf of one source of changes, such as the REST API. All fields but
+// RealmsDir are required.
+type Service struct {
+	History *History
+	// NodeTypes declares which attributes of nodes are secret.
+	NodeTypes *node.Registry
+	// RealmsDir, if set, is the directory that owns the kinds with InFiles. This service cannot change those.
+	RealmsDir string
+	// Origin identifies the author of the change with the given context.
+	Origin func(context.Context) changelog.Origin
+	// OnWrite is called after each successful write of a document.
+	OnWrite func(context.Context, Write)
+}
+
+// Result describes a change.
+type Result struct {
+	// Document is the first document that the change wrote, with its new revision, or the last version of one that
+	// it deleted. Created is true if that document is new.
+	Document realm.Document
+	Created  bool
+	// Journey is set if the change published a journey.
+	Journey journeyhistory.Result
+}
+
+// ConflictError refuses a change because of the state of the configuration. Its message says what to do.
+type ConflictError struct{ Reason string }
+
+func (e *ConflictError) Error() string { return e.Reason }
+
+// ErrTooLarge refuses a document of more than realm.MaxDocumentBytes.
+var ErrTooLarge = errors.New("the document is too large")
+
+// Document implements Reader.
+func (s *Service) Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
+	return s.History.Store.Document(ctx, kind, r, id)
+}
+
+// Documents implements Reader.
+func (s *Service) Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error) {
+	return s.History.Store.Documents(ctx, kind, r)
+}
+
+// Writable returns a *ConflictError if the documents of a kind are loaded from files.
+func (s *Service) Writable(kind realm.DocumentKind) error {
+	if s.RealmsDir == "" || !KindOf(kind).InFiles {
+		return nil
+	}
+	return &ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, " +
+		"because this server loads them from the directory " + s.RealmsDir + " (realmsDir): edit the files instead"}
+}
+
+// Apply commits the writes that change makes to its Tx, all or none. It calls change again if another change
+// commits in between, so change must have no other effect. log receives the warnings of Kind.Prepare.
+func (s *Service) Apply(ctx context.Context, log *slog.Logger, change func(*Tx) error) (Result, error) {
+	if err := s.History.takeTurn(ctx); err != nil {
+		return Result{}, err
+	}
+	s.History.endTurn()
+	result, err := s.try(ctx, log, change)
+	if !errors.Is(err, errOutdated) {
+		return result, err
+	}
+	if err := s.History.takeTurn(ctx); err != nil {
+		return Result{}, err
+	}
+	defer s.History.endTurn()
+	for errors.Is(err, errOutdated) {
+		result, err = s.try(ctx, log, change)
+	}
+	return result, err
+}
+
+func (s *Service) try(ctx context.Context, log *slog.Logger, change func(*Tx) error) (Result, error) {
+	tx, err := s.plan(ctx, log, change)
+	if err != nil || len(tx.writes) == 0 {
+		return Result{}, err
+	}
+	if err := tx.checkWritable(); err != nil {
+		return Result{}, err
+	}
+	err = tx.commit(ctx)
+	return tx.result, err
+}
+
+// DryRun is like Apply, but stores nothing, and also works for documents that are loaded from files.
+func (s *Service) DryRun(ctx context.Context, change func(*Tx) error) (Result, error) {
+	tx, err := s.plan(ctx, slog.New(slog.DiscardHandler), change)
+	return tx.result, err
+}
+
+// plan runs change, checks its result and adds the journey versions that it creates.
+func (s *Service) plan(ctx context.Context, log *slog.Logger, change func(*Tx) error) (*Tx, error) {
+	tx := &Tx{service: s, log: log, positions: map[documentKey]int{}}
+	if err := change(tx); err != nil {
+		return tx, err
+	}
+	if err := tx.checkKeys(ctx); err != nil {
+		return tx, err
+	}
+	return tx, tx.addJourneyVersions(ctx)
+}
+
+// Replace stores or deletes documents as they are, in one change. See Tx.Restore.
+func (s *Service) Replace(ctx context.Context, writes []realm.DocumentWrite) error {
+	_, err := s.Apply(ctx, s.History.Log, func(tx *Tx) error { return tx.Restore(ctx, writes...) })
+	return err
+}
