@@ -40,12 +40,45 @@ func TestLines(t *testing.T) {
 	for _, tt := range []struct{ before, after, want string }{
 		{`15`, `20`, "[{- 15} {+ 20}]"},
 		{`["a","b"]`, `["b","c"]`, "[{- a} {  b} {+ c}]"},
-		{`["a","b"]`, `["b","a"]`, "[{- a} {- b} {+ b} {+ a}]"},
+		{`["a","b"]`, `["b","a"]`, "[{+ b} {  a} {- b}]"},
+		{`"a\nb\nc"`, `"new\na\nc\nb"`, "[{+ new} {  a} {+ c} {  b} {- c}]"},
+		{`"a\r\nb"`, `"a\nb\n"`, "[{- a} {- b} {+ a} {+ b}]"},
 		{``, `"a\nb"`, "[{+ a} {+ b}]"},
 	} {
 		if got := fmt.Sprint(Field{Before: []byte(tt.before), After: []byte(tt.after)}.Lines()); got != tt.want {
 			t.Errorf("%s to %s: got %s, want %s", tt.before, tt.after, got, tt.want)
 		}
+	}
+}
+
+func TestExcerptShowsMovedLine(t *testing.T) {
+	script := func(lines string) []byte {
+		return encodeJSON(map[string]string{"script": lines + strings.Repeat("unchanged\n", 200)})
+	}
+	fields := Compare(script("allow\ndeny\n"), script("deny\nallow\n// tidied\n"), nil)
+	if got, want := fmt.Sprint(fields[0].Lines()), "[{- deny} {+ deny} {+ // tidied}]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// BenchmarkCompareScripts compares scripts of 1 MiB whose short lines repeat, which is the worst case
+// of a line diff.
+func BenchmarkCompareScripts(b *testing.B) {
+	script := func(lines string) []byte {
+		return encodeJSON(map[string]string{"script": strings.Repeat(lines, 1<<20/len(lines))})
+	}
+	before := script("a\nb\n")
+	for name, after := range map[string][]byte{
+		"replaced":  script("c\nd\n"),
+		"reordered": script("a\na\nb\nb\n"),
+		"scattered": script(strings.Repeat("a\nb\n", 2000) + "c\n"),
+	} {
+		b.Run(name, func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				Compare(before, after, nil)
+			}
+		})
 	}
 }
 

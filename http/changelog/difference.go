@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aymanbagabas/go-udiff/lcs"
+
 	"sojourn/internal/amjson"
 )
 
@@ -169,33 +171,32 @@ type Line struct {
 	Text string
 }
 
-// Lines returns the difference of f for display: the removed lines, and then the new value with its
-// added lines marked. If only the order has changed, all lines count as removed and added.
+// Lines returns the difference of f for display, as a line diff in which a moved line is both removed
+// and added. The search is limited to about 100 changed lines, so its cost is linear in the size of
+// the values. Beyond that limit, unchanged lines between two changes may be marked too.
 func (f Field) Lines() []Line {
-	before, after := splitLines(f.Before), splitLines(f.After)
-	removed, current := markMissing(before, after, Removed), markMissing(after, before, Added)
-	isUnchanged := func(line Line) bool { return line.Mark == Unchanged }
-	if removed = slices.DeleteFunc(removed, isUnchanged); len(removed) == 0 && len(before) == len(after) {
-		removed, current = markMissing(before, nil, Removed), markMissing(after, nil, Added)
+	before := splitLines(f.Before)
+	after := splitLines(f.After)
+	edits := []lcs.Diff{{End: len(before), ReplEnd: len(after)}}
+	// An excerpt has only changed lines. Values with equal lines differ in their type or line endings.
+	if !f.Excerpt && !slices.Equal(before, after) {
+		edits = lcs.DiffLines(before, after)
 	}
-	return append(removed, current...)
-}
-
-// markMissing returns all of the given lines, and sets mark on each line that does not occur in the
-// list others.
-func markMissing(lines, others []string, mark Mark) []Line {
-	counterparts := map[string]int{}
-	for _, text := range others {
-		counterparts[text]++
-	}
-	marked := make([]Line, len(lines))
-	for i, text := range lines {
-		marked[i] = Line{Unchanged, text}
-		if counterparts[text]--; counterparts[text] < 0 {
-			marked[i].Mark = mark
+	lines := make([]Line, 0, len(before)+len(after))
+	add := func(mark Mark, texts []string) {
+		for _, text := range texts {
+			lines = append(lines, Line{Mark: mark, Text: text})
 		}
 	}
-	return marked
+	next := 0
+	for _, edit := range edits {
+		add(Unchanged, before[next:edit.Start])
+		add(Removed, before[edit.Start:edit.End])
+		add(Added, after[edit.ReplStart:edit.ReplEnd])
+		next = edit.End
+	}
+	add(Unchanged, before[next:])
+	return lines
 }
 
 // splitLines returns the lines of a JSON string, the items of a list of strings, or the JSON text of

@@ -68,7 +68,7 @@ func TestChangePageShowsDiff(t *testing.T) {
 	c := newChange(0, "/", "<i>ann", "<i>wiki", `{"uris":["a","<i>b"],"secret":"hush"}`, `{"uris":["a","c"],"secret":"quiet"}`)
 	c.RemovedBefore = 12
 	path := "/audit/change?id=" + s.Changes.Add(c)
-	pages := chief.Get(path).Expect(http.StatusOK, "uris Removed: <i>b a Added: c", "secret This value changed", "12 earlier changes", "sojourn changes show").HTML + chief.Get("/audit").HTML
+	pages := chief.Get(path).Expect(http.StatusOK, "uris a Removed: <i>b Added: c", "secret This value changed", "12 earlier changes", "sojourn changes show").HTML + chief.Get("/audit").HTML
 	if strings.Contains(pages, "<i>") || strings.Contains(pages, "hush") {
 		t.Error("a page contains markup or a secret")
 	}
