@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"time"
 )
@@ -52,6 +53,28 @@ func (r *Retry) Do(ctx context.Context, attempt func() error) error {
 		}
 		waited, backoff = waited+wait, min(2*backoff, maxRetryWait)
 	}
+}
+
+// RetryOnConflict waits for a random time that grows by up to conflictWaitStep with each attempt.
+const (
+	maxConflictAttempts = 20
+	conflictWaitStep    = 20 * time.Millisecond
+)
+
+// RetryOnConflict runs a read-modify-write, and repeats it while it fails with status 412. Each call of
+// update must read the object again, and make its write conditional on the revision that it has read.
+func RetryOnConflict(ctx context.Context, update func() error) error {
+	for attempt := range time.Duration(maxConflictAttempts) {
+		if err := update(); !IsStatus(err, http.StatusPreconditionFailed) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(rand.N((attempt + 1) * conflictWaitStep)): //nolint:gosec // the wait only separates competing writers
+		}
+	}
+	return errors.New("nothing was changed, because other requests keep changing the same object: try again")
 }
 
 // classifyFailure reports whether a request that failed with err is worth retrying: it got HTTP

@@ -165,3 +165,18 @@ func TestRetriedBackupIsNeverAppended(t *testing.T) {
 		}
 	})
 }
+
+func TestRetryOnConflictGivesUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		attempts := 0
+		err := client.RetryOnConflict(t.Context(), func() error {
+			return client.RetryOnConflict(t.Context(), func() error {
+				attempts++
+				return &client.Error{Status: http.StatusPreconditionFailed}
+			})
+		})
+		if err == nil || attempts != 20 {
+			t.Errorf("got %v after %d attempts, want an error after 20, even if calls are nested", err, attempts)
+		}
+	})
+}

@@ -90,11 +90,17 @@ func (c *Client) setPassword(ctx context.Context, realm string, u wire.User, kee
 // PatchUser applies patch operations to individual attributes of the user as currently stored, and
 // returns the updated user.
 func (c *Client) PatchUser(ctx context.Context, realm, name string, patch ...wire.PatchOperation) (wire.User, error) {
+	return c.PatchUserIfMatch(ctx, realm, name, "", patch...)
+}
+
+// PatchUserIfMatch is like PatchUser, but fails with status 412 unless the user has the revision rev.
+// An empty rev matches any revision.
+func (c *Client) PatchUserIfMatch(ctx context.Context, realm, name, rev string, patch ...wire.PatchOperation) (wire.User, error) {
 	body, err := amjson.Marshal(patch)
 	if err != nil {
 		return wire.User{}, err
 	}
-	return doJSON[wire.User](ctx, c, request{method: http.MethodPatch, path: userPath(realm, name), version: usersVersion, admin: true, body: body})
+	return doJSON[wire.User](ctx, c, request{method: http.MethodPatch, path: userPath(realm, name), version: usersVersion, admin: true, body: body, header: optionalIfMatch(rev)})
 }
 
 // Devices lists a user's registered devices of one kind, such as passkeys.

@@ -21,15 +21,18 @@ func newEmailsCommand(env Env) *cobra.Command {
 		newEmailsResetCommand(env, member), newEmailsTestCommand(env, member))
 }
 
-// runOnEmail returns the function of a command whose argument names an email template.
+// runOnEmail returns the function of a command whose argument names an email template. It calls
+// run again if the template was changed between the read and the write.
 func runOnEmail(member *command.Member, run func(context.Context, *client.Client, string, emails.Template) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			t, err := emails.Find(ctx, c, realmPath, args[0])
-			if err != nil {
-				return err
-			}
-			return run(ctx, c, realmPath, t)
+			return client.RetryOnConflict(ctx, func() error {
+				t, err := emails.Find(ctx, c, realmPath, args[0])
+				if err != nil {
+					return err
+				}
+				return run(ctx, c, realmPath, t)
+			})
 		})
 	}
 }

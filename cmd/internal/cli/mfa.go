@@ -40,6 +40,8 @@ type mfaPolicy struct {
 
 	// inheritsWeakMode is true if resetting the realm's own mode would let journeys skip second factors.
 	inheritsWeakMode bool
+	// revision is that of the settings document. Only the commands that change the policy read it.
+	revision string
 }
 
 // errOldMember means that the member would store a setting of release 0.4.0 and ignore it.

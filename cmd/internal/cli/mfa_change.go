@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,7 +23,7 @@ type mfaTarget struct{ group, role, client string }
 
 // setUpMFATargetCommand adds the flags --group, --role and --client, which select whom an MFA
 // requirement applies to, and returns cmd. When the command runs, it calls the function change with
-// the realm's current MFA policy and that selection.
+// the realm's current MFA policy and that selection, and again after a concurrent change.
 func setUpMFATargetCommand(member *command.Member, cmd *cobra.Command, change func(context.Context, *client.Client, mfaPolicy, mfaTarget) error) *cobra.Command {
 	var t mfaTarget
 	fs := cmd.Flags()
@@ -47,11 +48,15 @@ func setUpMFATargetCommand(member *command.Member, cmd *cobra.Command, change fu
 			return command.UsageErrorf("--role: %q is not a role: use reader, support or administrator", t.role)
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			p, err := fetchMFAPolicy(ctx, c, realmPath)
-			if err != nil {
-				return err
-			}
-			return change(ctx, c, p, t)
+			return client.RetryOnConflict(ctx, func() error {
+				_, revision, revisionErr := c.SettingsWithRevision(ctx, realmPath, realm.DocumentSojourn) // first, so that it is never newer than the policy
+				p, err := fetchMFAPolicy(ctx, c, realmPath)
+				if err := cmp.Or(err, revisionErr); err != nil {
+					return err
+				}
+				p.revision = revision
+				return change(ctx, c, p, t)
+			})
 		})
 	}
 	return cmd
@@ -92,15 +97,15 @@ func (t mfaTarget) isRequiredBy(p mfaPolicy) bool {
 	return p.Mode == modeAlways
 }
 
-// setMFASetting changes one "mfa.*" setting of a realm. A nil value resets the setting to its
-// default.
-func setMFASetting(ctx context.Context, c *client.Client, realmPath, setting string, value any) error {
+// setMFASetting changes one "mfa.*" setting, unless the realm's settings have changed since the policy
+// p was read. A nil value resets the setting to its default.
+func setMFASetting(ctx context.Context, c *client.Client, p mfaPolicy, setting string, value any) error {
 	patch, err := json.Marshal(map[string]map[string]any{"mfa": {setting: value}})
 	if err == nil {
-		err = c.ChangeSettings(ctx, realmPath, realm.DocumentSojourn, patch)
+		err = c.ChangeSettingsIfMatch(ctx, p.Realm, realm.DocumentSojourn, p.revision, patch)
 	}
 	if err != nil {
-		return fmt.Errorf("change the MFA policy of realm %s: %w", realmPath, err)
+		return fmt.Errorf("change the MFA policy of realm %s: %w", p.Realm, err)
 	}
 	return nil
 }
@@ -133,11 +138,11 @@ working.`,
 			fmt.Fprintf(env.Stderr, "MFA is already required for %s\n", t.describe(p.Realm))
 			return nil
 		case t.group != "":
-			err = setMFASetting(ctx, c, p.Realm, "groups", append(p.Groups, t.group))
+			err = setMFASetting(ctx, c, p, "groups", append(p.Groups, t.group))
 		case t.role != "":
-			err = setMFASetting(ctx, c, p.Realm, "role", t.role)
+			err = setMFASetting(ctx, c, p, "role", t.role)
 		default:
-			err = setMFASetting(ctx, c, p.Realm, "mode", modeAlways)
+			err = setMFASetting(ctx, c, p, "mode", modeAlways)
 		}
 		if err != nil {
 			return err
@@ -199,7 +204,7 @@ func removeRealmRequirement(ctx context.Context, c *client.Client, p mfaPolicy, 
 	case p.inheritsWeakMode:
 		value = modeEnrolled
 	}
-	if err := setMFASetting(ctx, c, p.Realm, setting, value); err != nil {
+	if err := setMFASetting(ctx, c, p, setting, value); err != nil {
 		return err
 	}
 	current, err := fetchMFAPolicy(ctx, c, p.Realm)

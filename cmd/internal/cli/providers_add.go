@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -75,22 +76,25 @@ after an import, because exports never contain it.`,
 	enabled := cmd.Flags().Bool("enabled", true, "allow sign-in with this identity provider; --enabled=false disables it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			p, err := providers.Find(ctx, c, realmPath, args[0])
-			if err != nil {
-				return err
-			}
-			options, err := readOptions()
-			if err != nil {
-				return err
-			}
-			options.Enabled = ifChanged(cmd.Flags(), "enabled", enabled)
-			result, err := providers.Change(ctx, c, realmPath, p, options)
-			if err != nil {
-				return explainProviderError(err)
-			}
-			printProviderNotes(env, result)
-			fmt.Fprintf(env.Stderr, "changed identity provider %s\n", command.Printable(p.Name))
-			return nil
+			readOnce := sync.OnceValues(readOptions) // the secret can come from standard input
+			return client.RetryOnConflict(ctx, func() error {
+				p, err := providers.Find(ctx, c, realmPath, args[0])
+				if err != nil {
+					return err
+				}
+				options, err := readOnce()
+				if err != nil {
+					return err
+				}
+				options.Enabled = ifChanged(cmd.Flags(), "enabled", enabled)
+				result, err := providers.Change(ctx, c, realmPath, p, options)
+				if err != nil {
+					return explainProviderError(err)
+				}
+				printProviderNotes(env, result)
+				fmt.Fprintf(env.Stderr, "changed identity provider %s\n", command.Printable(p.Name))
+				return nil
+			})
 		})
 	}
 	return cmd

@@ -91,19 +91,25 @@ func resolveCommonNames(ctx context.Context, env Env, c *client.Client, realmPat
 }
 
 // patchUser applies the patch to a user, together with the flag --email-verified.
-func patchUser(ctx context.Context, c *client.Client, realmPath, name string, patch []wire.PatchOperation, email *emailFlags) (wire.User, error) {
-	if email.setsVerified() {
-		unverified := wire.PatchOperation{Operation: "remove", Field: "/" + identity.AttributeUnverifiedEmail}
-		if !email.verified {
-			user, err := c.User(ctx, realmPath, name)
-			if err != nil {
-				return user, err
-			}
-			unverified.Operation, unverified.Values = "replace", addressesAfterPatch(user, patch)
-		}
-		patch = append(patch, unverified)
+func patchUser(ctx context.Context, c *client.Client, realmPath, name string, patch []wire.PatchOperation, email *emailFlags) (user wire.User, err error) {
+	if !email.setsVerified() {
+		return c.PatchUser(ctx, realmPath, name, patch...)
 	}
-	return c.PatchUser(ctx, realmPath, name, patch...)
+	unverified := wire.PatchOperation{Operation: "remove", Field: "/" + identity.AttributeUnverifiedEmail}
+	if email.verified {
+		return c.PatchUser(ctx, realmPath, name, append(patch, unverified)...)
+	}
+	err = client.RetryOnConflict(ctx, func() error {
+		before, err := c.User(ctx, realmPath, name)
+		if err != nil {
+			return err
+		}
+		unverified.Operation = "replace"
+		unverified.Values = addressesAfterPatch(before, patch)
+		user, err = c.PatchUserIfMatch(ctx, realmPath, name, before.Rev, append(patch, unverified)...)
+		return err
+	})
+	return user, err
 }
 
 // addressesAfterPatch returns the email addresses that the user has once the patch is applied.

@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -16,13 +17,19 @@ import (
 // DefaultSecretGrace is how long the old secret stays valid after a rotation, by default.
 const DefaultSecretGrace = 24 * time.Hour
 
-// Change applies the options to an OAuth client.
-func Change(ctx context.Context, c *client.Client, realmPath, id string, o Options) ([]Note, error) {
-	return ChangeRevision(ctx, c, realmPath, id, "", o)
+// Change applies the options to an OAuth client. After a concurrent change, it applies them to the
+// newly stored client.
+func Change(ctx context.Context, c *client.Client, realmPath, id string, o Options) (notes []Note, err error) {
+	err = client.RetryOnConflict(ctx, func() (err error) {
+		notes, err = ChangeRevision(ctx, c, realmPath, id, "", o)
+		return err
+	})
+	return notes, err
 }
 
 // ChangeRevision is like Change, but fails with status 412 unless the client still has the given
-// revision. Here and in the other functions, an empty revision matches any.
+// revision. An empty revision stands for the one that ChangeRevision reads, and matches any in the
+// other functions.
 func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revision string, o Options) ([]Note, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
@@ -48,7 +55,7 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 	if !slices.Equal(grants, app.GrantTypes) {
 		patch.set(groupAdvanced, "grantTypes", grants)
 	}
-	if err := sendPatch(ctx, c, app, revision, patch, 0); err != nil {
+	if err := sendPatch(ctx, c, app, cmp.Or(revision, app.Revision), patch, 0); err != nil {
 		return nil, err
 	}
 	var notes []Note
