@@ -53,3 +53,22 @@ func TestConcurrentCommandsLoseNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandsKeepAndCheckWhatTheyReferTo(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "runs commands against a whole member")
+	s := startTestServer(t)
+	run := func(line string) string { return s.mustRun("", "", strings.Fields(line)...) }
+	run("realms import / " + s.writeFile("shop.json", `{"application":{"shop":{
+		"coreOAuth2ClientConfig":{"clientType":"Public","redirectionUris":["https://old.example.com/cb"]},
+		"advancedOAuth2ClientConfig":{"javascriptOrigins":["https://old.example.com","https://added.example.com"]}}}}`))
+	run("clients set shop --redirect https://new.example.com/cb")
+	if got := run("clients show shop --json"); !regexp.MustCompile(`"origins": \[\s*"https://added.example.com",\s*"https://new.example.com"\s*\]`).MatchString(got) {
+		t.Errorf("want the added origin and the new one: %s", got)
+	}
+	run("groups add finance")
+	for group, isMissing := range map[string]bool{"finance": false, "finanse": true} {
+		if _, _, stderr := s.runAs("", "", "mfa", "require", "--group", group); strings.Contains(stderr, "has no group") != isMissing {
+			t.Errorf("%s: %s", group, stderr)
+		}
+	}
+}

@@ -147,6 +147,9 @@ working.`,
 		if err != nil {
 			return err
 		}
+		if t.group != "" {
+			printNotes(env, clients.Options{Groups: []string{t.group}}.WarnOfMissingReferences(ctx, c, p.Realm))
+		}
 		when := "before their next OpenID Connect login or forward auth request, and cannot use a role without it"
 		if t.client != "" {
 			when = "at their next login to this client"

@@ -84,7 +84,7 @@ func Add(ctx context.Context, c *client.Client, realmPath string, r Registration
 	if err := createClient(ctx, c, realmPath, r.ID, body); err != nil {
 		return Client{}, notes, err
 	}
-	notes = append(notes, r.warnOfMissingReferences(ctx, c, realmPath)...)
+	notes = append(notes, r.WarnOfMissingReferences(ctx, c, realmPath)...)
 	created, err := Get(ctx, c, realmPath, r.ID)
 	created.Secret = secret
 	return created, append(notes, WarnOfLogoutProblems(ctx, c, created)...), err

@@ -46,7 +46,11 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 	}
 	patch := o.buildAttributes()
 	if app.Public && o.Redirects != nil {
-		patch.set(groupAdvanced, "javascriptOrigins", extractOrigins(o.Redirects))
+		derived := extractOrigins(app.Redirects)
+		added := slices.DeleteFunc(slices.Clone(app.Origins), func(origin string) bool { return slices.Contains(derived, origin) })
+		origins := append(extractOrigins(o.Redirects), added...)
+		slices.Sort(origins)
+		patch.set(groupAdvanced, "javascriptOrigins", slices.Compact(origins))
 	}
 	grants := o.changeGrantTypes(app.GrantTypes)
 	if app.Device && len(app.Redirects) == 0 && len(o.Redirects) > 0 && !slices.Contains(grants, "authorization_code") {
@@ -66,7 +70,7 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 		app.BackchannelLogout = *o.BackchannelLogout
 	}
 	notes = append(notes, WarnOfLogoutProblems(ctx, c, app)...)
-	return append(notes, o.warnOfMissingReferences(ctx, c, realmPath)...), nil
+	return append(notes, o.WarnOfMissingReferences(ctx, c, realmPath)...), nil
 }
 
 // RotateSecret gives a confidential client a new secret, and returns the client with that secret.

@@ -41,7 +41,7 @@ func EnableRegistration(ctx context.Context, c *client.Client, realmPath string,
 	if err := switchRegistration(ctx, c, realmPath, true, policy); err != nil {
 		return notes, err
 	}
-	return append(notes, o.warnOfMissingReferences(ctx, c, realmPath)...), nil
+	return append(notes, o.WarnOfMissingReferences(ctx, c, realmPath)...), nil
 }
 
 // DisableRegistration turns off open client registration and client ID metadata documents. Clients

@@ -51,9 +51,9 @@ func (o Options) checkSupport(ctx context.Context, c *client.Client, realmPath s
 	return err
 }
 
-// warnOfMissingReferences returns a warning for each group and journey in the options that does not
+// WarnOfMissingReferences returns a warning for each group and journey in the options that does not
 // exist, and is therefore likely to be mistyped. It ignores lookups that fail.
-func (o Options) warnOfMissingReferences(ctx context.Context, c *client.Client, realmPath string) (warnings []Note) {
+func (o Options) WarnOfMissingReferences(ctx context.Context, c *client.Client, realmPath string) (warnings []Note) {
 	for _, group := range o.Groups {
 		if _, err := c.Group(ctx, realmPath, group); client.IsStatus(err, http.StatusNotFound) {
 			warnings = append(warnings, warningf(`realm %s has no group %q yet: check the name with "sojourn groups list"`, realmPath, group))
