@@ -49,6 +49,8 @@ func CheckClientSecret(secret string) error {
 		return fmt.Errorf("the secret must not be longer than %d bytes", maxSecretBytes)
 	case !utf8.ValidString(secret) || strings.ContainsFunc(secret, unicode.IsControl):
 		return errors.New("the secret must be valid UTF-8 without control characters")
+	case strings.HasPrefix(secret, "&{") && strings.HasSuffix(secret, "}"):
+		return errors.New(`the secret is a placeholder, which clients do not support: omit it, and run "sojourn clients rotate-secret"`)
 	}
 	return nil
 }

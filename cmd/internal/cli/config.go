@@ -161,7 +161,7 @@ func newConfigCheckCommand(env command.Env) *cobra.Command {
 		Use: "check [FILE]", Short: "Validate the configuration and report all errors",
 		Long: `Validate the configuration that "serve" would use with the same flags, environment and
 file, and report all errors at once. The command also opens the keys, certificates and
-password files that the configuration names.
+password files that the configuration names, and validates the files in realmsDir.
 
 A missing cluster secret file is reported but is not an error, so you can validate a
 configuration on a machine without the secret. The command warns about settings that would
@@ -173,6 +173,9 @@ send passwords or session tokens unencrypted.`,
 		loaded, err := flags.loadAndValidate(env)
 		if err != nil {
 			return err
+		}
+		if err := daemon.CheckRealms(loaded.Config); err != nil {
+			return fmt.Errorf("realmsDir is invalid:\n%w", err)
 		}
 		if _, err := os.Stat(loaded.Config.SecretFile); loaded.Config.SecretFile != "" && err != nil {
 			fmt.Fprintf(env.Stderr, "not checked: secretFile: %v\n", err)

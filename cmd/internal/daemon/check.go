@@ -12,6 +12,7 @@ import (
 	"sojourn/cluster"
 	"sojourn/cluster/link"
 	"sojourn/cmd/internal/config"
+	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/server"
 	"sojourn/internal/realm"
 	"sojourn/internal/textfile"
@@ -121,4 +122,13 @@ func serverTLSFiles(c config.HTTP) *server.TLS {
 		return nil
 	}
 	return &server.TLS{CertFile: c.TLSCert, KeyFile: c.TLSKey, ReadFile: textfile.ReadArmoredFile}
+}
+
+// CheckRealms returns the errors in the files of the realms directory, if c has one. Unlike the problems that
+// Check finds, they do not stop a start, because the stored configuration stays in effect.
+func CheckRealms(c config.Config) error {
+	if c.RealmsDir == "" {
+		return nil
+	}
+	return errors.Join(realmdir.Check(c.RealmsDir, deploymentSettings(c))...)
 }

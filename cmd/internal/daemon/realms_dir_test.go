@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"sojourn/cmd/internal/config"
@@ -163,5 +164,37 @@ func TestMissingRealmsDirectory(t *testing.T) {
 	}
 	if err == nil || !strings.Contains(err.Error(), missing) {
 		t.Errorf("missing realms directory: got %v, want an error that names it", err)
+	}
+}
+
+func TestInvalidFileNeverWeakensAPolicy(t *testing.T) {
+	t.Parallel()
+	const valid = `{"service":{"sojourn":{"mfa":{"mode":"always"}}}}`
+	for name, c := range map[string]struct{ file, text, cause string }{
+		"a misspelled key": {file: "alpha/settings.json", text: strings.Replace(valid, "mfa", "mfaa", 1), cause: `settings.json:1: "sojourn": unknown setting "mfaa`},
+		"an invalid value": {file: "alpha/settings.json", text: strings.Replace(valid, "always", "sometimes", 1), cause: "sometimes"},
+		"a syntax error":   {file: "alpha/policy.json", text: valid[:30], cause: "policy.json"},
+		"a global mistake": {file: "@global/settings.json", text: `{"service":{"sojourn":{"defaults":{"mfaa":{}}}}}`, cause: "mfaa"},
+		"a misplaced key":  {file: "@global/settings.json", text: `{"service":{"sojourn":{"defaults":{},"mfa":{}}}}`, cause: `"mfa"`},
+		"a secret's placeholder": {
+			file: "alpha/app.json", text: `{"application":{"app":{"coreOAuth2ClientConfig":{"userpassword":"&{esv.app.secret}"}}}}`, cause: "is a placeholder",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			files := fstest.MapFS{"alpha/Login.json": {Data: []byte(journeyFile("Login", "UsernameCollectorNode"))}, c.file: {Data: []byte(c.text)}}
+			if err := os.CopyFS(dir, files); err != nil {
+				t.Fatal(err)
+			}
+			cfg := testConfig(t, func(c *config.Config) { c.RealmsDir = dir })
+			if err := CheckRealms(cfg.Config); err == nil || !strings.Contains(err.Error(), c.cause) {
+				t.Errorf("the check reports %v, want %q", err, c.cause)
+			}
+			_, err := start(t, cfg, nil).store.Document(t.Context(), realm.KindTree, "/alpha", "Login")
+			if isServed := err == nil; isServed != (c.file == "alpha/app.json") {
+				t.Errorf("the realm has its journey: %t", isServed)
+			}
+		})
 	}
 }

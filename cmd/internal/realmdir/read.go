@@ -33,8 +33,11 @@ type desiredState struct {
 	// holds the realms with an unreadable file; no document of such a realm is deleted.
 	retained         map[documentKey]bool
 	incompleteRealms map[realm.Name]bool
-	errs             []fileError
-	referencedFiles  []realmFile // files that the configuration files refer to, such as script sources
+	// unknownPolicy holds the realms whose security settings may be in an invalid file. The empty name
+	// stands for the global settings.
+	unknownPolicy   map[realm.Name]bool
+	errs            []fileError
+	referencedFiles []realmFile // files that the configuration files refer to, such as script sources
 }
 
 // stateBuilder collects the definitions from the files of a realms directory, and then validates
@@ -62,7 +65,7 @@ type standaloneDocument struct {
 func buildDesiredState(fsys fs.FS, files []realmFile, types *node.Registry, deployment realm.Deployment) *desiredState {
 	b := stateBuilder{
 		referenceReader: fileReader{files: fsys},
-		state:           &desiredState{defined: map[documentKey]bool{}, retained: map[documentKey]bool{}, incompleteRealms: map[realm.Name]bool{}},
+		state:           &desiredState{defined: map[documentKey]bool{}, retained: map[documentKey]bool{}, incompleteRealms: map[realm.Name]bool{}, unknownPolicy: map[realm.Name]bool{}},
 		deployment:      deployment, types: types, sources: map[string][]byte{}, exports: map[realm.Name][]tree.Export{},
 		journeyFiles: map[realm.Name]map[string]string{}, standalone: map[documentKey]standaloneDocument{}, realms: map[realm.Name]json.RawMessage{},
 	}
@@ -101,6 +104,9 @@ func (b *stateBuilder) parseFile(f realmFile, fileScope scope) {
 	if errs != nil {
 		b.state.errs = append(b.state.errs, errs...)
 		b.state.incompleteRealms[fileScope.realm] = true
+		if mayHoldPolicy(f) {
+			b.distrustPolicy(fileScope)
+		}
 		return
 	}
 	b.sources[f.path] = d.text
@@ -145,7 +151,13 @@ func (b *stateBuilder) parseFile(f realmFile, fileScope scope) {
 		return b.addDocument(d, f.path)
 	})
 	b.parseSection(f.path, sections["realm"], fileScope, func(_ string, raw json.RawMessage) error { return b.parseRealm(raw) })
-	setting := func(id string, raw json.RawMessage) error { return b.parseSettings(f.path, fileScope, id, raw) }
+	setting := func(id string, raw json.RawMessage) error {
+		err := b.parseSettings(f.path, fileScope, id, raw)
+		if err != nil && id == realm.DocumentSojourn {
+			b.distrustPolicy(fileScope)
+		}
+		return err
+	}
 	b.parseSection(f.path, sections["service"], fileScope, setting)
 	b.parseSection(f.path, sections["server"], fileScope, func(id string, raw json.RawMessage) error { return setting(ServerPrefix+id, raw) })
 	if raw := sections["authentication"]; raw != nil {

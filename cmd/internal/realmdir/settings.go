@@ -1,10 +1,12 @@
 package realmdir
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -110,6 +112,16 @@ func (b *stateBuilder) parseSettings(file string, fileScope scope, id string, ra
 		return err
 	}
 	d := realm.Document{Kind: kind, Realm: fileScope.realm, ID: id, Body: body}
+	if id == realm.DocumentSojourn { // in AM's documents, an unknown key may come from a later release of AM
+		_, _, unknown, _ := settings.Normalize(id, fileScope.global, body)
+		if wrapper := settings.GlobalWrapperKey(id); fileScope.global && fields[wrapper] != nil {
+			delete(fields, wrapper)
+			unknown = append(unknown, slices.Sorted(maps.Keys(fields))...)
+		}
+		if len(unknown) > 0 {
+			return fmt.Errorf(`unknown setting %.80q; "sojourn realms settings /" lists all`, strings.TrimPrefix(unknown[0], id+": "))
+		}
+	}
 	if err := b.addDocument(d, file); err != nil {
 		return err
 	}
@@ -140,6 +152,9 @@ func (b *stateBuilder) addSettings() {
 				key = documentKey{realm.KindGlobal, realm.Root, settingErr.Document}
 			}
 			invalid[key] = true
+			if key.id == realm.DocumentSojourn {
+				b.distrustPolicy(scope{realm: key.realm, global: key.kind == realm.KindGlobal})
+			}
 			file := b.standalone[key].file
 			b.addError(file, findKeyLine(b.sources[file], settingErr.Document, settingErr.Attribute), settingErr)
 		}
@@ -158,6 +173,19 @@ func (b *stateBuilder) addSettings() {
 			b.standalone[key] = d
 		}
 	}
+}
+
+// mayHoldPolicy reports whether a file that cannot be parsed may have been meant to hold Sojourn's settings.
+func mayHoldPolicy(f realmFile) bool {
+	withoutZeros := bytes.ReplaceAll(f.raw, []byte{0}, nil) // UTF-16 adds a zero byte to each ASCII letter
+	return path.Base(f.path) == settingsFileName || bytes.Contains(withoutZeros, []byte(`"`+realm.DocumentSojourn+`"`))
+}
+
+func (b *stateBuilder) distrustPolicy(fileScope scope) {
+	if fileScope.global {
+		fileScope.realm = ""
+	}
+	b.state.unknownPolicy[fileScope.realm] = true
 }
 
 // splitSettingErrors returns every *realm.SettingError in err, which may combine several errors

@@ -9,7 +9,9 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -68,6 +70,23 @@ func Open(dir string, store Store, deployment realm.Deployment, log *slog.Logger
 		return nil, fmt.Errorf("realmsDir %s: %w", dir, err)
 	}
 	return s, nil
+}
+
+// Check returns the errors in the files of a realms directory, each with its file and line.
+func Check(dir string, deployment realm.Deployment) []error {
+	files, err := readRealmFiles(os.DirFS(dir))
+	if err != nil {
+		return []error{err}
+	}
+	var errs []error
+	for _, e := range buildDesiredState(os.DirFS(dir), files, nodes.Builtin(), deployment).errs {
+		place := filepath.Join(dir, e.file)
+		if e.line > 0 {
+			place += ":" + strconv.Itoa(e.line)
+		}
+		errs = append(errs, fmt.Errorf("%s: %w", place, e.err))
+	}
+	return errs
 }
 
 // Watch polls the directory and applies its changes to the store while isLeader returns true. It
@@ -146,10 +165,14 @@ func (s *Syncer) apply(ctx context.Context, desired *desiredState) error {
 	if err != nil {
 		return fmt.Errorf("read stored configuration: %w", err)
 	}
+	closed := s.findClosedRealms(stored, desired)
 	changed, removed := 0, 0
 	for _, group := range desired.batches {
 		var writes []realm.DocumentWrite
 		for _, d := range group {
+			if d.Kind == realm.KindTree && closed[d.Realm] {
+				continue
+			}
 			previous, exists := stored[keyOf(d)]
 			if d.Body, err = s.keepSecrets(d, previous.Body); err != nil {
 				return err
@@ -183,6 +206,26 @@ func (s *Syncer) apply(ctx context.Context, desired *desiredState) error {
 		s.log.Info("applied realmsDir", "folder", s.dir, "changed", changed, "removed", removed, "faults", len(desired.errs))
 	}
 	return nil
+}
+
+// findClosedRealms returns the realms that have no journey yet, and must get none because their security settings
+// are invalid. With the defaults instead, they could admit users whom those settings keep out.
+func (s *Syncer) findClosedRealms(stored map[documentKey]realm.Document, desired *desiredState) map[realm.Name]bool {
+	closed := map[realm.Name]bool{}
+	for key := range desired.defined {
+		if key.kind == realm.KindTree && (desired.unknownPolicy[key.realm] || desired.unknownPolicy[""]) {
+			closed[key.realm] = true
+		}
+	}
+	for key := range stored {
+		if key.kind == realm.KindTree {
+			delete(closed, key.realm)
+		}
+	}
+	for name := range closed {
+		s.log.Error("a realm in realmsDir accepts no logins until its settings file is valid", "folder", s.dir, "realm", name)
+	}
+	return closed
 }
 
 // keepSecrets returns the body to store for d, with any secrets that d omits copied from the stored
