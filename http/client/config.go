@@ -133,6 +133,11 @@ func (c *Client) PutEmailTemplate(ctx context.Context, realm, name string, templ
 	return c.putDocument(ctx, emailTemplatePath(realm, name), template)
 }
 
+// Webhooks lists the webhooks of a realm.
+func (c *Client) Webhooks(ctx context.Context, realm string) ([]json.RawMessage, error) {
+	return listAll[json.RawMessage](ctx, c, realmPath(realm)+"/realm-config/webhooks")
+}
+
 // PutWebhook creates or replaces a logout webhook.
 func (c *Client) PutWebhook(ctx context.Context, realm, name string, webhook []byte) error {
 	_, err := c.putDocument(ctx, realmPath(realm)+"/realm-config/webhooks/"+url.PathEscape(name), webhook)

@@ -52,6 +52,8 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 					return realmdir.Export(ctx, c, dir, realmdir.ExportOptions{IncludeSecrets: *includeSecrets, Report: func(realm string, files int, omitted []string) {
 						fmt.Fprintf(env.Stderr, "wrote %d files of realm %s\n", files, realm)
 						reportOmittedSecrets(env, omitted)
+					}, ReportWebhook: func(realm, name string) {
+						fmt.Fprintf(env.Stderr, "not exported: webhook %s of realm %s, which stays in the cluster's store\n", command.Printable(name), realm)
 					}})
 				})
 			}

@@ -2,9 +2,11 @@ package realmdir
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"maps"
 	"net/http"
 	"os"
@@ -48,11 +50,13 @@ type ExportOptions struct {
 	// Report is called after each realm is exported, with the number of files written and the
 	// secrets that were omitted.
 	Report func(realm string, files int, omitted []string)
+	// ReportWebhook is called with the JSON-quoted name of each webhook, because a realms directory has none.
+	ReportWebhook func(realm, name string)
 }
 
 // Export writes the configuration of all realms of a running member to dir, in the layout that a
 // server reads from its realmsDir setting. It removes files of earlier exports whose journey,
-// script or client no longer exists.
+// script, client or realm no longer exists.
 func Export(ctx context.Context, c *client.Client, dir string, opts ExportOptions) error {
 	realms, err := c.RealmDocuments(ctx)
 	if err != nil {
@@ -65,6 +69,7 @@ func Export(ctx context.Context, c *client.Client, dir string, opts ExportOption
 	if err := writeExportDir(filepath.Join(dir, GlobalDir), global); err != nil {
 		return err
 	}
+	exported := map[string]bool{}
 	for _, raw := range realms {
 		var info struct {
 			Parent string `json:"parentPath"`
@@ -88,7 +93,40 @@ func Export(ctx context.Context, c *client.Client, dir string, opts ExportOption
 		if err := writeExportDir(realmDir, files); err != nil {
 			return err
 		}
+		exported[realmDir] = true
 		opts.Report(name, len(files), omitted)
+		webhooks, err := c.Webhooks(ctx, name)
+		if err != nil {
+			return fmt.Errorf("list the webhooks of realm %s: %w", name, err)
+		}
+		for _, webhook := range webhooks {
+			opts.ReportWebhook(name, string(objectWithout(webhook)["_id"]))
+		}
+	}
+	return removeDeletedRealms(dir, exported)
+}
+
+// removeDeletedRealms removes what an earlier export wrote for the realms whose directory is not in exported.
+// Other files stay, and so do their directories.
+func removeDeletedRealms(dir string, exported map[string]bool) error {
+	finder := fileFinder{files: os.DirFS(dir), isRealmsDir: true}
+	if err := finder.walk(".", 0); err != nil {
+		return err
+	}
+	slices.SortFunc(finder.found, func(a, b string) int { return len(b) - len(a) }) // sub-realms first
+	for _, name := range finder.found {
+		realmDir := filepath.Join(dir, filepath.FromSlash(path.Dir(name)))
+		if path.Base(name) != realmFileName || exported[realmDir] {
+			continue
+		}
+		raw, _ := fs.ReadFile(finder.files, name) // an unreadable file is not from an export
+		if objectWithout(objectWithout(raw)["realm"])["/"+path.Dir(name)] == nil {
+			continue
+		}
+		if err := cmp.Or(writeExportDir(realmDir, nil), os.Remove(filepath.Join(realmDir, realmFileName))); err != nil {
+			return err
+		}
+		_ = os.Remove(realmDir) // fails if other files remain
 	}
 	return nil
 }
