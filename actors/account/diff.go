@@ -47,12 +47,12 @@ func (c Changes) GrantsRole(groups realm.RoleGroups) bool {
 // changes to their account only if their login meets ChangeRequirement.
 func (c Changes) NeedStrongestLogin() bool {
 	return c.Password || c.Email || c.Phone || len(c.Added) > 0 || len(c.Removed) > 0 ||
-		c.RecoveryCodes || c.Providers || c.SecurityQuestions || c.OptOut || c.Machine
+		c.RecoveryCodes || c.Providers || c.SecurityQuestions || c.OptOut
 }
 
-// NeedRecentLogin is like NeedStrongestLogin, but also covers a first phone number. That needs no second factor,
-// because a code to it would be only a first factor.
-func (c Changes) NeedRecentLogin() bool { return c.NeedStrongestLogin() || c.FirstPhone }
+// NeedRecentLogin is like NeedStrongestLogin, but also covers a first phone number, to which a code would be only
+// a first factor, and the mark of an agent, which only administrators can set.
+func (c Changes) NeedRecentLogin() bool { return c.NeedStrongestLogin() || c.FirstPhone || c.Machine }
 
 // Diff returns the security-relevant changes between two states of an account. It cannot detect
 // password changes in an LDAP directory.

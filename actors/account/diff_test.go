@@ -51,7 +51,7 @@ func TestDiff(t *testing.T) {
 		"opting in with a second factor": {withApp, user(apps, app, factor.OATH.ChoiceAttribute(), factor.Chosen), account.Changes{}},
 	} {
 		got := account.Diff(tc.before, tc.after)
-		if !reflect.DeepEqual(got, tc.want) || got.NeedStrongestLogin() == reflect.DeepEqual(tc.want, account.Changes{FirstPhone: tc.want.FirstPhone}) {
+		if !reflect.DeepEqual(got, tc.want) || got.NeedStrongestLogin() == reflect.DeepEqual(tc.want, account.Changes{FirstPhone: tc.want.FirstPhone, Machine: tc.want.Machine}) {
 			t.Errorf("%s: %+v (needs the strongest login: %t), want %+v", name, got, got.NeedStrongestLogin(), tc.want)
 		}
 	}
