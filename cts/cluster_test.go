@@ -436,3 +436,9 @@ func (n *simNetwork) AnnounceClusterID(cluster [16]byte) {
 	defer n.mu.Unlock()
 	n.cluster = cluster
 }
+
+func (n *simNetwork) clusterID() [16]byte {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.cluster
+}

@@ -48,7 +48,7 @@ func TestNewClusterFromADataDirectory(t *testing.T) {
 				m := c.start("new")
 				c.waitUntilFormed(1)
 				time.Sleep(time.Second)
-				if m.ID() == old.ID() || m.network.cluster == old.network.cluster {
+				if m.ID() == old.ID() || m.network.clusterID() == old.network.clusterID() {
 					t.Error("the new cluster has the old store ID or cluster ID")
 				}
 				if _, err := m.Document(t.Context(), realm.KindScript, realm.Root, "x"); err != nil {
