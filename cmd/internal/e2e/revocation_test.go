@@ -129,7 +129,7 @@ func (rc *revocationCase) prepare(t *testing.T) {
 	bystander := c.createUser(t, rc.realm.path, "bystander", len(rc.bystander))
 	for i := range rc.waiting {
 		rc.links[i] = c.newAgent(rc.user, i).requestResetLink(t)
-		reset := c.newAgent(rc.user)
+		reset := c.newAgent(rc.user, i, (i+1)%3, (i+2)%3) // spreads the emails, because a member sends only four to one recipient
 		rc.waiting[i] = []*loginRun{
 			c.newAgent(rc.user).startJourney(t, "Login").advanceTo(t, promptTOTP),
 			reset.openLink(t, reset.requestResetLink(t)).advanceTo(t, promptNewPassword),
