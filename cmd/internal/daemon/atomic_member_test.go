@@ -34,7 +34,9 @@ import (
 // intercept. Sleeping there returns only after everything else has come to rest.
 type simulatedMember struct {
 	*member
-	restores    int // into the current data directory
+	restores int // into the current data directory
+	// keepsID stops restore from replacing the member, while requests refer to its ID.
+	keepsID     bool
 	transport   http.RoundTripper
 	interceptor atomic.Pointer[func(moment) error]
 	// clientSideTokens are those that the exchanges have received, because the store cannot list them.
@@ -173,7 +175,7 @@ func (m *simulatedMember) settle(t *testing.T) {
 func (m *simulatedMember) restore(t *testing.T, s storeState) {
 	t.Helper()
 	const maxRestores = 25 // the database retains what a restore replaces, which slows down every scan
-	if m.restores++; m.restores > maxRestores {
+	if m.restores++; m.restores > maxRestores && !m.keepsID {
 		m.shutDown(t)
 		m.runEmpty(t, m.config)
 	}

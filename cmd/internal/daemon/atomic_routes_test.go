@@ -129,13 +129,11 @@ func disturbExchanges(t *testing.T, c *routeCoverage, exchanges []exchange) {
 		}
 		if synctest.Wait(); m.store.Applied() != applied {
 			state = x.inspect("without a fault")
-			// These routes concern the raft configuration, and a restore may replace the member whose ID they use.
-			if !strings.Contains(e.path, "/sojourn/members") {
-				x.complete = x.changesIn(state)
-				x.run(writes)
-				m.restore(t, state)
-				state = m.trimHistory(t, state)
-			}
+			x.complete = x.changesIn(state)
+			m.keepsID = strings.Contains(e.path, "/sojourn/members")
+			x.run(writes)
+			m.restore(t, state)
+			state = m.trimHistory(t, state)
 		}
 		capture(t, e, got, variables)
 		previous = got
