@@ -314,6 +314,27 @@ func TestRefusedUrgentJobGetsTheNextCapacity(t *testing.T) {
 	}
 }
 
+func TestFloodOfUrgentJobsPausesAfterARefusal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var store jobtest.Store
+		var attempts atomic.Int32
+		refuse := func(context.Context, job.Job) error {
+			attempts.Add(1)
+			return job.Throttled(errors.New("too fast"))
+		}
+		m := store.Start(t, map[job.Kind]job.Handler{"test": {Run: refuse, MaxDelay: 15 * time.Second, Workers: 8, Urgent: true, MaxUrgent: 8}})
+		for range 300 {
+			enqueue(t, m, 0, "")
+		}
+		m.SetLeader(true)
+		time.Sleep(time.Minute)
+		m.Stop()
+		if got := attempts.Load(); got == 0 || got > 100 {
+			t.Errorf("%d attempts in a minute, want a few for each pause", got)
+		}
+	})
+}
+
 func TestPayloadIsEncryptedAndSurvivesKeyRotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var store jobtest.Store
