@@ -1,41 +1,85 @@
 package job
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 const (
 	// The pause after a refusal doubles with each further one in a row.
 	firstPause = time.Second
 	maxPause   = 30 * time.Second
-	// The learned interval doubles with each series of refusals, and each success shortens it by
-	// 1/recoverySteps, so that it settles near the destination's rate limit.
-	firstLearnedInterval = 500 * time.Millisecond
-	maxLearnedInterval   = 10 * time.Second
-	recoverySteps        = 32
+
+	// quotaWindow is the time over which a destination's rate limit is measured. A refusal after fewer than
+	// minSample jobs in it probably has another cause.
+	quotaWindow = time.Minute
+	minSample   = 16
+	maxSample   = 1024
+	// pacedShare is the part of the measured rate that paced jobs get. The rest is left to urgent ones.
+	pacedShare = 0.7
+	// Each success shortens the learned interval by 1/recoverySteps, because a limit can also be lifted.
+	recoverySteps      = 512
+	minLearnedInterval = 10 * time.Millisecond
+	maxLearnedInterval = 4 * time.Second
 )
+
+// rate is what the cluster has learned about a destination's rate limit. It is stored, so that a new leader or
+// the next batch does not use up the quota again.
+type rate struct {
+	interval time.Duration // between the starts of paced attempts
+	// While the destination refuses jobs, sample is the number that it had accepted since the time since.
+	sample int
+	since  time.Time
+}
+
+// differsFrom reports whether r is worth a write, given the stored rate.
+func (r rate) differsFrom(stored rate) bool {
+	return r.sample != stored.sample || (r.interval-stored.interval).Abs() > stored.interval/8
+}
 
 // pace spaces the attempts at one destination. The zero value allows any rate.
 type pace struct {
+	rate
 	next       time.Time     // no paced attempt starts earlier
 	quietUntil time.Time     // the end of the pause after a refusal
-	interval   time.Duration // learned from refusals
 	pause      time.Duration // zero unless the last attempt was refused
+	accepted   []time.Time   // when the latest jobs were done, on any member
 }
 
 func (p *pace) recordStart(now time.Time, minInterval time.Duration) {
 	p.next = now.Add(max(p.interval, p.pause, minInterval))
 }
 
-func (p *pace) recordSuccess() {
+func (p *pace) recordDone(now time.Time) {
+	p.accepted = append(p.recentlyAccepted(now), now)
+}
+
+func (p *pace) recentlyAccepted(now time.Time) []time.Time {
+	first, _ := slices.BinarySearchFunc(p.accepted, now.Add(-quotaWindow), time.Time.Compare)
+	return p.accepted[max(first, len(p.accepted)-maxSample):]
+}
+
+// recordSuccess ends a series of refusals. Only now is it known for how long the sample had to last.
+func (p *pace) recordSuccess(now time.Time) {
 	p.pause = 0
-	p.interval -= p.interval / recoverySteps
+	interval := p.interval - p.interval/recoverySteps
+	if p.sample > 0 {
+		measured := float64(min(now.Sub(p.since), quotaWindow)) / float64(p.sample) / pacedShare
+		interval = max(interval, min(time.Duration(measured), maxLearnedInterval))
+	}
+	if interval < minLearnedInterval {
+		interval = 0
+	}
+	p.rate = rate{interval: interval}
 }
 
 func (p *pace) recordRefusal(now time.Time) {
 	if now.Before(p.quietUntil) {
 		return // attempts that ran together count as one
 	}
-	if p.pause == 0 {
-		p.interval = min(max(2*p.interval, firstLearnedInterval), maxLearnedInterval)
+	if recent := p.recentlyAccepted(now); p.sample == 0 && len(recent) >= minSample {
+		p.sample = len(recent)
+		p.since = recent[0]
 	}
 	p.pause = min(max(2*p.pause, firstPause), maxPause)
 	p.keepQuiet(now.Add(p.pause))
@@ -45,4 +89,12 @@ func (p *pace) recordRefusal(now time.Time) {
 func (p *pace) keepQuiet(until time.Time) {
 	p.quietUntil = latest(p.quietUntil, until)
 	p.next = latest(p.next, until)
+}
+
+// isSlowed reports whether attempts at the destination are scarce.
+func (p *pace) isSlowed() bool { return p.pause > 0 || p.interval > 0 }
+
+// isBlank reports whether p no longer affects any attempt.
+func (p *pace) isBlank(now time.Time) bool {
+	return p.rate == rate{} && len(p.recentlyAccepted(now)) == 0 && now.After(p.next)
 }

@@ -69,8 +69,8 @@ func (q *Queue) Run(ctx context.Context) {
 
 //nolint:contextcheck // the scheduler derives the context of each attempt from ctx
 func (q *Queue) runUntilReload(ctx context.Context) {
-	s := newScheduler(context.WithoutCancel(ctx), q.config.Handlers, q.process) // close cancels the attempts
-	q.scheduler.Store(s)                                                        // before the scan, so that no write is missed in between
+	s := newScheduler(context.WithoutCancel(ctx), q) // close cancels the attempts
+	q.scheduler.Store(s)                             // before the scan, so that no write is missed in between
 	defer q.scheduler.Store(nil)
 	defer s.close()
 	RetryUntilDone(ctx, func() error {
@@ -98,7 +98,10 @@ func (q *Queue) runUntilReload(ctx context.Context) {
 
 // summarize returns what the scheduler needs to know about a token.
 func (q *Queue) summarize(t token.Token) summary {
-	s := summary{key: tokenKey{t.Kind, t.ID}, seq: t.Seq, index: t.Index}
+	s := summary{key: tokenKey{t.Kind, t.ID}, seq: t.Seq, index: t.Index, isDone: len(t.Body) == 0}
+	if r, ok := decodeRate(t); ok {
+		s.rate = &r
+	}
 	j, ok := q.decode(t)
 	if h, isKnown := q.config.Handlers[j.Kind]; ok && isKnown && j.State == Pending {
 		s.isPending = true

@@ -32,7 +32,9 @@ type summary struct {
 	key       tokenKey
 	seq       uint64
 	index     uint64 // raft index of the token's last write, which orders jobs that are due at the same time
-	isPending bool   // if false, the remaining fields are zero
+	isDone    bool
+	rate      *storedRate // not nil if the token holds a rate instead of a job
+	isPending bool        // if false, the remaining fields are zero
 	lane      laneKey
 	origin    string
 	isNew     bool          // no attempt has failed
@@ -60,12 +62,6 @@ type lane struct {
 	timer   *time.Timer
 }
 
-// destination is the pace that lanes share.
-type destination struct {
-	pace
-	lanes int
-}
-
 // result is the outcome of an attempt for the scheduler.
 type result struct {
 	stored    summary // the job's token afterward
@@ -78,6 +74,7 @@ type result struct {
 type scheduler struct {
 	handlers   map[Kind]Handler
 	process    func(context.Context, summary) result
+	saveRate   func(ctx context.Context, destination string, r rate)
 	newContext func() (context.Context, context.CancelFunc) // for one attempt
 	workers    sync.WaitGroup
 
@@ -86,18 +83,19 @@ type scheduler struct {
 	observed     map[tokenKey]bool // the tokens written during the initial scan; nil afterward
 	entries      map[tokenKey]*entry
 	lanes        map[laneKey]*lane // has no empty lanes
-	destinations map[string]*destination
+	destinations destinations
 }
 
-func newScheduler(ctx context.Context, handlers map[Kind]Handler, process func(context.Context, summary) result) *scheduler {
+func newScheduler(ctx context.Context, q *Queue) *scheduler {
 	return &scheduler{
 		newContext:   func() (context.Context, context.CancelFunc) { return context.WithCancel(ctx) },
-		handlers:     handlers,
-		process:      process,
+		handlers:     q.config.Handlers,
+		process:      q.process,
+		saveRate:     q.saveRate,
 		observed:     map[tokenKey]bool{},
 		entries:      map[tokenKey]*entry{},
 		lanes:        map[laneKey]*lane{},
-		destinations: map[string]*destination{},
+		destinations: destinations{byName: map[string]*destination{}},
 	}
 }
 
@@ -131,6 +129,8 @@ func (s *scheduler) observe(latest summary) {
 func (s *scheduler) update(latest summary) {
 	e := s.entries[latest.key]
 	switch {
+	case latest.rate != nil:
+		s.destinations.adopt(*latest.rate)
 	case e == nil && latest.isPending:
 		s.add(latest)
 	case e == nil || latest.seq <= e.seq:
@@ -149,6 +149,7 @@ func (s *scheduler) update(latest summary) {
 func (e *entry) advance(latest summary) {
 	e.seq = latest.seq
 	e.index = latest.index
+	e.isDone = latest.isDone
 	e.isPending = latest.isPending
 	e.isNew = latest.isNew
 	e.due = time.Now().Add(latest.delay)
@@ -159,10 +160,7 @@ func (s *scheduler) add(latest summary) {
 	e.lane.overLimit = e.isNew && s.isFull(e.lane)
 	if s.lanes[e.lane] == nil {
 		s.lanes[e.lane] = &lane{key: e.lane}
-		if s.destinations[e.lane.destination] == nil {
-			s.destinations[e.lane.destination] = &destination{}
-		}
-		s.destinations[e.lane.destination].lanes++
+		s.destinations.get(e.lane.destination).lanes++
 	}
 	s.lanes[e.lane].size++
 	s.entries[e.key] = e
@@ -181,6 +179,10 @@ func (s *scheduler) isAssigned(e *entry) bool {
 // settle removes a job that is neither waiting nor running, or makes it wait for its next attempt.
 func (s *scheduler) settle(e *entry) {
 	l := s.lanes[e.lane]
+	d := s.destinations.get(e.lane.destination)
+	if e.isDone {
+		d.recordDone(time.Now())
+	}
 	if !e.isPending {
 		delete(s.entries, e.key)
 		l.size--
@@ -189,13 +191,9 @@ func (s *scheduler) settle(e *entry) {
 		l.waiting = slices.Insert(l.waiting, i, e)
 	}
 	s.dispatch(l)
-	if l.size > 0 {
-		return
-	}
-	delete(s.lanes, l.key)
-	d := s.destinations[l.key.destination]
-	if d.lanes--; d.lanes == 0 {
-		delete(s.destinations, l.key.destination)
+	if l.size == 0 {
+		delete(s.lanes, l.key)
+		d.lanes--
 	}
 }
 
@@ -210,7 +208,7 @@ func (s *scheduler) dispatch(l *lane) {
 		workers = overLimitWorkers
 	}
 	for len(l.waiting) > 0 && l.running < workers {
-		d := s.destinations[l.key.destination]
+		d := s.destinations.get(l.key.destination)
 		isPaced := !h.Urgent && !l.key.overLimit
 		start := l.waiting[0].due
 		if isPaced {
@@ -230,7 +228,7 @@ func (s *scheduler) dispatch(l *lane) {
 			d.recordStart(time.Now(), h.Interval)
 		}
 		l.running++
-		s.startAttempt(l.takeNext(d.interval >= firstLearnedInterval))
+		s.startAttempt(l.takeNext(d.isSlowed()))
 	}
 }
 
@@ -262,29 +260,35 @@ func (s *scheduler) startAttempt(e *entry) {
 	job := e.summary
 	s.workers.Go(func() {
 		defer cancel()
-		s.finishAttempt(e, job.seq, s.process(ctx, job)) //nolint:contextcheck // the next attempt gets its own context
+		learned, isNews := s.finishAttempt(e, job.seq, s.process(ctx, job)) //nolint:contextcheck // the next attempt gets its own context
+		if isNews {
+			s.saveRate(ctx, job.lane.destination, learned)
+		}
 	})
 }
 
-// finishAttempt records the result of an attempt that started from the token's version startSeq.
-func (s *scheduler) finishAttempt(e *entry, startSeq uint64, r result) {
+// finishAttempt records the result of an attempt that started from the token's version startSeq. It returns
+// the destination's rate, and whether that must be stored.
+func (s *scheduler) finishAttempt(e *entry, startSeq uint64, r result) (rate, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e.seq == startSeq || r.stored.seq > e.seq { // otherwise, observe has seen this write or a later one
 		e.advance(r.stored)
 	}
-	switch d := s.destinations[e.lane.destination]; {
+	d := s.destinations.get(e.lane.destination)
+	switch {
 	case r.throttled:
 		d.recordRefusal(time.Now())
 		if s.goesFirst(s.lanes[e.lane]) {
 			d.keepQuiet(e.due.Add(firstPause)) // leaves the destination's next capacity to the retry
 		}
 	case r.succeeded:
-		d.recordSuccess()
+		d.recordSuccess(time.Now())
 	}
 	e.cancel = nil
 	s.lanes[e.lane].running--
 	s.settle(e)
+	return d.rate, d.differsFrom(d.stored)
 }
 
 // assign starts the jobs that a includes, and cancels the attempts at all others.

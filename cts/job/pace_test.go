@@ -1,0 +1,128 @@
+package job_test
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"sojourn/cts/job"
+	"sojourn/cts/job/jobtest"
+)
+
+// quota is a destination that accepts a fixed number of jobs in each minute.
+type quota struct {
+	perMinute int
+
+	mu          sync.Mutex
+	windowStart time.Time
+	used        int
+	accepted    map[job.Kind]int
+	// waits holds the delay of each code that was queued after the first window.
+	waits   []time.Duration
+	started time.Time
+}
+
+func (q *quota) run(_ context.Context, j job.Job) error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if time.Since(q.windowStart) >= time.Minute {
+		q.windowStart = time.Now()
+		q.used = 0
+	}
+	if q.used == q.perMinute {
+		return job.Throttled(errors.New("451 quota exceeded"))
+	}
+	q.used++
+	q.accepted[j.Kind]++
+	if j.Kind == "code" && j.Created.Sub(q.started) > time.Minute {
+		q.waits = append(q.waits, time.Since(j.Created))
+	}
+	return nil
+}
+
+func (q *quota) handlers() map[job.Kind]job.Handler {
+	return map[job.Kind]job.Handler{"test": {Run: q.run, Workers: 2}, "code": {Run: q.run, MaxDelay: 15 * time.Second, Urgent: true}}
+}
+
+func (q *quota) count(kind job.Kind) int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.accepted[kind]
+}
+
+// Each leader is a new process, which knows only what is stored.
+func TestLearnedPaceLeavesQuotaForUrgentJobsUnderEveryLeader(t *testing.T) {
+	for _, perMinute := range []int{30, 100, 240} {
+		synctest.Test(t, func(t *testing.T) {
+			var store jobtest.Store
+			server := &quota{perMinute: perMinute, accepted: map[job.Kind]int{}, started: time.Now()}
+			m := store.Start(t, server.handlers())
+			m.SetLeader(true)
+			for range 3 * perMinute {
+				enqueue(t, m, 0, "")
+				synctest.Wait()
+			}
+			for server.count("test") < 3*perMinute {
+				if time.Since(server.started) > 5*time.Minute {
+					t.Fatalf("%d per minute: only %d jobs were accepted", perMinute, server.count("test"))
+				}
+				for range 2 {
+					time.Sleep(8 * time.Second)
+					m.Stop()
+					m = store.Start(t, server.handlers())
+					m.SetLeader(true)
+				}
+				if err := m.Enqueue(t.Context(), job.Job{Kind: "code"}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			m.Stop()
+			if len(server.waits) < 5 {
+				t.Errorf("%d per minute: only %d codes were measured", perMinute, len(server.waits))
+			}
+			for _, wait := range server.waits {
+				if wait > 4*time.Second {
+					t.Errorf("%d per minute: a code waited %v", perMinute, wait)
+				}
+			}
+		})
+	}
+}
+
+func TestLearnedPaceRecoversOnceTheLimitIsGone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var store jobtest.Store
+		limited := &quota{perMinute: 100, accepted: map[job.Kind]int{}}
+		m := store.Start(t, limited.handlers())
+		m.SetLeader(true)
+		for range 101 {
+			enqueue(t, m, 0, "")
+		}
+		time.Sleep(time.Hour)
+
+		unlimited := &quota{perMinute: -1, accepted: map[job.Kind]int{}}
+		for _, batch := range []struct {
+			size    int
+			within  time.Duration
+			arrives bool
+		}{
+			{size: 100, within: time.Minute, arrives: false},
+			{size: 2500, within: 10 * time.Minute, arrives: true},
+			{size: 100, within: time.Second, arrives: true},
+		} {
+			m.Stop()
+			m = store.Start(t, unlimited.handlers())
+			m.SetLeader(true)
+			for range batch.size {
+				enqueue(t, m, 0, "")
+			}
+			time.Sleep(batch.within)
+			if pending := m.Metrics()["test"].Pending; (pending == 0) != batch.arrives {
+				t.Errorf("%d of %d jobs are pending after %v", pending, batch.size, batch.within)
+			}
+		}
+	})
+}
