@@ -89,7 +89,10 @@ func (s *Store) executeLogout(ctx context.Context, op record.Logout) (record.Ope
 	if err != nil {
 		return record.OperationResult{}, err
 	}
-	commands := []record.Command{record.RevokeSessions{Reason: op.Reason, At: now, Revocations: clientSide}}
+	commands := []record.Command{
+		record.DeleteSessions{Reason: op.Reason, At: now, IDs: op.ServerSide}, // first, because it has the result
+		record.RevokeSessions{Reason: op.Reason, At: now, Revocations: clientSide},
+	}
 	for _, g := range op.Grants {
 		g.Until = g.Until.Add(revocationPadding)
 		commands = append(commands, g)
@@ -101,8 +104,10 @@ func (s *Store) executeLogout(ctx context.Context, op record.Logout) (record.Ope
 	if commands, err = s.actor.stageIfLarge(ctx, opts, commands); err != nil {
 		return record.OperationResult{}, err
 	}
-	deletion := record.DeleteSessions{Reason: op.Reason, At: now, IDs: op.ServerSide} // first, because it has the result
-	done, err := s.actor.Commit(ctx, opts, append([]record.Command{deletion}, commands...)...)
+	done, err := s.actor.Commit(ctx, opts, commands...)
+	if err == nil && errors.Is(done.Err, record.ErrNoToken) {
+		err = errStagingLost
+	}
 	if err != nil {
 		return record.OperationResult{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"hash/fnv"
 	"maps"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -422,5 +423,23 @@ func TestUserKeyPrefixesDoNotOverlap(t *testing.T) {
 			}
 			keys[key] = fmt.Sprintf("%s %q", r, user)
 		}
+	}
+}
+
+func TestStagedCommandsHaveTheResultOfTheFirst(t *testing.T) {
+	tx := newTable()
+	sess := sampleSession(1)
+	apply(t, tx, 1, record.PutSession{Session: sess})
+	deletion, err := record.AppendCommand(nil, record.DeleteSessions{Reason: session.Logout, At: start, IDs: []session.ID{sess.ID}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	staged, parts := record.Stage(token.ID{1}, record.AppendEntry(nil, record.Entry{Commands: [][]byte{deletion}}), start.Add(time.Minute))
+	if result, _ := apply(t, tx, 2, record.ApplyStaged{Staged: staged}); !errors.Is(result.Err, record.ErrNoToken) {
+		t.Errorf("without the parts: got %+v, want ErrNoToken", result)
+	}
+	apply(t, tx, 3, record.PutToken{Put: parts[0], At: start})
+	if result, _ := apply(t, tx, 4, record.ApplyStaged{Staged: staged}); result.Err != nil || !slices.Equal(result.Found, []bool{true}) {
+		t.Errorf("got %+v, want that the session was found", result)
 	}
 }

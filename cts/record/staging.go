@@ -72,7 +72,7 @@ func (o StagedWrite) serializeOperation(c *recordCodec) Operation {
 }
 
 // ApplyStaged is the command that applies the commands of a staged Entry, and deletes its tokens. It
-// fails with ErrNoToken, and changes nothing, if a part is gone.
+// has the result of the first command. It fails with ErrNoToken, and changes nothing, if a part is gone.
 type ApplyStaged struct{ Staged }
 
 func (ApplyStaged) op() Op { return OpApplyStaged }
@@ -97,17 +97,20 @@ func (cmd ApplyStaged) apply(a *applier) Result {
 	if a.failed(err) {
 		return Result{}
 	}
-	for _, encoded := range entry.Commands {
+	var first Result
+	for i, encoded := range entry.Commands {
 		staged, err := DecodeCommand(encoded)
 		if a.failed(err) {
 			return Result{}
 		}
-		staged.apply(a)
+		if result := staged.apply(a); i == 0 {
+			first = result
+		}
 	}
 	for part := range cmd.Parts {
 		a.removeToken(token.Staged, cmd.partID(part))
 	}
-	return Result{}
+	return first
 }
 
 // removeToken deletes a stored token and its entry in the expiry index.
