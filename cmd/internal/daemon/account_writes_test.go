@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"sojourn/cmd/internal/config"
@@ -141,4 +142,21 @@ func TestOnlyOneOfRacingUsersGetsALink(t *testing.T) {
 	if racers.Wait(); created.Load() != 1 {
 		t.Errorf("%d users have the link, want 1", created.Load())
 	}
+}
+
+// A copy of a cluster has the closed realm, but not the job that deletes it.
+func TestClosedRealmWithoutAJobIsDeleted(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		m := startSimulated(t)
+		declared := realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: "/beta", Body: []byte(`{"name":"beta","parentPath":"/","active":true}`)}
+		if _, _, err := m.store.PutDocument(t.Context(), must(realm.WithState(declared, realm.Deleting)), realm.Precondition{}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(removalCheckInterval)
+		m.settle(t)
+		if _, err := m.store.Document(t.Context(), declared.Kind, declared.Realm, declared.ID); !errors.Is(err, realm.ErrNoDocument) {
+			t.Errorf("reading the realm: got %v, want that it is gone", err)
+		}
+	})
 }

@@ -43,7 +43,7 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	wg.Go(func() { d.registry.Run(ctx) })
 	wg.Go(func() { d.recordStandbys(ctx, isLeader) })
 	wg.Go(func() { d.changes.RunTrimmer(ctx, isLeader) })
-	wg.Go(func() { d.finishOldGroupRemovals(ctx, isLeader) })
+	wg.Go(func() { d.resumeRemovals(ctx, isLeader) })
 	wg.Go(func() { d.runOrphanSweep(ctx, isLeader) })
 	wg.Go(func() { d.watchCertificateExpiry(ctx) })
 	wg.Go(func() { d.monitoring.latency.Run(ctx) })

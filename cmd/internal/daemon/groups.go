@@ -9,7 +9,6 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/groups"
-	"sojourn/cluster/placement"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cts/job"
 	"sojourn/cts/record"
@@ -23,12 +22,8 @@ import (
 // groupRemovalKind is the job that finishes the deletion or rename of the group that is its subject.
 const groupRemovalKind job.Kind = "group-removal"
 
-const (
-	// groupRemovalDelay gives the request time to finish a removal, before its job joins in.
-	groupRemovalDelay = 5 * time.Second
-	// oldRemovalInterval is how often the leader looks for removals that release 0.4.0 has started.
-	oldRemovalInterval = 30 * time.Second
-)
+// groupRemovalDelay gives the request time to finish a removal, before its job joins in.
+const groupRemovalDelay = 5 * time.Second
 
 // newGroups returns the service that manages groups.
 func (d *Daemon) newGroups() *groups.Service {
@@ -127,36 +122,4 @@ func (d *Daemon) finishGroupRemoval(ctx context.Context, j job.Job) error {
 		return job.Permanent(err)
 	}
 	return err
-}
-
-// finishOldGroupRemovals completes the deletions and renames that release 0.4.0 has started, which have no
-// job, while this member is the leader. It returns when no more can exist, or when ctx is done.
-func (d *Daemon) finishOldGroupRemovals(ctx context.Context, isLeader func() bool) {
-	tick := time.NewTicker(oldRemovalInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		if !isLeader() {
-			continue
-		}
-		isLastPass := d.store.Supports(placement.FeatureJobs)
-		subrealms, err := d.store.Documents(ctx, realm.KindRealm, realm.Root)
-		if err != nil { // the store is unavailable, which is logged elsewhere
-			continue
-		}
-		err = d.groups.FinishRemovals(ctx, realm.Root)
-		for _, subrealm := range subrealms {
-			err = errors.Join(err, d.groups.FinishRemovals(ctx, realm.Name(subrealm.ID)))
-		}
-		if err == nil && isLastPass {
-			return
-		}
-		if err != nil && ctx.Err() == nil {
-			d.config.Log.Warn("cannot finish deleting or renaming a group: the leader tries again", "err", err)
-		}
-	}
 }

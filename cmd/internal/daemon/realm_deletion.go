@@ -51,35 +51,44 @@ type realmDeletion struct {
 // Delete implements admin.Realms. For a realm that is closed already, it queues a second job, which
 // runs after the first one and finds nothing left.
 func (d realmDeleter) Delete(ctx context.Context, declared realm.Document) error {
+	id, err := d.start(ctx, declared)
+	if err != nil {
+		return err
+	}
+	return d.await(ctx, id)
+}
+
+// start closes a realm, and returns the ID of the job that deletes it.
+func (d realmDeleter) start(ctx context.Context, declared realm.Document) (token.ID, error) {
 	p := realmDeletion{requestTrace: newRequestTrace(ctx, api.CallerIDFromContext(ctx)), Origin: requestOrigin(ctx)}
 	payload, err := json.Marshal(p)
 	if err != nil {
-		return err
+		return token.ID{}, err
 	}
 	id := sha256.Sum256([]byte(declared.ID + "\x00" + cmp.Or(declared.Rev, rand.Text()))) // orphaned users have no realm, and so no revision
 	put, err := d.jobs.Prepare(job.Job{
 		ID: token.ID(id[:]), Kind: realmDeletionKind, Realm: realm.Name(declared.ID), Destination: declared.ID, Subject: declared.ID, Payload: payload,
 	})
 	if err != nil {
-		return err
+		return token.ID{}, err
 	}
 	tx := record.Transaction{Jobs: []token.Put{put}}
 	if realm.StateOf(declared) != realm.Deleting {
 		closed, err := realm.WithState(declared, realm.Deleting)
 		if err != nil {
-			return err
+			return token.ID{}, err
 		}
 		tx.Documents = []realm.ConditionalWrite{{DocumentWrite: realm.DocumentWrite{Document: closed}, Precondition: realm.Precondition{IfMatch: declared.Rev, IfNoneMatch: declared.Rev == ""}}}
 	}
 	if _, err := d.store.Commit(ctx, tx); err != nil {
-		return err
+		return token.ID{}, err
 	}
 	if len(tx.Documents) > 0 {
 		d.audit.LogConfigChange(audit.ConfigChange{
 			RunAs: p.By, Transaction: p.Transaction, Kind: declared.Kind, Realm: declared.Realm, ID: declared.ID, Before: declared.Body,
 		})
 	}
-	return d.await(ctx, put.ID)
+	return put.ID, nil
 }
 
 // await waits for a job during at most nine tenths of the request's remaining time.

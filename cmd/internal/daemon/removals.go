@@ -1,0 +1,54 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"sojourn/cluster/placement"
+	"sojourn/internal/realm"
+)
+
+// removalCheckInterval is how often the leader looks for removals that have no job.
+const removalCheckInterval = 30 * time.Second
+
+// resumeRemovals continues the deletions of realms, and the deletions and renames of groups, that have no job,
+// because release 0.4.0 started them or because this cluster is a copy. It works while this member is the leader,
+// and returns when no more can exist, or when ctx is done.
+func (d *Daemon) resumeRemovals(ctx context.Context, isLeader func() bool) {
+	tick := time.NewTicker(removalCheckInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if !isLeader() {
+			continue
+		}
+		isLastPass := d.store.Supports(placement.FeatureJobs)
+		subrealms, err := d.store.Documents(ctx, realm.KindRealm, realm.Root)
+		if err != nil { // the store is unavailable, which is logged elsewhere
+			continue
+		}
+		err = d.groups.FinishRemovals(ctx, realm.Root)
+		for _, subrealm := range subrealms {
+			err = errors.Join(err, d.resumeRemovalsIn(ctx, subrealm))
+		}
+		if err == nil && isLastPass {
+			return
+		}
+		if err != nil && ctx.Err() == nil {
+			d.config.Log.Warn("cannot finish deleting a realm, or deleting or renaming a group: the leader tries again", "err", err)
+		}
+	}
+}
+
+func (d *Daemon) resumeRemovalsIn(ctx context.Context, declared realm.Document) error {
+	if realm.StateOf(declared) != realm.Deleting {
+		return d.groups.FinishRemovals(ctx, realm.Name(declared.ID))
+	}
+	_, err := realmDeleter{d}.start(ctx, declared)
+	return err
+}
