@@ -32,7 +32,7 @@ func (f *cutoffFixture) login(created time.Time, quota realm.Quota) session.ID {
 
 func (f *cutoffFixture) cutOff(keep session.ID) time.Time {
 	f.t.Helper()
-	_, err := f.s.Commit(f.t.Context(), record.Transaction{Cutoff: &record.UserCutoff{Realm: "/alpha", Username: "ann", Keep: keep}})
+	_, err := f.s.Commit(f.t.Context(), record.Transaction{Cutoffs: []record.UserCutoff{{Realm: "/alpha", Username: "ann", Keep: keep}}})
 	at, readErr := f.s.RevokedBefore(f.t.Context(), session.ServerSideKey("/alpha", "ann"))
 	if err := errors.Join(err, readErr); err != nil {
 		f.t.Fatal(err)
@@ -107,7 +107,7 @@ func TestDelayedCutoffCoversLoginsUntilItsCommit(t *testing.T) {
 	planned := time.Now().Add(-time.Minute)
 	late := record.UserCutoff{Realm: "/alpha", Username: "ann", Before: planned, Until: planned.Add(time.Hour)}
 	arrived := time.Now()
-	_, err := s.Commit(t.Context(), record.Transaction{Cutoff: &late})
+	_, err := s.Commit(t.Context(), record.Transaction{Cutoffs: []record.UserCutoff{late}})
 	stored, readErr := s.RevokedBefore(t.Context(), session.UserKey("/alpha", "ann"))
 	if err := errors.Join(err, readErr); err != nil || !stored.After(arrived) {
 		t.Errorf("the cutoff is at %v, want after %v: %v", stored, arrived, err)

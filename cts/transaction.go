@@ -17,10 +17,10 @@ import (
 // Besides the errors of the single writes, it returns realm.ErrTaken for a duplicate unique value
 // and realm.ErrGone for new data in a missing realm.
 //
-// A Cutoff requires placement.FeatureTransactions. Before that, the leader may run release 0.4.0, and
+// A cutoff requires placement.FeatureTransactions. Before that, the leader may run release 0.4.0, and
 // the writes then take several steps.
 func (s *Store) Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error) {
-	if tx.Cutoff != nil && !s.Supports(placement.FeatureTransactions) {
+	if len(tx.Cutoffs) > 0 && !s.Supports(placement.FeatureTransactions) {
 		return record.OperationResult{}, errors.New("a cutoff needs a higher feature level")
 	}
 	return s.actor.writeTransaction(ctx, tx)
@@ -111,8 +111,8 @@ func (s *Store) planTransaction(ctx context.Context, tx record.Transaction, plan
 	if err := s.planRealmRules(tx, plan); err != nil {
 		return err
 	}
-	if tx.Cutoff != nil {
-		if err := s.planCutoff(*tx.Cutoff, plan); err != nil {
+	for _, cutoff := range tx.Cutoffs {
+		if err := s.planCutoff(cutoff, plan); err != nil {
 			return err
 		}
 	}
@@ -133,7 +133,7 @@ func lockKeysOf(tx record.Transaction) (keys [][]byte) {
 			keys = append(keys, []byte(allKeys))
 		}
 	}
-	if c := tx.Cutoff; c != nil {
+	for _, c := range tx.Cutoffs {
 		keys = append(keys, record.IdentityKey(c.Realm, c.Username))
 		if c.Keep != (session.ID{}) {
 			keys = append(keys, record.SessionKey(c.Keep))

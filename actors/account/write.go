@@ -33,6 +33,32 @@ type Write struct {
 	Jobs []token.Put
 	// CreateGroups also creates the missing groups of a new account.
 	CreateGroups bool
+	// With holds the replacements of other accounts that belong to the same transaction. See Exchange.
+	With []Write
+}
+
+// All returns w and the writes that commit with it.
+func (w Write) All() []Write { return append([]Write{w}, w.With...) }
+
+// Exchange combines the replacements of accounts that take each other's names, links or email addresses
+// into one write. They must be exempt from the checks of unique values, which look only at stored accounts.
+func Exchange(writes []Write) Write {
+	released := map[string]*Write{}
+	for i, w := range writes {
+		if w.OldName != nil {
+			released[identity.Key(w.OldName.Name)] = &writes[i]
+		}
+	}
+	for _, w := range writes {
+		if former := released[identity.Key(w.User.Name)]; former != nil && w.User.IfAbsent {
+			w.User.IfAbsent = false
+			w.User.IfUnchanged = former.OldName.IfUnchanged
+			former.OldName = nil
+		}
+	}
+	first := writes[0]
+	first.With = writes[1:]
+	return first
 }
 
 // Deletion returns the write that deletes an account and ends its sessions. It fails with

@@ -161,7 +161,7 @@ func requests() []struct {
 					{Realm: "/", Name: "v", Change: identity.CountLogin{}},
 				},
 				Documents: []realm.ConditionalWrite{{DocumentWrite: realm.DocumentWrite{Document: d}, Precondition: realm.Precondition{IfMatch: "7"}, MustExist: true}},
-				Cutoff:    &record.UserCutoff{Realm: "/", Username: "u", Keep: id, Before: noon()},
+				Cutoffs:   []record.UserCutoff{{Realm: "/", Username: "u", Keep: id, Before: noon()}},
 				Attached:  []realm.DocumentWrite{{Document: d}},
 				Jobs:      []token.Put{{Kind: token.Script, ID: token.ID{1}, Expires: noon(), Body: []byte("b")}},
 			}),

@@ -397,7 +397,7 @@ func IsIdempotent(o Operation) bool {
 		_, once := o.Change.(identity.Once)
 		return once
 	case Transaction:
-		return o.Cutoff != nil && o.Cutoff.IsExtension
+		return len(o.Cutoffs) > 0 && o.Cutoffs[0].IsExtension
 	case DeleteSessions, Touch, RemoveMember, PromoteMember, PutToken, RevokeSessions, RevokeBefore, ShortenCutoff, Logout:
 		return true
 	default:

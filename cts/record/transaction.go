@@ -13,10 +13,10 @@ import (
 // raft entry. If a precondition or a unique key fails, it writes nothing. The result describes the
 // first user and the first document, and Found lists which documents existed.
 type Transaction struct {
-	// Users must not share a name or a unique value with each other.
+	// Users must not share a name with each other, or a unique value from which they are not exempt.
 	Users     []identity.Write
 	Documents []realm.ConditionalWrite
-	Cutoff    *UserCutoff
+	Cutoffs   []UserCutoff // of different users
 	// Attached and Jobs follow from the other writes, as a history entry or an email does. They have
 	// no preconditions, and do not stop a deletion on a nearly full disk.
 	Attached []realm.DocumentWrite
@@ -35,7 +35,7 @@ type UserCutoff struct {
 	Username      string
 	Keep          session.ID
 	Before, Until time.Time
-	// IsExtension only moves the cutoff of what clients hold. The transaction must have no other part.
+	// IsExtension only moves the cutoff of what clients hold. The transaction must have only such parts.
 	IsExtension bool
 }
 
@@ -102,7 +102,7 @@ func (tx Transaction) serializeOperation(c *recordCodec) Operation {
 		c.serializePrecondition(&w.Precondition)
 		c.Serialize(&w.MustExist, &w.CheckOnly)
 	})
-	serializeOptional(c, &tx.Cutoff, func(cutoff *UserCutoff) {
+	serializeList(c, &tx.Cutoffs, maxWrites, 7, func(cutoff *UserCutoff) {
 		c.Serialize((*string)(&cutoff.Realm), &cutoff.Username)
 		c.SerializeBytes(cutoff.Keep[:])
 		c.serializeTime(&cutoff.Before)

@@ -14,40 +14,49 @@ import (
 	"sojourn/internal/unavailable"
 )
 
-// Commit applies tx, a change of an account, and revokes what cutoff covers. When it returns without
+// Commit applies tx, a change of accounts, and revokes what the cutoffs cover. When it returns without
 // an error, no member accepts those sessions or tokens. Both take effect in one raft entry, together
-// with a job that calls CleanUp, so the time does not depend on the number of sessions.
-func (s *Service) Commit(ctx context.Context, tx record.Transaction, cutoff session.Cutoff) (record.OperationResult, error) {
+// with jobs that call CleanUp, so the time does not depend on the number of sessions.
+func (s *Service) Commit(ctx context.Context, tx record.Transaction, cutoffs ...session.Cutoff) (record.OperationResult, error) {
 	if !s.config.Store.Supports(placement.FeatureTransactions) {
-		return s.commitBetweenRevocations(ctx, tx, cutoff)
+		return s.commitBetweenRevocations(ctx, tx, cutoffs)
 	}
 	started := s.config.Now()
-	planned, err := s.planCutoff(ctx, cutoff)
-	if err != nil {
-		return record.OperationResult{}, err
+	tx.Jobs = slices.Clip(tx.Jobs)
+	for _, cutoff := range cutoffs {
+		planned, err := s.planCutoff(ctx, cutoff)
+		if err != nil {
+			return record.OperationResult{}, err
+		}
+		cleanup, err := s.config.PrepareCleanup(ctx, cutoff)
+		if err != nil {
+			return record.OperationResult{}, err
+		}
+		tx.Cutoffs = append(tx.Cutoffs, planned)
+		tx.Jobs = append(tx.Jobs, cleanup)
 	}
-	cleanup, err := s.config.PrepareCleanup(ctx, cutoff)
-	if err != nil {
-		return record.OperationResult{}, err
-	}
-	tx.Cutoff = &planned
-	tx.Jobs = append(slices.Clip(tx.Jobs), cleanup)
 	result, err := s.config.Store.Commit(ctx, tx)
-	if err != nil || planned.Until.IsZero() {
+	if err != nil {
 		return result, err
 	}
-	s.reportUserLogout(ctx, cutoff)
 	delay := s.config.Now().Sub(started)
-	if delay <= maxCommitDelay {
+	var extensions []record.UserCutoff
+	for i, planned := range tx.Cutoffs {
+		if planned.Until.IsZero() {
+			continue
+		}
+		s.reportUserLogout(ctx, cutoffs[i])
+		planned.IsExtension = true
+		planned.Before = planned.Before.Add(delay)
+		planned.Until = planned.Until.Add(delay)
+		extensions = append(extensions, planned)
+	}
+	if delay <= maxCommitDelay || len(extensions) == 0 {
 		return result, nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revocationTimeout)
 	defer cancel()
-	extension := planned
-	extension.IsExtension = true
-	extension.Before = planned.Before.Add(delay)
-	extension.Until = planned.Until.Add(delay)
-	_, err = s.config.Store.Commit(ctx, record.Transaction{Cutoff: &extension})
+	_, err = s.config.Store.Commit(ctx, record.Transaction{Cutoffs: extensions})
 	return result, err
 }
 
@@ -63,8 +72,11 @@ const (
 // server-side sessions, may run. It deletes those sessions before the change, so that a crash leaves
 // none behind. Afterward it revokes everything, which includes the logins that finished in between.
 // It does so too if the store has become unavailable, because the account may have changed by then.
-func (s *Service) commitBetweenRevocations(ctx context.Context, tx record.Transaction, cutoff session.Cutoff) (result record.OperationResult, err error) {
-	if len(tx.Users) > 0 {
+func (s *Service) commitBetweenRevocations(ctx context.Context, tx record.Transaction, cutoffs []session.Cutoff) (result record.OperationResult, err error) {
+	for _, cutoff := range cutoffs {
+		if len(tx.Users) == 0 {
+			break
+		}
 		if err := s.deleteUserSessions(ctx, cutoff); err != nil {
 			return result, err
 		}
@@ -75,7 +87,10 @@ func (s *Service) commitBetweenRevocations(ctx context.Context, tx record.Transa
 	if _, isUncertain := errors.AsType[*unavailable.Error](err); err != nil && !isUncertain {
 		return result, err
 	}
-	return result, cmp.Or(s.Revoke(ctx, cutoff), err)
+	for _, cutoff := range cutoffs {
+		err = cmp.Or(s.Revoke(ctx, cutoff), err)
+	}
+	return result, err
 }
 
 // Revoke ends what cutoff covers in several writes, and leaves nothing to clean up. If it fails, the

@@ -25,10 +25,11 @@ func (s *slowStore) Supports(placement.Feature) bool { return s.hasTransactions 
 
 func (s *slowStore) Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error) {
 	var err error
-	if tx.Cutoff == nil || !tx.Cutoff.IsExtension {
+	if len(tx.Cutoffs) == 0 || !tx.Cutoffs[0].IsExtension {
 		err = s.duringCommit()
 	}
-	if c := tx.Cutoff; err == nil && c != nil {
+	if err == nil && len(tx.Cutoffs) > 0 {
+		c := tx.Cutoffs[0]
 		err = s.RevokeBefore(ctx, session.UserKey(c.Realm, c.Username), c.Before, c.Until)
 	}
 	return record.OperationResult{}, err

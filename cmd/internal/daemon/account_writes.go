@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"slices"
 	"time"
 
 	"sojourn/actors/account"
@@ -23,21 +22,30 @@ type accountWriter struct{ d *Daemon }
 // Commit implements account.Store.
 func (a accountWriter) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
 	d := a.d
-	notifications, err := d.notifier.Prepare(w.Event)
-	if err != nil {
-		return identity.Identity{}, err
-	}
-	tx := record.Transaction{Attached: d.changes.accountEntries(ctx, w.Event), Jobs: slices.Concat(w.Jobs, notifications)}
-	if w.User != nil {
-		tx.Users = []identity.Write{*w.User}
-	}
-	if w.OldName != nil { // second, so that no account is lost if a leader of release 0.4.0 takes several steps
-		tx.Users = append(tx.Users, *w.OldName)
+	var tx record.Transaction
+	var cutoffs []session.Cutoff
+	for _, part := range w.All() {
+		notifications, err := d.notifier.Prepare(part.Event)
+		if err != nil {
+			return identity.Identity{}, err
+		}
+		tx.Attached = append(tx.Attached, d.changes.accountEntries(ctx, part.Event)...)
+		tx.Jobs = append(append(tx.Jobs, part.Jobs...), notifications...)
+		if part.User != nil {
+			tx.Users = append(tx.Users, *part.User)
+		}
+		if part.OldName != nil { // second, so that no account is lost if a leader of release 0.4.0 takes several steps
+			tx.Users = append(tx.Users, *part.OldName)
+		}
+		if part.Cutoff != nil {
+			cutoffs = append(cutoffs, *part.Cutoff)
+		}
 	}
 	var result record.OperationResult
+	var err error
 	switch {
-	case w.Cutoff != nil:
-		result, err = d.sessions.Commit(ctx, tx, *w.Cutoff)
+	case len(cutoffs) > 0:
+		result, err = d.sessions.Commit(ctx, tx, cutoffs...)
 	case w.CreateGroups:
 		err = d.commitWithGroups(ctx, tx, w.Event)
 	case len(tx.Users)+len(tx.Attached)+len(tx.Jobs) > 0:

@@ -119,25 +119,35 @@ func (a accountStore) Search(ctx context.Context, realmName realm.Name, attribut
 // Commit creates, replaces or deletes a user in the embedded store. It fails for realms whose users are
 // in LDAP.
 func (a accountStore) Commit(ctx context.Context, w account.Write) (_ identity.Identity, err error) {
+	parts := w.All()
+	for i := range parts {
+		if parts[i], err = a.prepareWrite(ctx, parts[i]); err != nil {
+			return identity.Identity{}, err
+		}
+	}
+	parts[0].With = parts[1:]
+	return a.auditedStore.Commit(ctx, parts[0])
+}
+
+func (a accountStore) prepareWrite(ctx context.Context, w account.Write) (_ account.Write, err error) {
 	if w.User == nil {
-		return a.auditedStore.Commit(ctx, w)
+		return w, nil
 	}
 	switch d, isLDAP := a.directories[w.User.Realm.Key()]; {
 	case isLDAP && w.User.IsDeletion():
-		return identity.Identity{}, d.readOnlyError("delete users in the LDAP directory")
+		return w, d.readOnlyError("delete users in the LDAP directory")
 	case isLDAP:
-		return identity.Identity{}, d.readOnlyError("add and replace users in the LDAP directory")
+		return w, d.readOnlyError("add and replace users in the LDAP directory")
 	case w.User.Record != nil:
 		if w, err = a.prepareRecord(ctx, w); err != nil {
-			return identity.Identity{}, err
+			return w, err
 		}
 	}
-	if w.Before.Name != "" { // a later user of this name must not inherit a lockout for wrong one-time codes
-		if err := a.users.Default.UnlockCodes(ctx, w.User.Realm, w.User.Name); err != nil {
-			return identity.Identity{}, err
-		}
+	if w.Before.Name == "" {
+		return w, nil
 	}
-	return a.auditedStore.Commit(ctx, w)
+	// A later user of this name must not inherit a lockout for wrong one-time codes.
+	return w, a.users.Default.UnlockCodes(ctx, w.User.Realm, w.User.Name)
 }
 
 // prepareRecord returns w with an ID for its new account, and with the password hash to store.

@@ -63,7 +63,7 @@ var exceptions = map[string]exception{
 	// A realm can have more users than one raft entry can apply, so a restore is a bulk import. Its records are,
 	// in this order: the deletion of each subrealm that the backup lacks, the whole configuration, each account,
 	// each test file, and the realms' own documents with their aliases. A deleted realm stays closed until then.
-	// Of accounts that have swapped names, links or email addresses, one takes two writes.
+	// Accounts that have swapped names, links or email addresses form one record.
 	"POST /json/global-config/sojourn/backup?_action=restoreRealm": {
 		remains: `^created realm .*"restoring"|^created change .*"kind":"realm"`,
 		wholes: []string{
@@ -75,6 +75,8 @@ var exceptions = map[string]exception{
 	"POST /json/global-config/sojourn/backup?_action=restoreRealm&yes=true&realm=/beta": {
 		remains: `^created token 24 `, wholes: []string{`^\w+ (user|session) /beta (bob|zoe)\b`, `^\w+ user /beta (bea|abe)\b`},
 	},
+	// This restore undoes a swap of names.
+	"POST /json/global-config/sojourn/backup?yes=true&realm=/beta&_action=restoreRealm": {},
 	// The change history is carried over after the restore.
 	"POST /json/global-config/sojourn/backup": {bestEffort: `^\w+ change `},
 }

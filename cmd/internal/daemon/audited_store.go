@@ -29,8 +29,10 @@ func (a auditedStore) Restore(ctx context.Context, backup io.Reader) error {
 // Commit creates, replaces or deletes a user exactly as w says.
 func (a auditedStore) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
 	stored, err := a.accounts.Commit(ctx, w)
-	if err == nil && w.User != nil {
-		auditRecordWrite(a.trail, a.userSuffix, w.Before, w.After, requestTrace{By: w.Actor.Cause.By, Transaction: w.Actor.Transaction})
+	for _, part := range w.All() {
+		if err == nil && part.User != nil {
+			auditRecordWrite(a.trail, a.userSuffix, part.Before, part.After, requestTrace{By: w.Actor.Cause.By, Transaction: w.Actor.Transaction})
+		}
 	}
 	return stored, toAPIError(err)
 }

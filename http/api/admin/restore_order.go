@@ -1,8 +1,7 @@
 package admin
 
 import (
-	"context"
-	"maps"
+	"math"
 	"slices"
 
 	"sojourn/internal/realm"
@@ -84,10 +83,12 @@ func (x accountIndex) findBlockers(current *identity.Identity, saved identity.Id
 
 // userWrite is the restore of a user who needs unique keys that other accounts must release first.
 type userWrite struct {
-	current           *identity.Identity // nil if the account no longer exists
-	saved             identity.Identity
-	blockers          []*storedAccount
-	isStarted, isDone bool
+	current  *identity.Identity // nil if the account no longer exists
+	saved    identity.Identity
+	blockers []*storedAccount
+	// depth is the write's position in writeOrder.open, counted from 1, or 0 if the search has not reached it.
+	depth  int
+	isDone bool
 }
 
 // isBlocked reports whether w depends on another delayed write.
@@ -95,51 +96,36 @@ func (w *userWrite) isBlocked() bool {
 	return slices.ContainsFunc(w.blockers, func(b *storedAccount) bool { return b.delayed != nil && b.delayed != w })
 }
 
-// restoreInOrder makes the writes that w depends on, depth first, and then w.
-func (rr *realmRestorer) restoreInOrder(ctx context.Context, w *userWrite) error {
-	switch {
-	case w.isDone:
-		return nil
-	case w.isStarted:
-		return rr.breakCycle(ctx, w)
-	}
-	w.isStarted = true
-	for _, blocker := range w.blockers {
-		if next := blocker.delayed; next != nil && next != w {
-			if err := rr.restoreInOrder(ctx, next); err != nil {
-				return err
-			}
-		}
-	}
-	w.isDone = true
-	return rr.restoreUser(ctx, w.current, w.saved)
+// writeOrder sorts delayed writes so that each comes after those that it depends on. Writes that depend on each
+// other, as when two users have swapped names, form one group (Tarjan's strongly connected components).
+type writeOrder struct {
+	open   []*userWrite // reached, but not in a group yet
+	groups [][]*userWrite
 }
 
-// breakCycle restores a user without the keys that the account does not have yet, which releases those that it
-// loses. A swap cannot be one transaction, because a transaction revokes the sessions of only one user.
-func (rr *realmRestorer) breakCycle(ctx context.Context, w *userWrite) error {
-	interim := w.saved
-	interim.Attributes = map[string][]string{}
-	maps.Copy(interim.Attributes, w.saved.Attributes)
-	if !identity.SameName(w.current.Name, w.saved.Name) {
-		interim.Name = "restoring-" + w.saved.StableID()
-		interim.Attributes[identity.AttributeID] = []string{w.saved.StableID()}
+// add sorts w and the writes that it depends on. It returns the lowest depth of an open write that w depends on.
+func (o *writeOrder) add(w *userWrite) int {
+	switch {
+	case w.isDone:
+		return math.MaxInt
+	case w.depth > 0:
+		return w.depth
 	}
-	for name, values := range interim.Attributes {
-		if !identity.IsLinkAttribute(name) && identity.Key(name) != identity.AttributeEmail {
-			continue
-		}
-		isNew := func(value string) bool { return !slices.Contains(w.current.Values(name), value) }
-		if interim.Attributes[name] = slices.DeleteFunc(slices.Clone(values), isNew); len(interim.Attributes[name]) == 0 {
-			delete(interim.Attributes, name)
+	o.open = append(o.open, w)
+	w.depth = len(o.open)
+	lowest := w.depth
+	for _, blocker := range w.blockers {
+		if blocker.delayed != nil {
+			lowest = min(lowest, o.add(blocker.delayed))
 		}
 	}
-	err := rr.restoreUser(ctx, w.current, interim)
-	if err == nil {
-		w.current, err = rr.findUser(ctx, interim.Realm, interim.Name)
+	if lowest == w.depth {
+		group := slices.Clone(o.open[w.depth-1:])
+		for _, member := range group {
+			member.isDone = true
+		}
+		o.open = o.open[:w.depth-1]
+		o.groups = append(o.groups, group)
 	}
-	if err == nil && w.current == nil {
-		return realm.ErrConflict
-	}
-	return err
+	return lowest
 }

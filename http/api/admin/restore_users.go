@@ -89,7 +89,7 @@ func (rr *realmRestorer) restoreIndependentUsers(ctx context.Context, index acco
 				stored.delayed = w
 			}
 		} else if rr.countUserChange(w.current, saved) && rr.commit {
-			group.Go(func() error { return rr.restoreUser(ctx, w.current, saved) })
+			group.Go(func() error { return rr.restoreTogether(ctx, w) })
 		}
 		return nil
 	})
@@ -102,14 +102,19 @@ func (rr *realmRestorer) restoreDelayedUsers(ctx context.Context, delayed []*use
 	group.SetLimit(maxConcurrentUserWrites)
 	for _, w := range delayed {
 		if !w.isBlocked() && groupCtx.Err() == nil {
-			group.Go(func() error { return rr.restoreInOrder(groupCtx, w) })
+			w.isDone = true
+			group.Go(func() error { return rr.restoreTogether(groupCtx, w) })
 		}
 	}
 	if err := group.Wait(); err != nil {
 		return err
 	}
+	var order writeOrder
 	for _, w := range delayed {
-		if err := rr.restoreInOrder(ctx, w); err != nil {
+		order.add(w)
+	}
+	for _, writes := range order.groups {
+		if err := rr.restoreTogether(ctx, writes...); err != nil {
 			return err
 		}
 	}
@@ -132,7 +137,7 @@ func (rr *realmRestorer) restoreSelectedUser(ctx context.Context, hasRecord bool
 		if err != nil || !rr.countUserChange(current, saved) || !rr.commit {
 			return err
 		}
-		return rr.restoreUser(ctx, current, saved)
+		return rr.restoreTogether(ctx, &userWrite{current: current, saved: saved})
 	})
 	if err == nil && !inBackup {
 		return &api.ConflictError{Reason: "The backup has no user " + rr.report.User + " in realm " + string(rr.rootRealm)}
@@ -227,32 +232,45 @@ func sameUser(a, b identity.Identity) bool {
 		a.IsAdmin() == b.IsAdmin() && a.AccountID() == b.AccountID() && maps.EqualFunc(a.Profile(), b.Profile(), slices.Equal)
 }
 
-// restoreUser stores a user from the backup in place of current, which is nil if the user no longer
-// exists. Duplicate email addresses are allowed, because the backup may predate the rule against them.
-// In a whole realm, IDs and links are not checked either, for the same reason.
-func (rr *realmRestorer) restoreUser(ctx context.Context, current *identity.Identity, saved identity.Identity) error {
-	saved.Failures = identity.Failures{} // outdated, as are the reserved password attempts
-	saved.Permits = nil
-	for attempt := 1; ; attempt++ {
-		w := account.Creation(saved, rr.actor)
-		if current != nil {
-			w = account.Replacement(*current, saved, rr.actor, rr.r.Now)
+// restoreTogether stores users from the backup in one transaction, and retries if an account has changed.
+func (rr *realmRestorer) restoreTogether(ctx context.Context, pending ...*userWrite) error {
+	for attempt := 1; len(pending) > 0; attempt++ {
+		writes := make([]account.Write, len(pending))
+		for i, w := range pending {
+			writes[i] = rr.planUser(w.current, w.saved)
 		}
-		if w.User.Exempt = identity.UniqueEmail; rr.userKey == "" {
-			w.User.Exempt |= identity.UniqueID | identity.UniqueLinks
-		}
-		_, err := rr.Users.Commit(ctx, w)
+		_, err := rr.Users.Commit(ctx, account.Exchange(writes))
 		hasChanged := errors.Is(err, realm.ErrConflict) || errors.Is(err, identity.ErrNameTaken) || errors.Is(err, identity.ErrNotFound)
 		if !hasChanged || attempt == maxRestoreAttempts {
 			return err
 		}
-		if current, err = rr.findAccount(ctx, saved, saved.Name); err == nil && current == nil {
-			current, err = rr.findUser(ctx, saved.Realm, saved.Name)
+		for _, w := range pending {
+			if w.current, err = rr.findAccount(ctx, w.saved, w.saved.Name); err == nil && w.current == nil && len(pending) == 1 {
+				w.current, err = rr.findUser(ctx, w.saved.Realm, w.saved.Name)
+			}
+			if err != nil {
+				return err
+			}
 		}
-		if err != nil || current != nil && sameUser(*current, saved) {
-			return err
-		}
+		pending = slices.DeleteFunc(pending, func(w *userWrite) bool { return w.current != nil && sameUser(*w.current, w.saved) })
 	}
+	return nil
+}
+
+// planUser returns the write that stores a user from the backup in place of current, which is nil if the user no
+// longer exists. Duplicate email addresses are allowed, because the backup may predate the rule against them.
+// In a whole realm, IDs and links are not checked either, for the same reason.
+func (rr *realmRestorer) planUser(current *identity.Identity, saved identity.Identity) account.Write {
+	saved.Failures = identity.Failures{} // outdated, as are the reserved password attempts
+	saved.Permits = nil
+	w := account.Creation(saved, rr.actor)
+	if current != nil {
+		w = account.Replacement(*current, saved, rr.actor, rr.r.Now)
+	}
+	if w.User.Exempt = identity.UniqueEmail; rr.userKey == "" {
+		w.User.Exempt |= identity.UniqueID | identity.UniqueLinks
+	}
+	return w
 }
 
 // maxRestoreAttempts limits the attempts to restore a user who is being changed concurrently.

@@ -1,6 +1,7 @@
 package admin_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -21,18 +22,23 @@ func parseAccounts(list string) (users []identity.Identity) {
 	return users
 }
 
+func describeAccount(user identity.Identity) string {
+	return fmt.Sprint(user.Name, ":", user.AccountID(), user.Links(), user.Values("mail"))
+}
+
 func TestInterruptedRestoreKeepsEachAccountOnce(t *testing.T) {
 	for name, tc := range map[string]struct{ saved, current string }{
-		"renames":           {saved: "ann:1 zed:2", current: "zoe:1 abe:2"},
-		"a chain":           {saved: "a:1 b:2 c:3", current: "b:1 c:2 d:3"},
-		"a reverse chain":   {saved: "b:1 c:2 d:3", current: "a:1 b:2 c:3"},
-		"a swap":            {saved: "a:1 b:2", current: "b:1 a:2"},
-		"a cycle":           {saved: "a:1 b:2 c:3", current: "b:1 c:2 a:3"},
-		"reused names":      {saved: "a:1 b:2 c:3", current: "a:8 b:1 c:9"},
-		"a moved link":      {saved: "a:1:aliasList:x b:2", current: "a:1 b:2:aliasList:x"},
-		"a new user's link": {saved: "a:1:aliasList:x b:2", current: "a:1 b:2 c:3:aliasList:x"},
-		"swapped links":     {saved: "a:1:aliasList:x b:2:aliasList:y", current: "a:1:aliasList:y b:2:aliasList:x"},
-		"swapped addresses": {saved: "a:1:mail:x b:2:mail:y", current: "a:1:mail:y b:2:mail:x"},
+		"renames":               {saved: "ann:1 zed:2", current: "zoe:1 abe:2"},
+		"a chain":               {saved: "a:1 b:2 c:3", current: "b:1 c:2 d:3"},
+		"a reverse chain":       {saved: "b:1 c:2 d:3", current: "a:1 b:2 c:3"},
+		"a swap":                {saved: "a:1 b:2", current: "b:1 a:2"},
+		"a cycle":               {saved: "a:1 b:2 c:3", current: "b:1 c:2 a:3"},
+		"reused names":          {saved: "a:1 b:2 c:3", current: "a:8 b:1 c:9"},
+		"a moved link":          {saved: "a:1:aliasList:x b:2", current: "a:1 b:2:aliasList:x"},
+		"a new user's link":     {saved: "a:1:aliasList:x b:2", current: "a:1 b:2 c:3:aliasList:x"},
+		"swapped links":         {saved: "a:1:aliasList:x b:2:aliasList:y", current: "a:1:aliasList:y b:2:aliasList:x"},
+		"two cycles that touch": {saved: "a:1:mail:x b:2:mail:y c:3:mail:z d:4", current: "b:1:mail:x a:2:mail:z c:3:mail:y e:4:aliasList:q"},
+		"swapped addresses":     {saved: "a:1:mail:x b:2:mail:y", current: "a:1:mail:y b:2:mail:x"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newRestoreFixture(t)
@@ -47,6 +53,10 @@ func TestInterruptedRestoreKeepsEachAccountOnce(t *testing.T) {
 				status, _ = f.restore("realm=/beta&yes=true")
 				seen := map[string]bool{}
 				for _, user := range stored {
+					isSame := func(other identity.Identity) bool { return describeAccount(other) == describeAccount(user) }
+					if !slices.ContainsFunc(parseAccounts(tc.current+" "+tc.saved), isSame) {
+						t.Errorf("after %d writes, the account %s is neither as before nor as in the backup", writes, describeAccount(user))
+					}
 					for _, value := range slices.Concat(user.Links(), user.Values("mail"), []string{user.AccountID()}) {
 						if seen[value] {
 							t.Errorf("after %d writes, two accounts have %s", writes, value)

@@ -18,6 +18,16 @@ func (m *Users) Commit(_ context.Context, w account.Write) (identity.Identity, e
 	defer m.mu.Unlock()
 	m.sessions.mu.Lock()
 	defer m.sessions.mu.Unlock()
+	for _, other := range w.With {
+		if _, err := m.commit(other); err != nil {
+			return identity.Identity{}, err
+		}
+	}
+	return m.commit(w)
+}
+
+// commit applies w alone. The caller must hold the locks of both stores.
+func (m *Users) commit(w account.Write) (identity.Identity, error) {
 	if w.Cutoff != nil && m.sessions.Fail != nil {
 		return identity.Identity{}, m.sessions.Fail
 	}
