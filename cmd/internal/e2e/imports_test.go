@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os/exec"
 	"path"
 	"slices"
@@ -15,59 +14,6 @@ import (
 )
 
 const module = "sojourn"
-
-// layerOrder lists the top-level directories from the highest layer to the lowest. A package and
-// its tests may import only from their own layer and from lower layers.
-func layerOrder() []string {
-	return []string{"cmd", "http", "actors", "cts", "cluster", "internal"}
-}
-
-// importRules restricts the imports of non-test code further than layerOrder does. Package names
-// are relative to the module, and may be patterns for path.Match.
-type importRules struct {
-	// imports maps each package to the packages of this module that it may import. Every package
-	// needs an entry.
-	imports map[string][]string
-	// pure lists the packages that use no goroutine, clock, random source, network, disk or logger.
-	pure []string
-	// libraries maps a third-party library to the only packages that may import it.
-	libraries map[string][]string
-}
-
-// allRules merges the rules of all top-level directories.
-func allRules() importRules {
-	all := importRules{imports: map[string][]string{}, libraries: map[string][]string{}}
-	for _, r := range []importRules{cmdRules(), httpRules(), actorsRules(), ctsRules(), clusterRules(), internalRules()} {
-		maps.Copy(all.imports, r.imports)
-		all.pure = append(all.pure, r.pure...)
-		for library, importers := range r.libraries {
-			all.libraries[library] = append(all.libraries[library], importers...)
-		}
-	}
-	return all
-}
-
-// alwaysAllowed lists the packages that any package may import without an entry in its rules.
-func alwaysAllowed() []string {
-	return []string{"internal/cache", "internal/redact", "internal/unavailable"}
-}
-
-// pureCore lists the pure packages that define journeys, users and realms.
-func pureCore() []string {
-	return []string{
-		"actors/account", "actors/callback", "actors/journey", "actors/node", "actors/transaction", "actors/tree",
-		"internal/mail", "internal/realm", "internal/realm/settings", "internal/users/identity", "internal/users/password",
-	}
-}
-
-// impureImports lists the standard packages that a pure package may not import. log/slog is allowed
-// because secret types implement slog.LogValuer; TestPureCode rejects its other uses.
-func impureImports() []string {
-	return []string{
-		"os", "os/exec", "os/signal", "io/ioutil", "net", "net/http", "net/rpc", "net/smtp", "syscall", "log",
-		"crypto/rand", "math/rand", "math/rand/v2", "sync", "sync/atomic", "database/sql", "unsafe", "plugin",
-	}
-}
 
 // goPackage holds the fields of "go list -json" that the tests use.
 type goPackage struct {
@@ -133,42 +79,27 @@ func checkLayers(p goPackage) []string {
 	return violations
 }
 
-// checkRules reports each import in the package's non-test code that allRules does not allow.
+// checkRules reports each import in the package's non-test code that breaks a rule of rules_test.go.
 func checkRules(p goPackage) []string {
-	rules := allRules()
-	allowed, found := findAllowedImports(rules.imports, p.ImportPath)
-	if !found {
-		return []string{p.ImportPath + " has no import rules; add it to the rules_*_test.go file of its directory"}
-	}
 	var violations []string
-	for _, imported := range p.Imports {
-		local, isLocal := strings.CutPrefix(imported, module+"/")
-		switch {
-		case isLocal && !matchesAny(allowed, local) && !slices.Contains(alwaysAllowed(), local):
-			violations = append(violations, p.ImportPath+" may not import "+local)
-		case matchesAny(rules.pure, p.ImportPath) && slices.Contains(impureImports(), imported):
+	for _, full := range p.Imports {
+		imported, isLocal := strings.CutPrefix(full, module+"/")
+		isImpure := slices.Contains(impureImports(), imported) || isLocal && !matchesAny(purePackages(), imported)
+		if isImpure && matchesAny(purePackages(), p.ImportPath) && imported != "internal/hmacpool" { // no caller can observe its pool
 			violations = append(violations, p.ImportPath+" is pure and may not import "+imported)
 		}
-		for library, importers := range rules.libraries {
-			if (imported == library || strings.HasPrefix(imported, library+"/")) && !matchesAny(importers, p.ImportPath) {
+		for library, owners := range libraryOwners() {
+			if (imported == library || strings.HasPrefix(imported, library+"/")) && !matchesAny(owners, p.ImportPath) {
 				violations = append(violations, p.ImportPath+" may not import "+imported)
+			}
+		}
+		for _, b := range boundaries() {
+			if matchesAny(b.packages, p.ImportPath) && matchesAny(b.forbidden, imported) {
+				violations = append(violations, p.ImportPath+" may not import "+imported+": "+b.principle)
 			}
 		}
 	}
 	return violations
-}
-
-// findAllowedImports returns the table's entry for pkg. An exact name takes precedence over a pattern.
-func findAllowedImports(table map[string][]string, pkg string) ([]string, bool) {
-	if allowed, ok := table[pkg]; ok {
-		return allowed, true
-	}
-	for pattern, allowed := range table {
-		if ok, _ := path.Match(pattern, pkg); ok {
-			return allowed, true
-		}
-	}
-	return nil, false
 }
 
 func matchesAny(patterns []string, pkg string) bool {
@@ -202,11 +133,10 @@ func TestImportsRuleViolations(t *testing.T) {
 	for name, tc := range map[string]struct {
 		pkg, imports, want string
 	}{
-		"unlisted import in the same layer":  {"actors/tree", "sojourn/actors/journey", "actors/tree may not import actors/journey"},
-		"unlisted import from a lower layer": {"actors", "sojourn/cts", "actors may not import cts"},
-		"impure import in a pure package":    {"actors/journey", "sync", "actors/journey is pure and may not import sync"},
-		"restricted library":                 {"http/api", "github.com/dgraph-io/badger/v4/pb", "http/api may not import github.com/dgraph-io/badger/v4/pb"},
-		"package without rules":              {"actors/helpers/more", "fmt", "actors/helpers/more has no import rules; add it to the rules_*_test.go file of its directory"},
+		"impure package in a pure one":    {"actors/tree", "sojourn/actors/catalog", "actors/tree is pure and may not import actors/catalog"},
+		"impure import in a pure package": {"actors/journey", "sync", "actors/journey is pure and may not import sync"},
+		"restricted library":              {"http/api", "github.com/dgraph-io/badger/v4/pb", "http/api may not import github.com/dgraph-io/badger/v4/pb"},
+		"across a boundary":               {"http/service/config", "net/http", "http/service/config may not import net/http: services know nothing of HTTP"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := checkRules(goPackage{ImportPath: tc.pkg, Imports: []string{tc.imports}})

@@ -16,7 +16,7 @@ import (
 func TestPureCode(t *testing.T) {
 	read := 0
 	for _, p := range listPackages(t) {
-		if !matchesAny(allRules().pure, p.ImportPath) {
+		if !matchesAny(purePackages(), p.ImportPath) {
 			continue
 		}
 		for _, file := range p.GoFiles {
