@@ -164,7 +164,8 @@ func IdentitiesPrefix(r realm.Name) []byte { return appendName([]byte{tagIdentit
 
 // IdentityKey returns the database key of a user record.
 func IdentityKey(r realm.Name, name string) []byte {
-	return append(IdentitiesPrefix(r), identity.Key(name)...)
+	key := append(make([]byte, 0, 3+len(r)+len(name)), tagIdentity)
+	return append(appendName(key, string(r)), identity.Key(name)...)
 }
 
 // AllIdentitiesPrefix returns the common prefix of the database keys of the users of all realms.
