@@ -297,3 +297,20 @@ func TestConsoleAsksForEnrolledSecondFactor(t *testing.T) {
 	}
 	u.requireOK(u.consolePage("/users", done.field(t, "tokenId")))
 }
+
+func TestSessionCannotReadTheProfileOfANamesakeInLDAP(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "sends many requests to a whole member")
+	t.Parallel()
+	u := &accessUser{name: "kim"}
+	u.testServer = newTestServer(t, func(c *config.Config) { u.directory = startDirectory(t, c) })
+	u.addPasswordJourney("PasswordOnly")
+	u.logIn(false)
+	readProfile := func() apiResponse {
+		return u.do(http.MethodGet, alphaPath+"/users/kim", "", "iPlanetDirectoryPro", u.session)
+	}
+	u.requireOK(readProfile())
+	u.edit(`{}`, "entryUUID", "0c1e3a52-7c1b-4a58-9d0e-2b6f4a1c9e77")
+	if a := readProfile(); a.accessOutcome() != "refused" {
+		t.Errorf("the old entry's session gets %d %.200s", a.status, a.text)
+	}
+}
