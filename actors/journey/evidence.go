@@ -128,7 +128,7 @@ func (e *executor) reliesOnForeignProof(name string, profile node.UserResult) bo
 	switch {
 	case !e.state.evidenceFor(name).Methods.IsZero(), hasSession(&e.request, name):
 		return false
-	case slices.Contains(e.state.Ending.NodeTypes, node.AnonymousNodeType):
+	case slices.Contains(e.state.Ending.NodeTypes, node.AnonymousNodeType) && slices.Contains(e.plan.guests, identity.Key(name)):
 		return false
 	case e.state.Login.ProofDiscarded:
 		return true

@@ -10,6 +10,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Version identifies the exact definitions that a login runs on. It is a hash of the tree, its
@@ -34,6 +35,7 @@ type Plan struct {
 	// logged-in user manage their account. unlocks is true if any node may activate an inactive
 	// account, and runsScripts if any runs a script.
 	builtIn, managesAccount, unlocks, runsScripts bool
+	guests                                        []string // the accounts to which nodes map a login
 	// stepUps holds, by name, the built-in trees that prompt for an additional factor when a login
 	// is too weak (step-up authentication). stepUpTrees maps each kind of missing factor to the
 	// name of its tree.
@@ -151,7 +153,7 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 		main:          c.trees[name],
 		trees:         c.trees,
 
-		builtIn: main.BuiltIn(), managesAccount: main.ManagesAccount(), unlocks: c.unlocks, runsScripts: c.runsScripts,
+		builtIn: main.BuiltIn(), managesAccount: main.ManagesAccount(), unlocks: c.unlocks, runsScripts: c.runsScripts, guests: c.guests,
 	}
 	if trees, ok := types.StepUps(c.configs); ok {
 		plan.stepUps, plan.stepUpTrees = compileStepUps(trees), trees.Trees
@@ -185,6 +187,7 @@ type compiler struct {
 	configs map[tree.NodeID]tree.Config // configurations of the nodes that were compiled successfully
 
 	unlocks, runsScripts bool
+	guests               []string
 }
 
 // compileNodes compiles the nodes of one tree, without following inner trees, and adds the result
@@ -261,6 +264,9 @@ func (c *compiler) compileVertex(id tree.NodeID, typeName, version string, next 
 		}
 		if _, ok := n.(node.ScriptRunner); ok {
 			c.runsScripts = true
+		}
+		if mapper, ok := n.(node.GuestMapper); ok {
+			c.guests = append(c.guests, identity.Key(mapper.GuestName()))
 		}
 	}
 	return v

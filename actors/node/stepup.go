@@ -53,6 +53,9 @@ func (c *Context) VerifiedDevice(user string, m account.Method, device factor.Ta
 	c.Verification = Verification{User: user, Methods: account.Methods{}.WithAuthenticator(m, device, c.Now)}
 }
 
+// GuestMapper is a Node that continues the login as a fixed account, for which a login needs no proof.
+type GuestMapper interface{ GuestName() string }
+
 // ScriptRunner is implemented by nodes that run a script, which may authenticate the user without the
 // server's knowledge.
 type ScriptRunner interface{ RunsScript() }

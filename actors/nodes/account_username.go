@@ -21,14 +21,24 @@ func anonymousUserType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			name := c.String("anonymousUserName", "Anonymous User Name", node.Default("anonymous"), node.Required)
 			c.Always(fact.AnyUser, fact.Sets(node.KeyUsername), fact.Identifies)
-			return node.Func(func(c *node.Context) {
-				c.State.PutShared(node.KeyUsername, name)
-				c.State.Remove(node.KeyUniversalID)
-				c.Ending.User, c.Ending.UniversalID = name, ""
-				c.Ending.AddNodeType(node.AnonymousNodeType)
-			}), nil
+			return anonymousUser{name: name}, nil
 		},
 	}
+}
+
+type anonymousUser struct{ name string }
+
+// GuestName implements node.GuestMapper.
+func (n anonymousUser) GuestName() string { return n.name }
+
+// Process makes the guest account the login's user.
+func (n anonymousUser) Process(c *node.Context) (node.Action, error) {
+	c.State.PutShared(node.KeyUsername, n.name)
+	c.State.Remove(node.KeyUniversalID)
+	c.Ending.User = n.name
+	c.Ending.UniversalID = ""
+	c.Ending.AddNodeType(node.AnonymousNodeType)
+	return node.Goto(node.Next), nil
 }
 
 func describeAnonymousUser() node.Help {
