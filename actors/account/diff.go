@@ -84,6 +84,40 @@ func Diff(before, after identity.Identity) Changes {
 	return c
 }
 
+// Channel is a set of ways to reach a user.
+type Channel uint8
+
+// The channels of codes and links.
+const (
+	ByEmail Channel = 1 << iota
+	ByPhone
+)
+
+// Recipients holds the profile attributes to which a realm's journeys send codes or links, in lower case.
+type Recipients map[string]Channel
+
+// Channel returns how a realm's journeys use an attribute that is not a standard one for contact details.
+func (r Recipients) Channel(attribute string) Channel {
+	if realm.IsContactAttribute(attribute) {
+		return 0
+	}
+	return r[strings.ToLower(attribute)]
+}
+
+// compareRecipients records in c what the new values of other attributes mean, if they can receive codes.
+func (c *Changes) compareRecipients(recipients Recipients, before identity.Identity, attributes map[string][]string) {
+	for name, values := range attributes {
+		previous := before.Values(name)
+		if slices.Equal(previous, values) {
+			continue
+		}
+		channel := recipients.Channel(name)
+		c.Email = c.Email || channel&ByEmail != 0
+		c.Phone = c.Phone || channel&ByPhone != 0 && len(previous) > 0
+		c.FirstPhone = c.FirstPhone || channel&ByPhone != 0 && len(previous) == 0
+	}
+}
+
 func isPhoneAttribute(name string) bool {
 	return realm.IsContactAttribute(name) && !strings.EqualFold(name, identity.AttributeEmail)
 }

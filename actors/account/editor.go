@@ -37,6 +37,8 @@ type Editor struct {
 	// Store commits each edit with its revocations. If it is nil, as in a sandbox, edits go to Users and
 	// nothing follows from them.
 	Store Store
+	// Recipients returns the attributes that are protected like an email address or phone number. It may be nil.
+	Recipients func(context.Context, realm.Name) (Recipients, error)
 	// OnChange is called once for each edit that was stored. It may be nil, and must not block.
 	OnChange func(ctx context.Context, e Event)
 	Now      func() time.Time
@@ -105,9 +107,8 @@ type Actor struct {
 	// disabled one.
 	Lockout realm.Lockout
 	// Authorize, if not nil, is called with the account and the planned changes, and rejects the
-	// edit by returning an error. For users who are not in an LDAP directory, the edit is written
-	// only if the account has not changed since that call, except on the last attempt of an operator's
-	// edit that revokes something.
+	// edit by returning an error. For users who are not in an LDAP directory, a security-relevant edit is
+	// written only if what the decision depends on has not changed since that call.
 	Authorize func(before identity.Identity, changes Changes) error
 }
 
@@ -140,9 +141,16 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 	if edit.Current != nil && edit.Password == "" {
 		return identity.Identity{}, fmt.Errorf("%w: the password is empty", identity.ErrPassword)
 	}
-	op := editOperation{Editor: e, realm: r, edit: edit, actor: actor}
+	op := editOperation{Editor: e, realm: r, edit: edit, actor: actor, dependsOn: identity.SecurityPart}
+	if e.Recipients != nil && len(edit.Change.Attributes) > 0 {
+		if op.recipients, err = e.Recipients(ctx, r); err != nil {
+			return identity.Identity{}, err
+		}
+	}
 	for attempt := range maxAttempts {
-		op.isLastAttempt = attempt == maxAttempts-1
+		if attempt == maxAttempts/2 && !actor.SelfService { // or else users could escape an operator by changing credentials in a loop
+			op.dependsOn = identity.AuthorityPart
+		}
 		op.edit.Change.Attributes = withdrawUnlinkedGroups(before, actor.TrackUnverifiedEmail(before, edit.Change.Attributes))
 		after, err := op.tryApply(ctx, before)
 		if !errors.Is(err, realm.ErrConflict) || edit.Change.IsConditional() {
@@ -162,8 +170,9 @@ type editOperation struct {
 	edit  Edit
 	actor Actor
 	// change is the edit's change as the current attempt writes it, including any new name.
-	change        identity.CompareAndSet
-	isLastAttempt bool
+	change     identity.CompareAndSet
+	dependsOn  identity.Part // what must not change concurrently, unless the edit has its own condition
+	recipients Recipients
 	// newHash caches the hash of the new password, so that a retry of the edit does not compute it
 	// again. verifiedHash is the account's stored hash against which the user's current password
 	// was verified.
@@ -185,6 +194,7 @@ func (op *editOperation) tryApply(ctx context.Context, before identity.Identity)
 	}
 	op.change = change
 	changes := Diff(before, identity.Apply(before, change))
+	changes.compareRecipients(op.recipients, before, change.Attributes)
 	changes.Password = changes.Password || op.edit.Password != ""
 	if op.actor.Authorize != nil {
 		if err := op.actor.Authorize(before, changes); err != nil {
@@ -344,10 +354,10 @@ func (op *editOperation) prepareConditional(ctx context.Context, before identity
 	if revoked != revokeNothing {
 		change.Attributes = op.withNextMarker(change.Attributes, before, revoked)
 	}
-	if op.isLastAttempt && !op.actor.SelfService && revoked != revokeNothing && change.Name == "" {
-		return change, nil // or else a user could keep a session by editing the profile in a loop
+	if change.IsConditional() {
+		return change.IfUnchanged(before, op.Now()), nil
 	}
-	return change.IfUnchanged(before, op.Now()), nil
+	return change.IfUnchangedIn(op.dependsOn, before, op.Now()), nil
 }
 
 // preparePassword verifies the current password and hashes the new one. Retries of the edit reuse

@@ -152,8 +152,8 @@ func TestEditorConflicts(t *testing.T) {
 	keep := account.Actor{KeepSessions: true}
 	t.Run("both edits are stored, and the password is hashed once", func(t *testing.T) {
 		w := newEmbeddedFixture()
-		concurrently(w, setAttributes("sn", "D"))
-		if err := w.apply(t, changePassword("old"), keep); err != nil || w.user.Hash != "hash of new" || len(w.user.Attributes["sn"]) != 1 || len(w.events) != 1 {
+		concurrently(w, setAttributes("mobile", "555"))
+		if err := w.apply(t, changePassword("old"), keep); err != nil || w.user.Hash != "hash of new" || len(w.user.Attributes["mobile"]) != 1 || len(w.events) != 1 {
 			t.Errorf("got %+v, %d events, %v; want both edits and one event", w.user, len(w.events), err)
 		}
 		w.wantCalls(t, "verify, hash, write hash+marker+status, write hash+marker+status")
@@ -188,16 +188,6 @@ func TestEditorConflicts(t *testing.T) {
 			}
 		}
 		w.wantCalls(t, "write sn")
-	})
-	t.Run("a user who keeps editing cannot prevent being disabled", func(t *testing.T) {
-		w := newEmbeddedFixture()
-		w.before = func(string) error {
-			w.user = identity.Apply(w.user, setAttributes("sn", strconv.Itoa(len(w.calls))))
-			return nil
-		}
-		if err := w.apply(t, account.Edit{Change: identity.CompareAndSet{Status: identity.Inactive}}, account.Actor{}); err != nil || w.user.Status != identity.Inactive {
-			t.Errorf("got the status %q, %v", w.user.Status, err)
-		}
 	})
 	t.Run("retries end", func(t *testing.T) {
 		w := newEmbeddedFixture()
@@ -323,5 +313,34 @@ func TestEditConflictsWithPromotion(t *testing.T) {
 	}})
 	if !errors.Is(err, errInjected) || w.user.Hash != "hash of old" {
 		t.Errorf("got %+v, %v; want the edit to be rejected and the password unchanged", w.user, err)
+	}
+}
+
+func TestEditsInALoopBlockNoSecurityChange(t *testing.T) {
+	owner := account.Actor{SelfService: true}
+	disable := account.Edit{Change: identity.CompareAndSet{Status: identity.Inactive}}
+	for name, c := range map[string]struct {
+		looping string // the attribute that changes before each write
+		edit    account.Edit
+		actor   account.Actor
+		want    error
+	}{
+		"the profile against the owner's password":     {looping: "sn", edit: changePassword("old"), actor: owner},
+		"a device's name against the owner's password": {looping: "oathDeviceProfiles", edit: changePassword("old"), actor: owner},
+		"the profile against a rename":                 {looping: "sn", edit: account.Edit{Change: identity.CompareAndSet{Name: "other"}}},
+		"a credential against an operator":             {looping: "mobile", edit: disable},
+		"but the owner's proof depends on credentials": {looping: "mobile", edit: changePassword("old"), actor: owner, want: realm.ErrConflict},
+		"and an operator's authority on the groups":    {looping: "memberOf", edit: disable, want: realm.ErrConflict},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newEmbeddedFixture()
+			w.before = func(string) error {
+				w.user = identity.Apply(w.user, setAttributes(c.looping, strconv.Itoa(len(w.calls))))
+				return nil
+			}
+			if err := w.apply(t, c.edit, c.actor); !errors.Is(err, c.want) {
+				t.Errorf("got %v, want %v", err, c.want)
+			}
+		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
@@ -79,9 +80,10 @@ type realmCache struct {
 	// one makes that part stale. treesGeneration also covers nodes and scripts.
 	settingsGeneration, treesGeneration, clientsGeneration atomic.Uint64
 
-	settings *cached[realm.Settings]
-	clients  *cached[clientSet]
-	treeList *cached[treeList]
+	settings   *cached[realm.Settings]
+	clients    *cached[clientSet]
+	treeList   *cached[treeList]
+	recipients *cached[account.Recipients]
 
 	mu      sync.Mutex // guards trees and retired
 	trees   map[string]*cached[compiledTree]
@@ -93,6 +95,7 @@ func newRealmCache() *realmCache {
 	r.settings = newCached[realm.Settings](&r.settingsGeneration)
 	r.clients = newCached[clientSet](&r.clientsGeneration)
 	r.treeList = newCached[treeList](&r.treesGeneration)
+	r.recipients = newCached[account.Recipients](&r.treesGeneration)
 	return r
 }
 

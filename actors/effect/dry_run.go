@@ -13,7 +13,7 @@ import (
 // discards the changes to users and the emails that mapping scripts request.
 func NewDryRunner(c Config) (*Runner, error) {
 	c.Users, c.Mail = unchangingUsers{c.Users}, discardingMailer{}
-	c.Editor = account.Editor{Now: c.Editor.Now} // without sessions to revoke or events to report
+	c.Editor = account.Editor{Now: c.Editor.Now, Recipients: c.Editor.Recipients} // without sessions to revoke or events to report
 	return New(c)
 }
 

@@ -39,8 +39,8 @@ func (e *Runner) syncGroups(ctx context.Context, inv Invocation, r realm.Name, s
 	return node.UserResult{}, identity.ErrOverloaded
 }
 
-// syncProfile copies attributes from an identity provider to a user's profile. An LDAP user's
-// profile comes only from the LDAP directory.
+// syncProfile copies attributes from an identity provider to a user's profile, except those that receive codes.
+// An LDAP user's profile comes only from the LDAP directory.
 func (e *Runner) syncProfile(ctx context.Context, inv Invocation, r realm.Name, s node.SyncProfile) (node.UserResult, error) {
 	user, err := e.config.Users.Lookup(ctx, r, s.User)
 	if err != nil || user.InDirectory {
@@ -48,6 +48,13 @@ func (e *Runner) syncProfile(ctx context.Context, inv Invocation, r realm.Name, 
 	}
 	change := diffAccount(user, node.Object{Attributes: s.Attributes})
 	delete(change.Attributes, identity.AttributeEmail)
+	if findRecipients := e.config.Editor.Recipients; findRecipients != nil && len(change.Attributes) > 0 {
+		recipients, err := findRecipients(ctx, r)
+		if err != nil {
+			return node.UserResult{}, err
+		}
+		maps.DeleteFunc(change.Attributes, func(name string, _ []string) bool { return recipients.Channel(name) != 0 })
+	}
 	if len(change.Attributes) > 0 {
 		if user, err = e.editAccount(ctx, inv, r, user.Name, account.Edit{Change: identity.CompareAndSet{Attributes: change.Attributes}}); err != nil {
 			return e.toFound(r, user, err)

@@ -67,6 +67,7 @@ type Config struct {
 	outcomes     []tree.Outcome
 	impure       bool
 	declarations []fact.Declaration
+	recipients   []recipient
 }
 
 // Inputs declares the state keys that the node reads; "*" means all keys. The engine drops

@@ -40,7 +40,7 @@ func emailSuspendType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			n := emailSuspend{
 				template:          c.String("emailTemplateName", "Email Template Name", node.Default("registration"), node.Required),
-				addressAttribute:  c.String("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
+				addressAttribute:  c.SendsTo(account.ByEmail, c.String("emailAttribute", "Email Attribute", node.Default("mail"), node.Required)),
 				message:           c.StringMap("emailSuspendMessage", "Email Suspend Message", node.Default(map[string]string{"en": defaultSuspendMessage})),
 				useStoredAddress:  c.Bool("objectLookup", "Object Lookup"),
 				identityAttribute: readIdentityAttribute(c, "userName"),
@@ -205,7 +205,7 @@ func emailTemplateType() node.Type {
 			c.Outcomes(emailSent, emailNotSent)
 			n := emailTemplate{
 				template:          c.String("emailTemplateName", "Email Template Name", node.Default("welcome"), node.Required),
-				addressAttribute:  c.String("emailAttribute", "Email Attribute", node.Default("mail"), node.Required),
+				addressAttribute:  c.SendsTo(account.ByEmail, c.String("emailAttribute", "Email Attribute", node.Default("mail"), node.Required)),
 				identityAttribute: readIdentityAttribute(c, "userName"),
 			}
 			c.On(emailSent, fact.IdentifiedOrFoundBy(n.identityAttribute), fact.SendsCode)

@@ -42,7 +42,7 @@ func otpEmailSenderType() node.Type {
 		Help:  describeOTPEmailSender(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := newOTPSender(c, "mail")
-			attribute := cmp.Or(c.String("emailAttribute", "Email Attribute Name", node.Default("mail")), "mail")
+			attribute := c.SendsTo(account.ByEmail, cmp.Or(c.String("emailAttribute", "Email Attribute Name", node.Default("mail")), "mail"))
 			n.subject = c.StringMap("emailSubject", "The subject of the email")
 			n.body = c.StringMap("emailContent", "The content of the email")
 			n.method, n.findRecipient = account.EmailCode, func(c *node.Context) otpRecipient { return findEmailRecipient(c, attribute) }
@@ -82,8 +82,8 @@ func otpSMSSenderType() node.Type {
 		Help:  describeOTPSMSSender(),
 		New: func(c *node.Config) (node.Node, error) {
 			n := newOTPSender(c, "sms")
-			number := c.String("mobilePhoneAttributeName", "Mobile Phone Number Attribute Name", node.Default("telephoneNumber"), node.Required)
-			carrier := c.String("mobileCarrierAttributeName", "Mobile Carrier Attribute Name")
+			number := c.SendsTo(account.ByPhone, c.String("mobilePhoneAttributeName", "Mobile Phone Number Attribute Name", node.Default("telephoneNumber"), node.Required))
+			carrier := c.SendsTo(account.ByPhone, c.String("mobileCarrierAttributeName", "Mobile Carrier Attribute Name"))
 			n.subject = c.StringMap("smsSubject", "The subject of the message")
 			n.body = c.StringMap("smsContent", "The content of the message")
 			viaEmailGateway := n.webhook == ""

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
 	"sojourn/actors/node/fact"
@@ -282,7 +283,8 @@ func twilioRecipientType() node.Type {
 		New: func(c *node.Config) (node.Node, error) {
 			c.Inputs(node.KeyUsername)
 			c.Outcomes(node.True, node.False, twilioError)
-			return twilioRecipient{c.String("identifierAttribute", "Identifier Attribute", node.Default("telephoneNumber")), readTwilioConfig(c).recipientKey}, nil
+			attribute := c.SendsTo(account.ByPhone, c.String("identifierAttribute", "Identifier Attribute", node.Default("telephoneNumber")))
+			return twilioRecipient{attribute: attribute, recipientKey: readTwilioConfig(c).recipientKey}, nil
 		},
 	}
 }

@@ -25,6 +25,7 @@ const (
 	providerName    = "provider"
 	secretsTemplate = "secrets"
 	phoneAttribute  = "telephoneNumber"
+	backupAttribute = "backupMail" // not a standard attribute, but the realm sends links to it
 )
 
 func emailOf(name string) string    { return name + "@example.com" }
@@ -41,7 +42,7 @@ journeys:
     nodes:
       Name: {type: ZeroPageLoginNode, then: {true: Check, false: failure}}
       Check: {type: DataStoreDecisionNode, then: {true: Cookie, false: Link}}
-      Link: {type: EmailSuspendNode, emailTemplateName: secrets, then: failure}
+      Link: {type: EmailSuspendNode, emailTemplateName: secrets, emailAttribute: backupMail, then: failure}
       Cookie: {type: SetPersistentCookieNode, then: success}
 emailTemplates:
   secrets:
@@ -92,7 +93,7 @@ func newTestAccount(t *testing.T, suite *Suite, name string) testAccount {
 	if name != victimName { // users can write anything into their profile
 		plain.Attributes["cn"] = []string{victimName}
 	}
-	withPhone := identity.Apply(plain, identity.SetAttributes{Attributes: map[string][]string{phoneAttribute: {phoneOf(name)}}})
+	withPhone := identity.Apply(plain, identity.SetAttributes{Attributes: map[string][]string{phoneAttribute: {phoneOf(name)}, backupAttribute: {emailOf(name)}}})
 	withAll := identity.Apply(withPhone, identity.SetAttributes{Attributes: newAuthenticators(t, name)})
 
 	d.sandbox.users.byKey[name] = plain
@@ -138,7 +139,7 @@ func findChangedCredential(before, after identity.Identity) string {
 	if before.Hash != after.Hash {
 		return "password"
 	}
-	for _, attribute := range []string{identity.AttributeEmail, phoneAttribute, identity.AttributeQuestions, identity.AttributeLinks} {
+	for _, attribute := range []string{identity.AttributeEmail, phoneAttribute, backupAttribute, identity.AttributeQuestions, identity.AttributeLinks} {
 		if !slices.Equal(before.Values(attribute), after.Values(attribute)) {
 			return attribute
 		}

@@ -12,8 +12,10 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 	"sojourn/internal/users/passkey"
 )
 
@@ -96,6 +98,9 @@ func (c *randomClient) run(ctx context.Context) (r reply, err error) {
 func (c *randomClient) prepareRequest(r sentRequest) {
 	r.hasSession = c.sessionRequests>>len(c.requests)&1 == 1
 	r.headerName = c.chooseUser()
+	if c.random.IntN(5) == 0 {
+		r.action = c.editOwnProfile() + ", then " + r.action
+	}
 	c.requests = append(c.requests, r)
 	c.env.Request.Session = nil
 	if r.hasSession {
@@ -104,6 +109,19 @@ func (c *randomClient) prepareRequest(r sentRequest) {
 	c.env.Request.Headers = map[string][]string{
 		"Cookie": {"session-jwt=" + heldCookie}, "X-Openam-Username": {r.headerName}, "X-Openam-Password": {passwordOf(attackerName)},
 	}
+}
+
+// editOwnProfile changes the attacker's account, as another request could during the login, and describes the change.
+func (c *randomClient) editOwnProfile() string {
+	attribute := pick(c.random, identity.AttributeEmail, identity.AttributeEmail, backupAttribute, phoneAttribute, "cn", "description")
+	values := []string{pick(c.random, victimName, emailOf(victimName), emailOf(unusedName), phoneOf(victimName))}
+	if c.random.IntN(2) == 0 {
+		values = slices.Insert(values, 0, emailOf(attackerName))
+	}
+	user := c.sandbox.users.byKey[attackerName]
+	attributes := account.Actor{SelfService: true}.TrackUnverifiedEmail(user, map[string][]string{attribute: values})
+	c.sandbox.users.byKey[attackerName] = identity.Apply(user, identity.SetAttributes{Attributes: attributes})
+	return fmt.Sprint("set the own ", attribute, " to ", values)
 }
 
 // readMailboxes collects the codes and links in all messages that did not go to the victim.
@@ -231,7 +249,7 @@ func (c *randomClient) chooseText(asked callback.Callback) string {
 	case asked.Out("name") == phoneAttribute:
 		return phoneOf(c.enterUser())
 	}
-	if wantsEmail, obeys := asked.Out("name") == "mail", c.random.IntN(5) > 0; wantsEmail == obeys {
+	if wantsEmail, obeys := asked.Out("name") == "mail" || asked.Out("name") == backupAttribute, c.random.IntN(5) > 0; wantsEmail == obeys {
 		return emailOf(c.enterUser())
 	}
 	return c.enterUser()

@@ -97,9 +97,10 @@ var (
 var attributeChoices = map[string][]string{
 	"identityAttribute": {`"userName"`, `"userName"`, `"userName"`, `"userName"`, `"userName"`, `"userName"`, `"mail"`, `"mail"`, `"_id"`, `"cn"`, `"telephoneNumber"`},
 	"identifier":        {`"userName"`, `"userName"`, `"mail"`, `"description"`},
+	"emailAttribute":    {`"mail"`, `"mail"`, `"mail"`, `"mail"`, `"backupMail"`},
 	"usernameAttribute": {`"userName"`, `"userName"`, `"userName"`, `"mail"`},
 	"attributesToCollect": {
-		`["mail"]`, `["mail"]`, `["userName"]`, `["telephoneNumber"]`, `["sn"]`,
+		`["mail"]`, `["mail"]`, `["userName"]`, `["telephoneNumber"]`, `["sn"]`, `["backupMail"]`,
 		`["givenName", "sn", "mail"]`, `["userName", "givenName", "sn", "mail"]`,
 	},
 	"ignoredFields":                {`[]`, `[]`, `["userName"]`, `["userName", "mail"]`, `["password"]`},

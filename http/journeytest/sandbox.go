@@ -81,7 +81,7 @@ func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog, ru
 		return nil, err
 	}
 	sb.runner, err = effect.New(effect.Config{
-		Editor: account.Editor{Hash: hashAsPlaintext, Now: now},
+		Editor: account.Editor{Hash: hashAsPlaintext, Now: now, Recipients: programs.Recipients},
 		Users:  sb.users, Suffix: "ou=am-config", Host: loginHost, Meter: &effect.Meters{}, Cookies: sb.cookies, Mail: sb, Documents: sb, LookupPlaceholder: lookupIn(f.variables), Scripts: scripts, Logger: logger,
 		Providers: fakeProviders{}, Pushes: sb.pushes, LoadScript: programs.LoadScript, Directories: fakeDirectory{sb.users}, AnswerHasher: plaintextHasher{},
 	})

@@ -291,3 +291,49 @@ func TestProofBeforeIdentification(t *testing.T) {
 		wantResponse(t, journey+": an address entered as the username", s.fill(step, emails.nextCode(t, "boss@example.com")), http.StatusOK, "tokenId")
 	}
 }
+
+func TestAnyAttributeThatReceivesCodesIsACredential(t *testing.T) {
+	t.Parallel()
+	s, _ := newPrintingServer(t, nil)
+	s.addWithEmail("boss", "boss@example.com")
+	name := [3]string{"UsernameCollectorNode", "{}", "outcome=1"}
+	s.defineGraph("Edit", 1, name,
+		[3]string{"AttributeCollectorNode", `{"attributesToCollect":["description"]}`, "outcome=2"},
+		[3]string{"PatchObjectNode", "{}", "PATCHED=success FAILURE=failure"})
+	edit := func(value string) apiResponse {
+		return s.fill(s.fill(s.begin("Edit"), []string{"boss"}), []string{value})
+	}
+	for sender, attribute := range map[string]string{
+		"OneTimePasswordSmtpSenderNode": "emailAttribute",
+		"EmailSuspendNode":              "emailAttribute",
+		"OneTimePasswordSmsSenderNode":  "mobileCarrierAttributeName",
+	} {
+		s.defineGraph("Code", 2, name, [3]string{"UsernameCollectorNode", "{}", "outcome=failure"})
+		wantResponse(t, "while no node uses the attribute", edit(sender), http.StatusOK, "tokenId")
+		s.defineGraph("Code", 2, name, [3]string{sender, `{"` + attribute + `":"Description"}`, "outcome=failure"})
+		wantResponse(t, sender, edit("eve@example.com"), http.StatusOK, `"PasswordCallback"`)
+	}
+}
+
+func TestOnlyTheGuestAccountNeedsNoProofOfItsOwn(t *testing.T) {
+	t.Parallel()
+	s, emails := newPrintingServer(t, nil)
+	for _, name := range []string{"guest", "eve", "boss"} {
+		s.addWithEmail(name, name+"@example.com")
+	}
+	askAddress := func(next string) [3]string {
+		return [3]string{"AttributeCollectorNode", `{"attributesToCollect":["mail"]}`, "outcome=" + next}
+	}
+	s.defineGraph("Guest", 1,
+		[3]string{"AnonymousUserNode", `{"anonymousUserName":"guest"}`, "outcome=1"},
+		askAddress("2"),
+		[3]string{"OneTimePasswordGeneratorNode", "{}", "outcome=3"},
+		[3]string{"OneTimePasswordSmtpSenderNode", "{}", "outcome=4"},
+		[3]string{"OneTimePasswordCollectorDecisionNode", "{}", "true=5 false=failure"},
+		askAddress("6"),
+		[3]string{"IdentifyExistingUserNode", `{"identityAttribute":"mail"}`, "true=success false=failure"})
+	for address, want := range map[string]int{"guest@example.com": http.StatusOK, "boss@example.com": http.StatusUnauthorized} {
+		step := s.fill(s.fill(s.begin("Guest"), []string{"eve@example.com"}), emails.nextCode(t, "eve@example.com"))
+		wantResponse(t, address, s.fill(step, []string{address}), want, "")
+	}
+}

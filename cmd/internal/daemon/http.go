@@ -180,7 +180,7 @@ func (d *Daemon) newAPIHandler(
 	stores, shared := auditedStore{apiStore{
 		normalizingStore{d.store}, d.clock.Now, d.hashing, d.userHMACKey(), c.Argon2.KeepImported,
 	}, accountWriter{d}, d.changes, d.audit, c.UserSuffix}, deploymentSettings(c.Config)
-	allUsers := accountStore{stores, d.directories, userStore, d.newEditor(userStore)}
+	allUsers := accountStore{stores, d.directories, userStore, d.newEditor(userStore, catalog)}
 	var operatorTokens [2]api.OperatorToken // the second token is set only during a rotation of the cluster secret
 	for i, s := range c.Secret.Accepted() {
 		operatorTokens[i] = api.OperatorToken(s.OperatorToken().Reveal())

@@ -9,6 +9,7 @@ import (
 
 	"sojourn/actors/access"
 	"sojourn/actors/account"
+	"sojourn/actors/catalog"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
 	"sojourn/internal/realm"
@@ -48,9 +49,10 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 }
 
 // newEditor returns the editor through which journeys and the REST API change accounts.
-func (d *Daemon) newEditor(users userstore.ByRealm) *account.Editor {
+func (d *Daemon) newEditor(users userstore.ByRealm, catalog *catalog.Catalog) *account.Editor {
 	return &account.Editor{
 		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Store: accountWriter{d}, Now: d.clock.Now,
+		Recipients: catalog.Recipients,
 		OnChange: func(_ context.Context, e account.Event) {
 			auditAccountChange(d.audit, d.config.UserSuffix, e)
 		},

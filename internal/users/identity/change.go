@@ -243,6 +243,9 @@ type CompareAndSet struct {
 	// WasRealmAdmin, if not nil, is the value of Identity.RealmAdmin that the caller read. It is not
 	// part of the fingerprint, which all releases must compute alike.
 	WasRealmAdmin *bool `json:",omitempty"`
+	// Part, if not empty, makes PartFingerprint the condition instead of Fingerprint. See IfUnchangedIn.
+	Part            Part   `json:",omitempty"`
+	PartFingerprint Digest `json:",omitzero"`
 	// Name, if not empty, renames the user. The store returns ErrNameTaken if another account has the
 	// name.
 	Name string `json:",omitempty"`
@@ -260,7 +263,15 @@ func (c CompareAndSet) IsConditional() bool { return c.Fingerprint != Digest{} }
 
 // Matches reports whether the identity is still as the caller read it.
 func (c CompareAndSet) Matches(i Identity) bool {
-	return !c.IsConditional() || i.Fingerprint(c.At) == c.Fingerprint && (c.WasRealmAdmin == nil || *c.WasRealmAdmin == i.RealmAdmin)
+	switch {
+	case !c.IsConditional():
+		return true
+	case c.WasRealmAdmin != nil && *c.WasRealmAdmin != i.RealmAdmin:
+		return false
+	case c.Part != "":
+		return c.Part.fingerprint(i, c.At) == c.PartFingerprint
+	}
+	return i.Fingerprint(c.At) == c.Fingerprint
 }
 
 // apply sets the password hash, attributes, status, administrator rights and name that c specifies.
