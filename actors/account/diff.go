@@ -15,6 +15,8 @@ type Changes struct {
 	Password bool
 	// Email is true if an email address was added, replaced or removed.
 	Email bool
+	// FormerRecipients lists the addresses that were replaced or removed in other attributes that receive emails.
+	FormerRecipients []string
 	// Phone is true if a phone number that can receive one-time codes was replaced or removed.
 	Phone bool
 	// FirstPhone is true if such a number was added to an attribute that had none.
@@ -93,26 +95,31 @@ const (
 	ByPhone
 )
 
-// Recipients holds the profile attributes to which a realm's journeys send codes or links, in lower case.
+// Recipients holds the profile attributes to which a realm's journeys send codes or links.
 type Recipients map[string]Channel
 
 // Channel returns how a realm's journeys use an attribute that is not a standard one for contact details.
-func (r Recipients) Channel(attribute string) Channel {
-	if realm.IsContactAttribute(attribute) {
-		return 0
+func (r Recipients) Channel(attribute string) (all Channel) {
+	for name, channel := range r {
+		if strings.EqualFold(name, attribute) && !realm.IsContactAttribute(attribute) {
+			all |= channel
+		}
 	}
-	return r[strings.ToLower(attribute)]
+	return all
 }
 
 // compareRecipients records in c what the new values of other attributes mean, if they can receive codes.
 func (c *Changes) compareRecipients(recipients Recipients, before identity.Identity, attributes map[string][]string) {
 	for name, values := range attributes {
 		previous := before.Values(name)
-		if slices.Equal(previous, values) {
+		if slices.Equal(previous, values) && slices.Equal(before.Attributes[name], values) { // Values ignores case, but a sender may not
 			continue
 		}
 		channel := recipients.Channel(name)
-		c.Email = c.Email || channel&ByEmail != 0
+		if channel&ByEmail != 0 {
+			c.Email = true
+			c.FormerRecipients = append(c.FormerRecipients, previous...)
+		}
 		c.Phone = c.Phone || channel&ByPhone != 0 && len(previous) > 0
 		c.FirstPhone = c.FirstPhone || channel&ByPhone != 0 && len(previous) == 0
 	}

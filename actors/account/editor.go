@@ -291,7 +291,7 @@ func (op *editOperation) revocationScopeFor(before identity.Identity, changes Ch
 		return revokeAccount
 	case op.edit.Revoke, changes.Password && !op.actor.KeepSessions:
 		return revokeSessions
-	case changes.Email && len(before.Values(identity.AttributeEmail)) > 0:
+	case changes.Email && len(before.Values(identity.AttributeEmail))+len(changes.FormerRecipients) > 0:
 		return revokeTokens
 	case changes.Password:
 		return revokeLogins

@@ -344,3 +344,26 @@ func TestEditsInALoopBlockNoSecurityChange(t *testing.T) {
 		})
 	}
 }
+
+func TestOtherRecipientsAreTreatedLikeTheEmailAddress(t *testing.T) {
+	for name, c := range map[string]struct {
+		stored  map[string][]string
+		revokes bool
+	}{
+		"a replaced address":                 {stored: attributes("description", "old@example.com"), revokes: true},
+		"a first address":                    {},
+		"the same value in a look-alike too": {stored: attributes("de\u017fcription", "new@example.com"), revokes: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := &editorFixture{user: identity.Identity{Name: "demo", Attributes: c.stored}}
+			editor := w.editor()
+			editor.Recipients = func(context.Context, realm.Name) (account.Recipients, error) {
+				return account.Recipients{"description": account.ByEmail}, nil
+			}
+			_, err := editor.Apply(t.Context(), realm.Root, "demo", account.Edit{Change: setAttributes("description", "new@example.com")}, account.Actor{})
+			if err != nil || !w.events[0].Changes.NeedStrongestLogin() || w.user.Revocation().Logins.IsZero() == c.revokes {
+				t.Errorf("got %+v, the marker %+v, %v", w.events, w.user.Revocation(), err)
+			}
+		})
+	}
+}

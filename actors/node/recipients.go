@@ -1,8 +1,6 @@
 package node
 
 import (
-	"strings"
-
 	"sojourn/actors/account"
 	"sojourn/actors/tree"
 )
@@ -29,6 +27,6 @@ func (r *Registry) AddRecipients(all account.Recipients, raw tree.Config) {
 	}
 	c, _, _ := t.readConfig(raw) // a constructor declares before it validates
 	for _, declared := range c.recipients {
-		all[strings.ToLower(declared.attribute)] |= declared.channel
+		all[declared.attribute] |= declared.channel
 	}
 }

@@ -129,15 +129,16 @@ func (n *Notifier) prepareJob(j job.Job, payload any) (put token.Put, err error)
 	return n.config.Prepare(j)
 }
 
-// recipientsOf returns the account's valid email address before the change, and the one after it if that differs.
-func recipientsOf(e account.Event) []string {
-	var recipients []string
-	for _, user := range []identity.Identity{e.Before, e.After} {
-		if address, err := mail.NormalizeAddress(user.FirstValue(identity.AttributeEmail)); err == nil {
+// recipientsOf returns the valid email addresses that the account had before the change, and the one after it.
+func recipientsOf(e account.Event) (recipients []string) {
+	standard := []string{e.Before.FirstValue(identity.AttributeEmail), e.After.FirstValue(identity.AttributeEmail)}
+	for _, value := range append(standard, e.Changes.FormerRecipients[:min(len(e.Changes.FormerRecipients), 1)]...) {
+		address, err := mail.NormalizeAddress(value)
+		if err == nil && !slices.ContainsFunc(recipients, func(other string) bool { return strings.EqualFold(other, address) }) {
 			recipients = append(recipients, address)
 		}
 	}
-	return slices.CompactFunc(recipients, strings.EqualFold)
+	return recipients
 }
 
 // originOf reports whether an account was changed by its owner, by another user's login or by an

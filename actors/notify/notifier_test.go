@@ -130,6 +130,7 @@ func TestRecipients(t *testing.T) {
 		"additional address": {emailChange([]string{a}, []string{a, b}), []string{a}},
 		"same address":       {emailChange([]string{a}, []string{"A@example.com"}), []string{a}},
 		"invalid address":    {emailChange([]string{a + "\r\nBcc: eve@example.com"}, []string{b}), []string{b}},
+		"another attribute":  {func(e *account.Event) { e.Changes.FormerRecipients = []string{a} }, []string{"ann@example.com", a}},
 		"no address":         {func(e *account.Event) { e.Before.Attributes, e.After.Attributes = nil, nil }, nil},
 		"import":             {func(e *account.Event) { e.Actor.Bulk = true }, nil},
 		"new account":        {func(e *account.Event) { e.Before = identity.Identity{} }, nil},
