@@ -71,6 +71,9 @@ func singleChanges() []account.Changes {
 			all = append(all, c)
 			continue
 		}
+		if field.Type() != reflect.TypeFor[[]factor.Kind]() {
+			continue // it says who is notified
+		}
 		for _, kind := range []factor.Kind{factor.OATH, factor.WebAuthn, factor.Push, factor.Bound} {
 			field.Set(reflect.ValueOf([]factor.Kind{kind}))
 			all = append(all, c)
