@@ -13,8 +13,8 @@ import (
 const (
 	// rateMarker is the first byte of a token that holds a destination's rate instead of a job.
 	rateMarker = 0x81
-	// rateRetention is how long a rate is stored after its last change.
-	rateRetention = 7 * 24 * time.Hour
+	// rateRetention is how long a rate is stored after its last change. An outage can look like a rate limit.
+	rateRetention = time.Hour
 )
 
 // storedRate is the token that holds the rate of a destination.
@@ -39,6 +39,9 @@ func decodeRate(t token.Token) (storedRate, bool) {
 
 // saveRate replaces the stored rate of a destination. It makes one attempt, because the next job repeats it.
 func (q *Queue) saveRate(ctx context.Context, destination string, r rate) {
+	if r.sample > 0 {
+		q.config.Log.Warn("a destination seems to limit its rate: jobs that are not urgent are slowed to fit", "destination", destination, "acceptedPerMinute", r.sample)
+	}
 	c := codec.NewEncoder([]byte{rateMarker}, errMalformed)
 	(&storedRate{rate: r, destination: destination}).serialize(&c)
 	sum := sha256.Sum256([]byte("rate of " + destination))
@@ -52,8 +55,9 @@ func (q *Queue) saveRate(ctx context.Context, destination string, r rate) {
 // destination is the pace that lanes share.
 type destination struct {
 	pace
-	stored rate
-	lanes  int
+	stored   rate
+	storedAt time.Time
+	lanes    int
 }
 
 // destinations holds those that have jobs or a pace.
@@ -65,6 +69,10 @@ type destinations struct {
 // get returns the named destination, which it creates if necessary.
 func (all *destinations) get(name string) *destination {
 	if d := all.byName[name]; d != nil {
+		if d.stored != (rate{}) && time.Since(d.storedAt) > rateRetention {
+			d.stored = rate{}
+			d.rate = rate{}
+		}
 		return d
 	}
 	if now := time.Now(); now.Sub(all.lastSweep) > quotaWindow {
@@ -79,5 +87,6 @@ func (all *destinations) get(name string) *destination {
 func (all *destinations) adopt(r storedRate) {
 	d := all.get(r.destination)
 	d.stored = r.rate
+	d.storedAt = time.Now()
 	d.rate = r.rate
 }

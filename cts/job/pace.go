@@ -77,8 +77,8 @@ func (p *pace) recordRefusal(now time.Time) {
 	if now.Before(p.quietUntil) {
 		return // attempts that ran together count as one
 	}
-	if recent := p.recentlyAccepted(now); p.sample == 0 && len(recent) >= minSample {
-		p.sample = len(recent)
+	if recent := p.recentlyAccepted(now); p.pause > 0 && p.sample == 0 && len(recent) >= minSample {
+		p.sample = len(recent) // only at a second refusal, because a single one is often a passing fault
 		p.since = recent[0]
 	}
 	p.pause = min(max(2*p.pause, firstPause), maxPause)

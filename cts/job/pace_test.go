@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -101,7 +102,7 @@ func TestLearnedPaceRecoversOnceTheLimitIsGone(t *testing.T) {
 		for range 101 {
 			enqueue(t, m, 0, "")
 		}
-		time.Sleep(time.Hour)
+		time.Sleep(10 * time.Minute)
 
 		unlimited := &quota{perMinute: -1, accepted: map[job.Kind]int{}}
 		for _, batch := range []struct {
@@ -125,4 +126,40 @@ func TestLearnedPaceRecoversOnceTheLimitIsGone(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestPassingTroubleDoesNotSlowLaterJobs(t *testing.T) {
+	for name, tc := range map[string]struct {
+		refusals int
+		idle     time.Duration
+	}{
+		"one refusal": {refusals: 1, idle: 5 * time.Second},
+		"an outage":   {refusals: 4, idle: 2 * time.Hour},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var store jobtest.Store
+			var refusals atomic.Int32
+			m := store.Start(t, map[job.Kind]job.Handler{"test": {Workers: 2, Run: func(context.Context, job.Job) error {
+				if refusals.Add(-1) >= 0 {
+					return job.Throttled(errors.New("451 try again"))
+				}
+				return nil
+			}}})
+			m.SetLeader(true)
+			for range 20 {
+				enqueue(t, m, 0, "")
+				time.Sleep(2 * time.Second)
+			}
+			refusals.Store(int32(tc.refusals)) //nolint:gosec // a small constant
+			enqueue(t, m, 0, "")
+			time.Sleep(tc.idle)
+			for range 100 {
+				enqueue(t, m, 0, "")
+			}
+			time.Sleep(time.Second)
+			if pending := m.Metrics()["test"].Pending; pending > 0 {
+				t.Errorf("%s: %d jobs are pending", name, pending)
+			}
+		})
+	}
 }
