@@ -34,7 +34,7 @@ func (a accountWriter) Commit(ctx context.Context, w account.Write) (identity.Id
 		if part.User != nil {
 			tx.Users = append(tx.Users, *part.User)
 		}
-		if part.OldName != nil { // second, so that no account is lost if a leader of release 0.4.0 takes several steps
+		if part.OldName != nil { // second, so that a renamed account is not lost if a leader of release 0.4.0 takes several steps
 			tx.Users = append(tx.Users, *part.OldName)
 		}
 		if part.Cutoff != nil {

@@ -125,7 +125,19 @@ func (o *writeOrder) add(w *userWrite) int {
 			member.isDone = true
 		}
 		o.open = o.open[:w.depth-1]
-		o.groups = append(o.groups, group)
+		o.groups = append(o.groups, splitLongCycle(group)...)
 	}
 	return lowest
+}
+
+// maxUsersTogether limits a transaction, which delays the logins of other users while it holds its locks.
+const maxUsersTogether = 200
+
+// splitLongCycle divides a large group, such as the result of an import with a shifted column. Two accounts then
+// share an address or link for a moment. They cannot share a name, so a group with a rename stays whole.
+func splitLongCycle(group []*userWrite) [][]*userWrite {
+	if slices.ContainsFunc(group, func(w *userWrite) bool { return w.current == nil || nameKey(*w.current) != nameKey(w.saved) }) {
+		return [][]*userWrite{group}
+	}
+	return slices.Collect(slices.Chunk(group, maxUsersTogether))
 }

@@ -80,3 +80,32 @@ func TestInterruptedRestoreKeepsEachAccountOnce(t *testing.T) {
 		})
 	}
 }
+
+// One transaction locks all its users, and with them the logins of others.
+func TestRestoreSplitsALongCycleOfAddresses(t *testing.T) {
+	const users = 450
+	f := newRestoreFixture(t)
+	stored := map[string]identity.Identity{}
+	f.backup.Users = nil
+	for i := range users {
+		f.backup.Users = append(f.backup.Users, parseAccounts(fmt.Sprintf("u%d:%[1]d:mail:m%[1]d", i))...)
+		shifted := parseAccounts(fmt.Sprintf("u%d:%[1]d:mail:m%d", i, (i+1)%users))[0]
+		stored[shifted.Name] = shifted
+	}
+	f.Users.All["/beta"] = stored
+	var progress []int
+	for status := 0; status != 200; {
+		f.cut.left = len(progress)
+		status, _ = f.restore("realm=/beta&yes=true")
+		restored := 0
+		for _, want := range f.backup.Users {
+			if describeAccount(stored[want.Name]) == describeAccount(want) {
+				restored++
+			}
+		}
+		progress = append(progress, restored)
+	}
+	if !slices.ContainsFunc(progress, func(n int) bool { return n > 0 && n < users }) || progress[len(progress)-1] != users {
+		t.Errorf("the numbers of restored users are %v, want several steps up to %d", progress, users)
+	}
+}
