@@ -150,8 +150,8 @@ type Fields struct {
 	Members []string
 }
 
-// check returns an error that wraps ErrInvalid if a value is not allowed.
-func (f Fields) check() error {
+// Check returns an error that wraps ErrInvalid if a value is not allowed.
+func (f Fields) Check() error {
 	if d := f.Description; d != nil && (len(*d) > MaxDescriptionBytes || !utf8.ValidString(*d) || strings.ContainsFunc(*d, unicode.IsControl)) {
 		return fmt.Errorf("%w: the description must be one line of at most %d bytes", ErrInvalid, MaxDescriptionBytes)
 	}
@@ -167,7 +167,7 @@ const maxAttempts = 50
 // Put creates or changes a group in one transaction, and reports whether it was created. It returns realm.ErrConflict
 // if the group does not meet the precondition.
 func (s *Service) Put(ctx context.Context, r realm.Name, name string, f Fields, p realm.Precondition, actor account.Actor) (Group, bool, error) {
-	if err := f.check(); err != nil {
+	if err := f.Check(); err != nil {
 		return Group{}, false, err
 	}
 	for range maxAttempts {

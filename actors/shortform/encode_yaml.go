@@ -45,6 +45,15 @@ func marshalYAML(n *yaml.Node) ([]byte, error) {
 	return bytes.ReplaceAll(out.Bytes(), []byte(spaceMarker+"\n"), []byte(" \n")), nil
 }
 
+// EncodeSection returns a top-level key of a YAML file in the style of Encode. value is the result of decoding JSON.
+func EncodeSection(key string, value any) ([]byte, error) {
+	n := newValue(value)
+	if n.Kind == yaml.MappingNode { // its entries get a line each
+		n.Style = 0
+	}
+	return marshalYAML(newSortedMapping(map[string]*yaml.Node{key: n}))
+}
+
 // markTrailingSpaces puts spaceMarker into the block text below n, and records each original value.
 func markTrailingSpaces(n *yaml.Node, originals map[*yaml.Node]string) {
 	if n.Style&yaml.FlowStyle != 0 { // it cannot contain block text

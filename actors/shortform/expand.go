@@ -65,6 +65,18 @@ func Expand(data []byte) (export []byte, isShortForm bool, err error) {
 	return export, true, err
 }
 
+// ExpandJourneys is like Expand for the value of the key "journeys", and returns the export's section "trees".
+func ExpandJourneys(n *yaml.Node) (map[string]any, error) {
+	c := converter{types: nodes.Builtin()}
+	trees := c.convertJourneys(n)
+	return trees, c.joinErrors()
+}
+
+// JourneyKeys returns the keys that a journey can have.
+func JourneyKeys() []string {
+	return slices.DeleteFunc(append(tree.WritableAttributes(), uiConfigKeys()...), func(key string) bool { return slices.Contains(generatedKeys(), key) })
+}
+
 // isOtherJSON reports whether data starts like a JSON object but lacks the top-level key "journeys"
 // that marks Sojourn's compact journey format. Malformed JSON also counts, and the export parser
 // reports it later.
@@ -174,11 +186,8 @@ func (c *converter) convertJourney(p textfile.Pair) map[string]any {
 // parseJourney parses the settings and nodes of a journey from the YAML mapping n.
 func (c *converter) parseJourney(journeyName string, n *yaml.Node) *journeyBuilder {
 	known := map[string]bool{}
-	for _, name := range append(tree.WritableAttributes(), uiConfigKeys()...) {
+	for _, name := range JourneyKeys() {
 		known[name] = true
-	}
-	for _, generated := range generatedKeys() {
-		delete(known, generated)
 	}
 	j := &journeyBuilder{
 		converter: c, name: journeyName, definition: n, settings: map[string]any{}, ui: map[string]string{},

@@ -2170,6 +2170,74 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/configuration:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Settings]
+      operationId: exportConfiguration
+      summary: Export the configuration of a realm and its sub-realms
+      description: The top-level realm's export also has the global settings.
+      parameters:
+        - {name: includeSecrets, in: query, schema: {type: boolean}, description: Includes the secrets of journey nodes and webhooks. It requires a recent login.}
+      responses:
+        '200':
+          description: The configuration at one moment.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Configuration'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Settings]
+      operationId: applyConfiguration
+      summary: Apply a configuration to a realm and its sub-realms
+      description: Stores the documents that differ in one transaction, which requires a recent login. Only a request to the top-level realm can create realms, or change aliases or global settings.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [apply]}}
+        - {name: dryRun, in: query, schema: {type: boolean}, description: Only computes the outcome.}
+        - {name: prune, in: query, schema: {type: boolean}, description: 'Deletes the documents that are left over, except for realms and groups.'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Configuration'}
+      responses:
+        '200':
+          description: The differences.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [changes, leftOver, warnings, refused]
+                properties:
+                  changes:
+                    type: array
+                    items:
+                      type: object
+                      required: [realm, objects]
+                      properties:
+                        realm: {type: string}
+                        objects: {$ref: '#/components/schemas/ChangedObjects'}
+                  leftOver: {$ref: '#/components/schemas/Remarks'}
+                  warnings: {$ref: '#/components/schemas/Remarks'}
+                  refused: {$ref: '#/components/schemas/Remarks'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '422':
+          description: Some documents are invalid, so nothing was changed.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [code, reason, message, refused]
+                properties:
+                  code: {type: integer}
+                  reason: {type: string}
+                  message: {type: string}
+                  refused: {$ref: '#/components/schemas/Remarks'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/sojourn/source:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -2188,6 +2256,7 @@ paths:
                 properties:
                   fromFiles: {type: boolean, description: Whether the server loads the configuration from `realmsDir`.}
                   readOnly: {type: array, items: {type: string}, description: 'The kinds of configuration that the files manage, such as `settings` or `client`.'}
+                  errors: {type: integer, description: 'The number of errors in the files of the member that served the request, if there are any.'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Error'}
@@ -4646,6 +4715,34 @@ components:
         merged: {type: integer, description: The number of changes that this entry summarizes.}
         removedBefore: {type: integer, description: The number of the realm's earlier changes that were removed because the history was full.}
         objects: {$ref: '#/components/schemas/ChangedObjects'}
+    Configuration:
+      type: object
+      required: [documents]
+      properties:
+        documents:
+          type: array
+          items:
+            type: object
+            required: [kind, realm, id]
+            properties:
+              kind: {type: string, description: 'The kind of document, such as `settings` or `client`.'}
+              realm: {type: string, description: The realm that stores it. Realms and global settings are stored in `/`.}
+              id: {type: string}
+              body: {type: object, additionalProperties: true, description: 'The document. A realm without one is only created if it is missing.'}
+              omitted: {type: array, items: {type: string}, description: The secrets that an exported body lacks.}
+        realms: {type: array, items: {type: string}, description: The realms whose other documents are left over.}
+        global: {type: boolean, description: Whether the other global settings are left over.}
+    Remarks:
+      type: array
+      items:
+        type: object
+        required: [kind, realm, id, message]
+        properties:
+          kind: {type: string}
+          realm: {type: string}
+          id: {type: string}
+          attribute: {type: string, description: The dotted path of the value concerned.}
+          message: {type: string}
     ChangedObjects:
       type: array
       items:

@@ -82,6 +82,8 @@ admin	POST realm-config/sojourn/jobs/{id}?retry
 admin	GET realm-config/sojourn/backchannel-logout
 admin	GET realm-config/sojourn/backchannel-logout/{id}
 admin	GET realm-config/sojourn/changes
+admin	GET realm-config/sojourn/configuration
+admin	POST realm-config/sojourn/configuration?apply
 reader	GET realm-config/sojourn/source
 admin	GET realm-config/sojourn/journeys/{name}
 admin	PUT realm-config/sojourn/journeys/{name}

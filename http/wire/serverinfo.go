@@ -97,4 +97,6 @@ type RealmContents struct {
 type ConfigSource struct {
 	FromFiles bool     `json:"fromFiles"`
 	ReadOnly  []string `json:"readOnly"`
+	// Errors counts the errors in the files of the member that served the request.
+	Errors int `json:"errors,omitempty"`
 }

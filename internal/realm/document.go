@@ -1,6 +1,7 @@
 package realm
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -142,6 +143,9 @@ type SettingError struct {
 }
 
 func (e *SettingError) Error() string {
+	if e.Document == "" {
+		return e.Attribute + ": " + cmp.Or(e.Detail, "missing or invalid")
+	}
 	if e.Attribute == "" {
 		return fmt.Sprintf("settings %s: %s", e.Document, e.Detail)
 	}

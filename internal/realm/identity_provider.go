@@ -191,12 +191,28 @@ func DecodeIdentityProvider(name string, raw json.RawMessage) (*IdentityProvider
 		return nil, &SettingError{Document: name, Detail: "expected an object"}
 	}
 	r := providerReader{name: name, fields: fields}
+	p := r.read()
+	if len(r.errs) > 0 {
+		return nil, slices.MinFunc(r.errs, func(a, b *SettingError) int { return strings.Compare(a.Attribute, b.Attribute) })
+	}
+	return p, nil
+}
+
+// ProviderAttributes returns the sorted names of the attributes that DecodeIdentityProvider reads.
+func ProviderAttributes() []string {
+	var r providerReader
+	r.read()
+	slices.Sort(r.seen)
+	return slices.Compact(r.seen)
+}
+
+func (r *providerReader) read() *IdentityProvider {
 	var typ struct {
 		ID string `json:"_id"`
 	}
 	r.readJSON("_type", &typ, "an object with an _id")
 	p := ProviderTemplate(typ.ID)
-	p.Name = name
+	p.Name = r.name
 	for attribute, dst := range map[string]*string{
 		"clientId": &p.ClientID, ProviderSecretAttribute: (*string)(&p.Secret), "teamId": &p.TeamID, "keyId": &p.KeyID, "issuer": &p.Issuer,
 		"scopeDelimiter": &p.ScopeDelimiter, "authenticationIdKey": &p.SubjectField, "transform": &p.TransformScript,
@@ -231,13 +247,10 @@ func DecodeIdentityProvider(name string, raw json.RawMessage) (*IdentityProvider
 	r.readJSON("trustEmail", &p.TrustEmail, "true or false")
 	r.readJSON("ignoreEmailVerified", &p.IgnoreEmailVerified, "true or false")
 	r.readJSON("allowMissingNonce", &p.AllowMissingNonce, "true or false")
-	p.DiscoverClientAuth = amjson.IsAbsent(fields["basicAuth"]) && r.readString("clientAuthenticationMethod") == ""
+	p.DiscoverClientAuth = amjson.IsAbsent(r.fields["basicAuth"]) && r.readString("clientAuthenticationMethod") == ""
 	r.readPolicy(&p)
 	r.validate(&p)
-	if len(r.errs) > 0 {
-		return nil, slices.MinFunc(r.errs, func(a, b *SettingError) int { return strings.Compare(a.Attribute, b.Attribute) })
-	}
-	return &p, nil
+	return &p
 }
 
 // isMultiTenant reports whether users of any organization can sign in at the identity provider.
@@ -262,6 +275,7 @@ func (p *IdentityProvider) urlFields() map[string]*string {
 type providerReader struct {
 	name   string
 	fields map[string]json.RawMessage
+	seen   []string // the attributes that were read
 	errs   []*SettingError
 }
 
@@ -281,6 +295,7 @@ func (r *providerReader) readJSON(attribute string, dst any, expected string) {
 
 // readLiteral is like readJSON, but makes no exception for placeholders.
 func (r *providerReader) readLiteral(attribute string, dst any, expected string) {
+	r.seen = append(r.seen, attribute)
 	if raw := r.fields[attribute]; !amjson.IsAbsent(raw) && json.Unmarshal(raw, dst) != nil {
 		r.addError(attribute, "expected %s", expected)
 	}
@@ -289,6 +304,7 @@ func (r *providerReader) readLiteral(attribute string, dst any, expected string)
 // readString returns a string attribute, or "" if it is absent. It records an error if the value is
 // not a string.
 func (r *providerReader) readString(attribute string) string {
+	r.seen = append(r.seen, attribute)
 	raw := r.fields[attribute]
 	if amjson.IsAbsent(raw) {
 		return ""

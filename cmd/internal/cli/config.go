@@ -174,7 +174,7 @@ send passwords or session tokens unencrypted.`,
 		if err != nil {
 			return err
 		}
-		if err := daemon.CheckRealms(loaded.Config); err != nil {
+		if err := daemon.CheckRealms(cmd.Context(), loaded.Config); err != nil {
 			return fmt.Errorf("realmsDir is invalid:\n%w", err)
 		}
 		if _, err := os.Stat(loaded.Config.SecretFile); loaded.Config.SecretFile != "" && err != nil {

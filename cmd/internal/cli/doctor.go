@@ -157,6 +157,9 @@ func buildLocalChecks(c config.Config, serverRunning bool) []doctorCheck {
 		func(context.Context) []doctor.Finding { return findConfigWarnings(c) },
 		singleFindingCheck(func(context.Context) doctor.Finding { return doctor.CheckPublicURL(c) }),
 	}
+	if c.RealmsDir != "" {
+		checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding { return doctor.CheckRealmFiles(c.RealmsDir, daemon.CheckRealms(ctx, c)) }))
+	}
 	if c.SecretFile != "" {
 		checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
 			return doctor.CheckSecretFile(c.SecretFile, func() (bool, error) {
@@ -267,11 +270,17 @@ func checkLDAPServer(ctx context.Context, directory config.LDAP, server, caFile 
 // skew and releases.
 func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding {
 	var members []wire.ClusterMember
+	var source wire.ConfigSource
 	err := member.WithClient(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		members, err = c.Members(ctx)
+		if members, err = c.Members(ctx); err == nil {
+			source, _ = c.ConfigSource(ctx, "/") // without it, there is nothing to report
+		}
 		return err
 	})
 	findings := []doctor.Finding{doctor.CheckSecretMatches(member.URL(), err)}
+	if source.Errors > 0 {
+		findings = append(findings, doctor.CheckRealmFiles("the server's realmsDir", fmt.Errorf("its log lists %d errors", source.Errors)))
+	}
 	if err != nil {
 		return findings
 	}

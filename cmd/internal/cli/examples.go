@@ -170,6 +170,9 @@ sojourn changes list --author anna --via console --json`,
 sojourn realms set / authentication core.orgConfig=Staff
 sojourn realms set / validation 'validGotoDestinations=https://a.example.com/*,https://b.example.com/*'
 sojourn realms set /alpha session session.json`,
+		"realms apply": `sojourn realms apply realms --dry-run
+sojourn realms apply realms --prune --realm /alpha`,
+		"realms schema": `sojourn realms schema > realm.schema.json`,
 		"realms export": `sojourn realms export /alpha > alpha.json
 sojourn realms export --to realms`,
 

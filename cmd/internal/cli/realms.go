@@ -20,7 +20,8 @@ func newRealmsCommand(env Env) *cobra.Command {
 	member := command.AddMemberFlags(env, cmd)
 	return command.Group(cmd, newRealmsListCommand(env, member), newRealmsCreateCommand(env, member), newRealmsDeleteCommand(env, member),
 		newRealmsSettingsCommand(env, member), newRealmsGetCommand(env, member), newRealmsSetCommand(env, member), newRealmsSetLogoCommand(env, member), newRealmsResetCommand(env, member),
-		newRealmsExportCommand(env, member), newRealmsImportCommand(env, member), newRealmsImportKeycloakCommand(env, member))
+		newRealmsExportCommand(env, member), newRealmsApplyCommand(env, member), newRealmsSchemaCommand(env),
+		newRealmsImportCommand(env, member), newRealmsImportKeycloakCommand(env, member))
 }
 
 type realmRow struct {

@@ -14,30 +14,36 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/client"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
 
 const exportDirHelp = `
 
-With --to, write all realms to DIR in the layout that "serve --realms DIR" reads. Each realm
-gets a subdirectory ("root" for the top-level realm), with one file for its settings and one
-for each journey, script, email template and client. Files of deleted objects are removed.
-The output is deterministic, so you can track it in git.
+With --to, write all realms to DIR in the layout that "sojourn realms apply" and "serve --realms"
+read. Each realm gets a subdirectory ("root" for the top-level realm), with one JSON file for its
+settings and one for each other object. With --format yaml, it gets one realm.yaml instead, with
+only the values that differ from the defaults. Files of deleted objects are removed. The output
+is deterministic, so you can track it in git.
 
-Users, groups and secrets are not exported to DIR. With --include-secrets, the export
-contains the secrets in journey nodes, such as LDAP bind passwords. The secrets of OAuth
-clients and identity providers are never exported.
+Users and secrets are not exported to DIR. With --include-secrets, the export contains the
+secrets in journey nodes, such as LDAP bind passwords, and the headers of webhooks. The secrets
+of OAuth clients and identity providers are never exported.
 `
 
 func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 	dir, withClients := "", false
+	format := "json"
 	var includeSecrets *bool
 	cmd := &cobra.Command{
 		Use: "export REALM | --to DIR", Short: "Export a realm's settings, or all realms to a directory",
 		Long: "Print the settings and groups of a realm as one JSON document. The settings have the same\nformat as an export from frodo, a command-line tool for PingAM. Memberships are exported\nwith the users. With --clients, the document also has the realm's OAuth clients." +
 			exportDirHelp + realmArgHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
+			if format != "json" && (format != "yaml" || dir == "") {
+				return command.UsageErrorf("--format must be json, or yaml together with --to")
+			}
 			if dir != "" {
 				return command.RequireArgs()(cmd, args)
 			}
@@ -49,12 +55,17 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dir != "" {
 				return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-					return realmdir.Export(ctx, c, dir, realmdir.ExportOptions{IncludeSecrets: *includeSecrets, Report: func(realm string, files int, omitted []string) {
-						fmt.Fprintf(env.Stderr, "wrote %d files of realm %s\n", files, realm)
-						reportOmittedSecrets(env, omitted)
-					}, ReportWebhook: func(realm, name string) {
-						fmt.Fprintf(env.Stderr, "not exported: webhook %s of realm %s, which stays in the cluster's store\n", command.Printable(name), realm)
-					}})
+					documents, err := exportConfiguration(ctx, c, realm.Root, *includeSecrets)
+					if err != nil {
+						return err
+					}
+					return realmdir.Export(dir, documents, realmdir.ExportOptions{
+						Environment: config.NewEnvironment(realm.DefaultDeployment()), YAML: format == "yaml", HasSecrets: *includeSecrets,
+						Report: func(realm string, files int, omitted []string) {
+							fmt.Fprintf(env.Stderr, "wrote %d files of realm %s\n", files, realm)
+							reportOmittedSecrets(env, omitted)
+						},
+					})
 				})
 			}
 			realmPath, documentIDs, err := parseRealmArg(args[0])
@@ -79,7 +90,7 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 					}
 				}
 				if withClients && realmPath != client.Global {
-					if file.Clients, err = realmdir.FetchClients(ctx, c, realmPath); err != nil {
+					if file.Clients, err = fetchClients(ctx, c, realmPath); err != nil {
 						return err
 					}
 				}
@@ -88,9 +99,26 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&dir, "to", "", "`directory` to export all realms to")
+	cmd.Flags().StringVar(&format, "format", format, "`format` of the files in DIR: json or yaml")
 	cmd.Flags().BoolVar(&withClients, "clients", false, "also print the realm's OAuth clients, without their secrets")
 	includeSecrets = addIncludeSecretsFlag(cmd)
 	return member.AddRetryFlag(cmd)
+}
+
+// fetchClients returns the OAuth clients of a realm by ID, without their secrets.
+func fetchClients(ctx context.Context, c *client.Client, realmPath string) (map[string]json.RawMessage, error) {
+	listed, err := c.OAuthClients(ctx, realmPath)
+	if err != nil {
+		return nil, fmt.Errorf("list clients: %w", err)
+	}
+	all := map[string]json.RawMessage{}
+	for _, raw := range listed {
+		fields := config.DecodeObject(raw)
+		delete(fields, "_rev")
+		id, _ := fields["_id"].(string)
+		all[id] = config.EncodeValue(fields)
+	}
+	return all, nil
 }
 
 func newRealmsImportCommand(env Env, member *command.Member) *cobra.Command {

@@ -10,7 +10,6 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/actors/groups"
 	"sojourn/actors/node"
-	"sojourn/actors/nodes"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/http/api"
 	"sojourn/http/changelog"
@@ -25,13 +24,17 @@ import (
 type changeHistory struct {
 	*config.History
 
-	realms realmsWithFallback
-	trail  *audit.Trail
+	environment config.Environment
+	realms      realmsWithFallback
+	trail       *audit.Trail
 }
 
 func (d *Daemon) newChangeHistory(catalog *catalog.Catalog) changeHistory {
 	history := config.NewHistory(d.store, d.clock.Now, d.config.componentLog("changes"))
-	return changeHistory{history, realmsWithFallback{catalog}, d.audit}
+	environment := config.NewEnvironment(deploymentSettings(d.config.Config))
+	environment.LookupPlaceholder = catalog.LookupPlaceholder
+	environment.CheckWebhook = func(w realm.Webhook) error { return d.webhooks.CheckURL(w) } // the webhooks start later
+	return changeHistory{History: history, environment: environment, realms: realmsWithFallback{catalog}, trail: d.audit}
 }
 
 // versionNumberLookup returns the function that finds the number of a journey's current version.
@@ -44,7 +47,7 @@ func (d *Daemon) versionNumberLookup(types *node.Registry) func(context.Context,
 // newService returns a configuration service that also writes each change to the audit log. realmsDir is empty
 // unless the service must leave that directory's documents alone.
 func (h changeHistory) newService(origin func(context.Context) changelog.Origin, realmsDir string) *config.Service {
-	return &config.Service{History: h.History, NodeTypes: nodes.Builtin(), RealmsDir: realmsDir, Origin: origin, OnWrite: func(ctx context.Context, w config.Write) {
+	return &config.Service{History: h.History, Environment: h.environment, RealmsDir: realmsDir, Origin: origin, OnWrite: func(ctx context.Context, w config.Write) {
 		h.trail.LogConfigChange(audit.ConfigChange{
 			RunAs: api.CallerIDFromContext(ctx), Transaction: server.TransactionID(ctx), Kind: w.Kind, Realm: w.Realm, ID: w.ID, Before: w.Before, After: w.After,
 		})

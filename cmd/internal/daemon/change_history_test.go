@@ -17,6 +17,7 @@ import (
 
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/changelog"
+	configuration "sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 )
@@ -163,7 +164,7 @@ func TestChangeHistory(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "alpha", "settings.json"), []byte(`{"service":{"session":{"dynamic":{"maxIdleTime":9}}}}`), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		syncer, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), realm.DefaultDeployment(), s.changes.Log)
+		syncer, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), s.changes.Log)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -231,13 +232,18 @@ func BenchmarkRecordedWrites(b *testing.B) {
 		_, err := m.store.WriteDocuments(ctx, writes)
 		return err
 	}
+	service := m.changes.newService(filesOrigin, "")
+	recorded := func(ctx context.Context, writes []realm.DocumentWrite) error {
+		_, err := service.Apply(ctx, m.changes.Log, func(tx *configuration.Tx) error { return tx.Restore(ctx, writes...) })
+		return err
+	}
 	version := 0
 	newClient := func(i int) realm.Document {
 		version++
 		return realm.Document{Kind: realm.KindClient, Realm: realm.Root, ID: fmt.Sprint("client-", i), Body: fmt.Appendf(nil,
 			`{"coreOAuth2ClientConfig":{"userpassword":"%d","redirectionUris":["https://example.com/%[1]d"],"scopes":["openid","profile"]}}`, version)}
 	}
-	for name, write := range map[string]func(context.Context, []realm.DocumentWrite) error{"unrecorded": unrecorded, "recorded": m.changes.newService(filesOrigin, "").Replace} {
+	for name, write := range map[string]func(context.Context, []realm.DocumentWrite) error{"unrecorded": unrecorded, "recorded": recorded} {
 		b.Run("one/"+name, func(b *testing.B) {
 			for b.Loop() {
 				if err := write(b.Context(), []realm.DocumentWrite{{Document: newClient(0)}}); err != nil {

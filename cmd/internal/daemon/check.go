@@ -1,9 +1,11 @@
 package daemon
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -14,6 +16,7 @@ import (
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/server"
+	configuration "sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/textfile"
 )
@@ -126,9 +129,11 @@ func serverTLSFiles(c config.HTTP) *server.TLS {
 
 // CheckRealms returns the errors in the files of the realms directory, if c has one. Unlike the problems that
 // Check finds, they do not stop a start, because the stored configuration stays in effect.
-func CheckRealms(c config.Config) error {
+func CheckRealms(ctx context.Context, c config.Config) error {
 	if c.RealmsDir == "" {
 		return nil
 	}
-	return errors.Join(realmdir.Check(c.RealmsDir, deploymentSettings(c))...)
+	environment := configuration.NewEnvironment(deploymentSettings(c))
+	environment.LookupPlaceholder = configuredValues{dir: c.Scripts.Values, log: slog.New(slog.DiscardHandler), host: publicHost(c.HTTP)}.resolvePlaceholder
+	return errors.Join(realmdir.Check(ctx, c.RealmsDir, environment)...)
 }

@@ -208,7 +208,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	catalog.LookupPlaceholder, catalog.LookupVersionNumber = values.resolvePlaceholder, d.versionNumberLookup(nodes.Builtin())
 	d.changes = d.newChangeHistory(catalog)
 	if c.RealmsDir != "" {
-		if d.realmsDir, err = realmdir.Open(c.RealmsDir, d.changes.newService(filesOrigin, ""), deploymentSettings(c.Config), c.componentLog("realms")); err != nil {
+		if d.realmsDir, err = realmdir.Open(c.RealmsDir, d.changes.newService(filesOrigin, ""), c.componentLog("realms")); err != nil {
 			return nil, err
 		}
 	}

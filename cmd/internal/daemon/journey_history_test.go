@@ -133,7 +133,7 @@ func TestJourneyVersionsOfEveryPath(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "alpha", "Verdict.json"), []byte(verdictJourney("Verdict", 1, "false")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	syncer, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), realm.DefaultDeployment(), s.changes.Log)
+	syncer, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), s.changes.Log)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,6 +36,7 @@ func (d *Daemon) sampleMetrics() metrics.Sample {
 		Directories: map[string]ldap.Metrics{}, CertificateExpiry: certificateExpiries(d.config.Config),
 	}
 	s.Jobs = d.jobs.Metrics()
+	s.RealmFileErrors = d.realmsDir.Errors()
 	s.FeatureLevel = d.store.FeatureLevel()
 	s.Standby = d.sampleStandby()
 	s.LoginMedian, _ = d.monitoring.latency.Medians()

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"sojourn/cmd/internal/realmdir"
-	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 )
 
@@ -42,7 +41,7 @@ func TestNodeSecretsSurviveWrites(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "alpha", "Mail.json"), []byte(journeyWith(attributes)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		folder, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), realm.DefaultDeployment(), slog.New(slog.NewTextHandler(t.Output(), nil)))
+		folder, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), slog.New(slog.NewTextHandler(t.Output(), nil)))
 		if err != nil {
 			t.Fatal(err)
 		}

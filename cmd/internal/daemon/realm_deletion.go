@@ -266,7 +266,7 @@ func (d closedRealm) finishJobs(ctx context.Context, name realm.Name, hadSession
 
 // deleteDocuments deletes the documents of a realm, and records which objects they were.
 func (d closedRealm) deleteDocuments(ctx context.Context, name realm.Name, service *config.Service) error {
-	for _, kind := range append(config.RealmKinds(), realm.KindVersion, realm.KindRegistration, realm.KindRealmKeys) {
+	for _, kind := range append(service.Kinds.OfRealms(), realm.KindVersion, realm.KindRegistration, realm.KindRealmKeys) {
 		for from := ""; ; {
 			var page []realm.DocumentWrite
 			var stored []realm.Document

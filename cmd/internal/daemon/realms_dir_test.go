@@ -188,7 +188,7 @@ func TestInvalidFileNeverWeakensAPolicy(t *testing.T) {
 				t.Fatal(err)
 			}
 			cfg := testConfig(t, func(c *config.Config) { c.RealmsDir = dir })
-			if err := CheckRealms(cfg.Config); err == nil || !strings.Contains(err.Error(), c.cause) {
+			if err := CheckRealms(t.Context(), cfg.Config); err == nil || !strings.Contains(err.Error(), c.cause) {
 				t.Errorf("the check reports %v, want %q", err, c.cause)
 			}
 			_, err := start(t, cfg, nil).store.Document(t.Context(), realm.KindTree, "/alpha", "Login")

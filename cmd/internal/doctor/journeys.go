@@ -27,3 +27,13 @@ func CheckBuiltInJourneys(outdated []string, realmsDir string, err error) Findin
 	}
 	return newFinding(check, "outdated built-in journeys or email templates: %s", names).withRemedy(Warning, remedy)
 }
+
+// CheckRealmFiles reports the errors in a realms directory, of which the server ignores the invalid parts.
+func CheckRealmFiles(dir string, err error) Finding {
+	const check = "realm files"
+	if err == nil {
+		return newFinding(check, "%s is valid", dir)
+	}
+	first, _, _ := strings.Cut(err.Error(), "\n")
+	return newFinding(check, "%s is not applied completely: %s", dir, first).withRemedy(Failure, `fix the errors that "sojourn config check" lists`)
+}

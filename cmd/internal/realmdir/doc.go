@@ -1,11 +1,10 @@
 // Package realmdir stores realm configuration as a directory of files that can be edited by hand
 // and kept in git (configuration as code).
 //
-// [Export] writes the realms of a running member to a directory. [Open] returns a [Syncer] for a
-// directory that Export or frodo, a command line tool for PingAM, has written. The Syncer keeps the
-// cluster's stored configuration equal to the files: files.go finds the files and the realm of
-// each, read.go parses and validates them, and syncer.go writes the differences. If a file is
-// invalid, the previous configuration stays in effect.
+// [Read] turns such a directory into the documents that it defines: files.go finds the files and the realm of
+// each, yaml.go converts the short YAML form to the JSON of PingAM's tools, and read.go collects the documents
+// with their files and lines. Package config decides whether they are valid. "sojourn realms apply" sends them
+// to a member, and a [Syncer] keeps the cluster's configuration equal to them. [Export] is the inverse of Read.
 //
 // [ReadJourneyDir] and [ReadJourneyFile] load only journeys, in every layout that PingAM's tools
 // write: one file with its scripts next to it, or a directory with a file for each object. They

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"testing/fstest"
+
+	"sojourn/http/service/config"
 )
 
 func TestExportRemovesOnlyItsOwnFilesOfDeletedRealms(t *testing.T) {
@@ -22,7 +24,7 @@ func TestExportRemovesOnlyItsOwnFilesOfDeletedRealms(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if err := removeDeletedRealms(dir, map[string]bool{filepath.Join(dir, "kept"): true}); err != nil {
+	if err := removeDeletedRealms(dir, map[string]bool{filepath.Join(dir, "kept"): true}, config.Kinds()); err != nil {
 		t.Fatal(err)
 	}
 	got, err := fs.Glob(os.DirFS(dir), "*/*")

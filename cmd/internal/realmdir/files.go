@@ -2,21 +2,20 @@ package realmdir
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
-	"sojourn/actors/shortform"
-	"sojourn/actors/tree"
 	"sojourn/internal/realm"
-	"sojourn/internal/textencoding"
-	"sojourn/internal/textfile"
 )
 
 // These limits apply to a directory of realm or journey files.
@@ -30,16 +29,6 @@ const (
 func isYAML(name string) bool {
 	ext := path.Ext(name)
 	return strings.EqualFold(ext, ".yaml") || strings.EqualFold(ext, ".yml")
-}
-
-// isUnrelatedYAML reports whether a file is YAML that does not mention journeys, and so belongs to
-// another application. The content raw may be in any encoding, even an invalid one.
-func isUnrelatedYAML(name string, raw []byte) bool {
-	if !isYAML(name) {
-		return false
-	}
-	withoutZeros := bytes.ReplaceAll(raw, []byte{0}, nil) // UTF-16 adds a zero byte to each ASCII letter
-	return !bytes.Contains(withoutZeros, []byte("journeys"))
 }
 
 // fileFinder recursively lists the JSON and YAML files in a directory.
@@ -101,8 +90,7 @@ type realmFile struct {
 	raw  []byte
 }
 
-// readRealmFiles reads the JSON files and YAML journey files of a realms directory. It returns an
-// error if there are none.
+// readRealmFiles reads the JSON and YAML files of a realms directory.
 func readRealmFiles(fsys fs.FS) ([]realmFile, error) {
 	finder := fileFinder{files: fsys, isRealmsDir: true}
 	if err := finder.walk(".", 0); err != nil {
@@ -112,7 +100,7 @@ func readRealmFiles(fsys fs.FS) ([]realmFile, error) {
 	size := int64(0)
 	for _, name := range finder.found {
 		info, err := fs.Stat(fsys, name)
-		if err == nil && !info.Mode().IsRegular() {
+		if err == nil && !info.Mode().IsRegular() || path.Base(name) == schemaFileName {
 			continue
 		}
 		var raw []byte
@@ -128,19 +116,19 @@ func readRealmFiles(fsys fs.FS) ([]realmFile, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read directory: %w", err)
 		}
-		if isUnrelatedYAML(name, raw) {
-			continue
-		}
 		files = append(files, realmFile{name, raw})
-	}
-	if len(files) == 0 {
-		return nil, errors.New("the directory must contain at least one JSON file or YAML journey file")
 	}
 	return files, nil
 }
 
-// These errors are returned for a directory that exceeds maxFiles or maxBytes.
+// readReference returns the text of a file that a configuration file refers to, which may be outside the directory.
+func readReference(name string) ([]byte, error) {
+	return (&fileReader{files: os.DirFS(filepath.Dir(name))}).read(filepath.Base(name))
+}
+
+// These errors concern a directory as a whole.
 var (
+	errNoFiles      = errors.New("the directory must contain at least one JSON file, realm.yaml or YAML journey file")
 	errTooManyFiles = fmt.Errorf("the directory contains more than %d files: specify the subdirectory with the configuration", maxFiles)
 	errTooLarge     = fmt.Errorf("the files are larger than %d MiB in total", maxBytes>>20)
 )
@@ -156,17 +144,18 @@ func hashFiles(files ...[]realmFile) [32]byte {
 	return [32]byte(h.Sum(nil))
 }
 
-// fileError is an error in one file of a realms directory.
-type fileError struct {
-	file string
-	line int // 0 if the error concerns the whole file
-	err  error
-}
-
 // scope identifies what a file configures: one realm, or the global settings.
 type scope struct {
 	realm  realm.Name
 	global bool // the file has settings for all realms
+}
+
+// dir returns the subdirectory for the files of s.
+func (s scope) dir() string {
+	if s.global {
+		return GlobalDir
+	}
+	return cmp.Or(strings.TrimPrefix(string(s.realm), "/"), rootRealmDir)
 }
 
 // parseScope determines which realm a file configures from its directory: "alpha/eu" is the realm
@@ -188,54 +177,15 @@ func parseScope(file string, frodoLayout bool) (scope, error) {
 	return scope{realm: name}, err
 }
 
-// decodedFile is a realm configuration file after conversion to UTF-8 and JSON.
-type decodedFile struct {
-	text     []byte // original JSON or YAML source, used to find line numbers
-	export   []byte // JSON form of the file, with short-form journeys expanded
-	sections map[string]json.RawMessage
-}
-
-// decodeFile decodes a configuration file into its top-level JSON sections, such as "trees".
-// Journeys in Sojourn's compact YAML format are first converted to JSON. Any other YAML file is
-// skipped, with neither sections nor errors.
-func decodeFile(f realmFile) (d decodedFile, errs []fileError) {
-	singleError := func(line int, err error) []fileError { return []fileError{{f.path, line, err}} }
-	if len(f.raw) > tree.MaxFileSize {
-		return d, singleError(0, fmt.Errorf("larger than %d bytes", tree.MaxFileSize))
+// lineOfJSONError returns the line of text at which decoding it has failed, or 0.
+func lineOfJSONError(text []byte, err error) int {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return lineAt(text, int(syntax.Offset))
 	}
-	text, err := textencoding.Decode(f.raw)
-	if encodingErr, ok := errors.AsType[*textencoding.Error](err); ok {
-		return d, singleError(encodingErr.Line, encodingErr.Err)
+	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return lineAt(text, int(mismatch.Offset))
 	}
-	if err != nil {
-		return d, singleError(0, err)
-	}
-	d.text, d.export = text, text
-	export, isShortForm, err := shortform.Expand(text)
-	switch {
-	case isShortForm && err != nil:
-		for _, yamlErr := range textfile.SplitErrors(err) {
-			errs = append(errs, fileError{f.path, yamlErr.Line, errors.New(yamlErr.Message)})
-		}
-		return d, errs
-	case isShortForm:
-		d.export = export
-	case isYAML(f.path):
-		return d, nil
-	}
-	if err = json.Unmarshal(d.export, &d.sections); err == nil {
-		return d, nil
-	}
-	line := 0
-	var syntax *json.SyntaxError
-	var typeErr *json.UnmarshalTypeError
-	switch {
-	case errors.As(err, &syntax):
-		line = lineAt(text, int(syntax.Offset))
-	case errors.As(err, &typeErr):
-		line = lineAt(text, int(typeErr.Offset))
-	}
-	return d, singleError(line, err)
+	return 0
 }
 
 // lineAt returns the line number, counted from 1, of the byte before offset in text.
@@ -243,11 +193,15 @@ func lineAt(text []byte, offset int) int {
 	return 1 + strings.Count(string(text[:min(max(offset-1, 0), len(text))]), "\n")
 }
 
-// findKeyLine finds the line for an error message. It searches text for each of keys in turn, as a
-// JSON string or YAML key, each after the previous match. It returns the line of the last match, or
+// findKeyLine finds the line for an error message. From firstLine on, it searches text for each of keys in
+// turn, as a JSON string or YAML key, each after the previous match. It returns the line of the last match, or
 // 0 if no key is found.
-func findKeyLine(text []byte, keys ...string) int {
-	offset, found := 0, false
+func findKeyLine(text []byte, firstLine int, keys ...string) int {
+	offset := 0
+	found := false
+	for range firstLine - 1 {
+		offset += bytes.IndexByte(text[offset:], '\n') + 1
+	}
 	for _, key := range keys {
 		quoted, err := json.Marshal(key)
 		if err != nil || key == "" {

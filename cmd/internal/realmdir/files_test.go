@@ -8,6 +8,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"sojourn/actors/tree"
+	"sojourn/http/service/config"
+	"sojourn/internal/realm"
 )
 
 func TestUnreadableYAMLIsReported(t *testing.T) {
@@ -24,12 +26,13 @@ func TestUnreadableYAMLIsReported(t *testing.T) {
 }
 
 func TestRealmsDirReadsUTF16YAML(t *testing.T) {
-	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().Bytes([]byte("journeys: {}\n"))
+	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().Bytes([]byte("clients: {a: {}}\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := readRealmFiles(fstest.MapFS{"a.json": {Data: []byte("{}")}, "b.yaml": {Data: wide}, "other.yaml": {Data: []byte("name: x\n")}})
-	if err != nil || len(files) != 2 || files[1].path != "b.yaml" {
-		t.Errorf("got %q, %v; want a.json and b.yaml", files, err)
+	in := newInstallation(t)
+	errs := in.load(writeFiles(t, map[string]string{"b.yaml": string(wide), "other.yaml": "name: x\n"}))
+	if errs != nil || !in.has(config.Address{Kind: realm.KindClient, Realm: realm.Root, ID: "a"}) {
+		t.Errorf("the client is missing: %v", errs)
 	}
 }

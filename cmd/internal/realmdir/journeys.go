@@ -1,6 +1,7 @@
 package realmdir
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -45,12 +46,10 @@ func ReadJourneyFile(data []byte, path string, filter JourneyFilter) (tree.Expor
 			files.Read = (&fileReader{files: root.FS()}).read
 		}
 	}
-	expanded, isShortForm, err := shortform.Expand(data)
-	if err != nil {
-		return tree.Export{}, err
-	}
-	if isShortForm {
-		data = expanded
+	if _, isShortForm, err := shortform.Expand(data); isShortForm || err != nil {
+		if data, err = readJourneyYAML(data, files.Read); err != nil {
+			return tree.Export{}, err
+		}
 	} else if isYAML(path) {
 		return tree.Export{}, errors.New(`the file contains no journeys: define them under the key "journeys"`)
 	}
@@ -132,21 +131,24 @@ type fileReader struct {
 // journeys, which belongs to another application.
 func (r *fileReader) readExport(name string) (export []byte, skip bool, err error) {
 	raw, err := r.readRaw(name)
-	if err != nil || isUnrelatedYAML(name, raw) {
+	if err != nil || isYAML(name) && !mayHoldJourneys(realmFile{path: name, raw: raw}) {
 		return nil, err == nil, err
 	}
 	text, err := textencoding.Decode(raw)
 	if err != nil {
 		return nil, false, err
 	}
-	switch expanded, isShortForm, err := shortform.Expand(text); {
-	case isShortForm:
-		return expanded, false, err
-	case isYAML(name):
-		return nil, true, nil
-	default:
-		return text, false, err
+	if _, isShortForm, _ := shortform.Expand(text); !isShortForm {
+		return text, isYAML(name), nil
 	}
+	export, err = readJourneyYAML(text, func(other string) ([]byte, error) { return r.read(path.Join(path.Dir(name), other)) })
+	return export, false, err
+}
+
+// mayHoldJourneys reports whether a YAML file, in any encoding, may have journeys.
+func mayHoldJourneys(f realmFile) bool {
+	letters := bytes.ReplaceAll(f.raw, []byte{0}, nil) // UTF-16 adds a zero byte to each ASCII letter
+	return bytes.Contains(letters, []byte(keyJourneys))
 }
 
 // read returns the content of the named file as UTF-8.

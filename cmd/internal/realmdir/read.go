@@ -1,355 +1,253 @@
 package realmdir
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
-	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/textencoding"
+	"sojourn/internal/textfile"
 )
 
-type documentKey struct {
-	kind  realm.DocumentKind
-	realm realm.Name
-	id    string
+// The top-level keys of JSON files that are not declared by a config.Form.
+const (
+	sectionTrees          = "trees"
+	sectionRealm          = "realm"
+	sectionService        = "service"
+	sectionServer         = "server"
+	sectionAuthentication = "authentication"
+)
+
+// ReadOptions configures Read. Environment and Getenv are required.
+type ReadOptions struct {
+	config.Environment
+
+	Getenv func(name string) string
+	// Stored is the configuration that the files will replace. KeepsOthers is true if its other journeys will stay.
+	Stored      []realm.Document
+	KeepsOthers bool
 }
 
-func keyOf(d realm.Document) documentKey { return documentKey{d.Kind, d.Realm, d.ID} }
-
-// desiredState is the validated configuration that the files of a realms directory define.
-type desiredState struct {
-	// batches holds the documents to store, in write order. Each batch is written atomically.
-	batches [][]realm.Document
-	defined map[documentKey]bool
-	// Errors in the configuration files must not delete stored configuration. retained holds the
-	// documents whose file is invalid, so their stored version stays in effect. incompleteRealms
-	// holds the realms with an unreadable file; no document of such a realm is deleted.
-	retained         map[documentKey]bool
-	incompleteRealms map[realm.Name]bool
-	// unknownPolicy holds the realms whose security settings may be in an invalid file. The empty name
-	// stands for the global settings.
-	unknownPolicy   map[realm.Name]bool
-	errs            []fileError
-	referencedFiles []realmFile // files that the configuration files refer to, such as script sources
+// Read returns what the files in dir define. The error concerns the directory as a whole.
+func Read(dir string, o ReadOptions) (*Directory, error) {
+	fsys := os.DirFS(dir)
+	files, err := readRealmFiles(fsys)
+	if err != nil {
+		return nil, err
+	}
+	return readFiles(dir, fsys, files, o)
 }
 
-// stateBuilder collects the definitions from the files of a realms directory, and then validates
-// them to build a desiredState.
-type stateBuilder struct {
-	state           *desiredState
-	referenceReader fileReader
-	deployment      realm.Deployment
-	types           *node.Registry
-	sources         map[string][]byte // source text by file path, used to find line numbers for errors
-	exports         map[realm.Name][]tree.Export
-	journeyFiles    map[realm.Name]map[string]string // path of the defining file, by realm and journey name
-	standalone      map[documentKey]standaloneDocument
-	realms          map[realm.Name]json.RawMessage
-	settings        []documentKey
+// reader collects the definitions in the files of a realms directory.
+type reader struct {
+	*Directory
+	ReadOptions
+
+	files   fileReader
+	shapes  map[bool]*config.Shape // by scope.global
+	defined map[config.Address]definition
+	exports map[realm.Name][]journeyFile
 }
 
-type standaloneDocument struct {
-	body json.RawMessage
-	file string
-}
-
-// buildDesiredState parses and validates the files of a realms directory. Files that they refer to,
-// such as script sources, are read from fsys. Errors are collected in the result.
-func buildDesiredState(fsys fs.FS, files []realmFile, types *node.Registry, deployment realm.Deployment) *desiredState {
-	b := stateBuilder{
-		referenceReader: fileReader{files: fsys},
-		state:           &desiredState{defined: map[documentKey]bool{}, retained: map[documentKey]bool{}, incompleteRealms: map[realm.Name]bool{}, unknownPolicy: map[realm.Name]bool{}},
-		deployment:      deployment, types: types, sources: map[string][]byte{}, exports: map[realm.Name][]tree.Export{},
-		journeyFiles: map[realm.Name]map[string]string{}, standalone: map[documentKey]standaloneDocument{}, realms: map[realm.Name]json.RawMessage{},
+func readFiles(dir string, fsys fs.FS, files []realmFile, o ReadOptions) (*Directory, error) {
+	r := reader{
+		Directory:   &Directory{name: dir, kinds: o.Kinds, scopes: map[scope]*scopeState{}, texts: map[string][]byte{}, kept: map[config.Address]bool{}},
+		ReadOptions: o, files: fileReader{files: fsys}, defined: map[config.Address]definition{}, exports: map[realm.Name][]journeyFile{},
+		shapes: map[bool]*config.Shape{false: fileShape(o.Kinds, false), true: fileShape(o.Kinds, true)},
+	}
+	files = slices.DeleteFunc(slices.Clone(files), func(f realmFile) bool { return isYAML(f.path) && !isOurYAML(f, r.shapes[false]) })
+	if len(files) == 0 {
+		return nil, errNoFiles
 	}
 	frodoLayout := slices.ContainsFunc(files, func(f realmFile) bool { return strings.HasPrefix(f.path, "realm/root") })
 	for _, f := range files {
-		fileScope, err := parseScope(f.path, frodoLayout)
-		if err != nil {
-			b.addError(f.path, 0, err)
-			continue
+		if fileScope, err := parseScope(f.path, frodoLayout); err != nil {
+			r.addError(f.path, 0, err)
+		} else {
+			r.readFile(f, fileScope)
 		}
-		b.parseFile(f, fileScope)
 	}
-	b.addRealms()
-	b.addSettings()
-	for _, name := range slices.Sorted(maps.Keys(b.exports)) {
-		b.addJourneys(name)
+	for _, name := range slices.Sorted(maps.Keys(r.exports)) {
+		r.addJourneys(name)
 	}
-	b.addStandaloneDocuments()
-	return b.state
+	return r.Directory, nil
 }
 
-func (b *stateBuilder) addError(file string, line int, err error) {
-	b.state.errs = append(b.state.errs, fileError{file, line, err})
+// parsedFile is a configuration file in its JSON form.
+type parsedFile struct {
+	scope
+
+	path     string
+	export   []byte
+	sections map[string]json.RawMessage
+	lines    map[[2]string]int // see yamlReader
 }
 
-// parseFile collects the definitions in one file. The file's top-level JSON keys, such as "trees"
-// or "script", determine what it defines.
-func (b *stateBuilder) parseFile(f realmFile, fileScope scope) {
-	d, errs := decodeFile(f)
-	if d.sections == nil && errs == nil {
+// readFile collects the definitions in one file. Even an invalid file implies that its realm exists.
+func (r *reader) readFile(f realmFile, fileScope scope) {
+	state := r.state(fileScope)
+	parsed, err := r.parse(f, fileScope)
+	if err != nil {
+		mistakes := textfile.SplitErrors(err)
+		for _, mistake := range mistakes {
+			r.addError(f.path, mistake.Line, errors.New(mistake.Message))
+		}
+		if len(mistakes) == 0 {
+			r.addError(f.path, 0, err)
+		}
+		state.isIncomplete = true
+		state.lacksSettings = state.lacksSettings || mayHoldSettings(f)
 		return
 	}
-	if _, known := b.realms[fileScope.realm]; !known { // any configuration file, even an invalid one, implies that its realm exists
-		b.realms[fileScope.realm] = nil
+	sections := parsed.sections
+	if sections[sectionTrees] != nil || sections["tree"] != nil || sections["entryNodeId"] != nil {
+		r.readJourneys(parsed)
 	}
-	if errs != nil {
-		b.state.errs = append(b.state.errs, errs...)
-		b.state.incompleteRealms[fileScope.realm] = true
-		if mayHoldPolicy(f) {
-			b.distrustPolicy(fileScope)
-		}
-		return
+	for _, kind := range r.Kinds {
+		r.readSection(parsed, kind.Form.Section, func(def definition) error { return r.addEntry(kind.Name, def) })
 	}
-	b.sources[f.path] = d.text
-	sections := d.sections
-	if sections["trees"] != nil || sections["tree"] != nil || sections["entryNodeId"] != nil {
-		b.parseJourneys(f.path, d.export, fileScope)
+	r.readSection(parsed, sectionRealm, r.addRealm)
+	if path.Base(f.path) == yamlFileName && fileScope.realm != realm.Root { // first, so that any definition of aliases wins
+		r.definitions = slices.Insert(r.definitions, 0, definition{Document: config.RealmDocument(fileScope.realm, nil), file: f.path})
 	}
-	b.parseSection(f.path, sections["script"], fileScope, func(id string, raw json.RawMessage) error {
-		s, err := tree.DecodeScript(raw)
-		if err != nil {
-			return err
-		}
-		s.ID = id
-		documents, err := (tree.Journey{Tree: &tree.Tree{Name: "-"}, Scripts: map[string]tree.Script{id: s}}).Documents(fileScope.realm, b.types)
-		if err != nil {
-			return err
-		}
-		return b.addDocument(documents[0], f.path)
-	})
-	b.parseSection(f.path, sections["emailTemplate"], fileScope, func(id string, raw json.RawMessage) error {
-		j := tree.Journey{Tree: &tree.Tree{Name: "-"}, EmailTemplates: map[string]json.RawMessage{strings.TrimPrefix(id, "emailTemplate/"): raw}}
-		documents, err := j.Documents(fileScope.realm, b.types)
-		if err != nil {
-			return err
-		}
-		return b.addDocument(documents[0], f.path)
-	})
-	b.parseSection(f.path, sections["application"], fileScope, func(id string, raw json.RawMessage) error {
-		d := realm.Document{Kind: realm.KindClient, Realm: fileScope.realm, ID: id, Body: raw}
-		if _, err := buildStoredBody(d, nil); err != nil {
-			return err
-		}
-		return b.addDocument(d, f.path)
-	})
-	b.parseSection(f.path, sections["idp"], fileScope, func(id string, raw json.RawMessage) error {
-		d := realm.Document{Kind: realm.KindIdentityProvider, Realm: fileScope.realm, ID: id, Body: raw}
-		if _, err := buildStoredBody(d, nil); err != nil { // full PingAM exports include unusable providers, which must not block the rest of the realm
-			b.addError(f.path, findKeyLine(b.sources[f.path], id), err)
-			b.state.retained[keyOf(d)] = true
-			return nil
-		}
-		return b.addDocument(d, f.path)
-	})
-	b.parseSection(f.path, sections["realm"], fileScope, func(_ string, raw json.RawMessage) error { return b.parseRealm(raw) })
-	setting := func(id string, raw json.RawMessage) error {
-		err := b.parseSettings(f.path, fileScope, id, raw)
-		if err != nil && id == realm.DocumentSojourn {
-			b.distrustPolicy(fileScope)
-		}
-		return err
-	}
-	b.parseSection(f.path, sections["service"], fileScope, setting)
-	b.parseSection(f.path, sections["server"], fileScope, func(id string, raw json.RawMessage) error { return setting(ServerPrefix+id, raw) })
-	if raw := sections["authentication"]; raw != nil {
-		if err := setting(realm.DocumentAuthentication, raw); err != nil {
-			b.addError(f.path, findKeyLine(d.text, "authentication"), err)
-		}
-	}
+	r.readSettings(parsed)
 }
 
-// parseSection calls the function add for each entry of a top-level JSON section of file, in order
-// of ID. An error is recorded and marks the realm as incomplete, so that none of its stored
-// documents are deleted.
-func (b *stateBuilder) parseSection(file string, section json.RawMessage, fileScope scope, add func(id string, raw json.RawMessage) error) {
-	if section == nil {
-		return
+// parse converts a file to UTF-8 and JSON.
+func (r *reader) parse(f realmFile, fileScope scope) (parsedFile, error) {
+	parsed := parsedFile{scope: fileScope, path: f.path}
+	if len(f.raw) > tree.MaxFileSize {
+		return parsed, fmt.Errorf("larger than %d bytes", tree.MaxFileSize)
 	}
-	var entries map[string]json.RawMessage
-	if err := json.Unmarshal(section, &entries); err != nil {
-		b.addError(file, 0, errors.New("each section must be an object"))
-		b.state.incompleteRealms[fileScope.realm] = true
-		return
+	text, err := textencoding.Decode(f.raw)
+	if encodingErr, ok := errors.AsType[*textencoding.Error](err); ok {
+		return parsed, &textfile.YAMLError{Line: encodingErr.Line, Message: encodingErr.Err.Error()}
+	} else if err != nil {
+		return parsed, err
 	}
-	for _, id := range slices.Sorted(maps.Keys(entries)) {
-		if err := add(id, entries[id]); err != nil {
-			b.addError(file, findKeyLine(b.sources[file], id), fmt.Errorf("%.80q: %w", id, err))
-			b.state.incompleteRealms[fileScope.realm] = true
+	r.texts[f.path] = text
+	parsed.export = text
+	if !isYAML(f.path) {
+		if err := json.Unmarshal(text, &parsed.sections); err != nil {
+			return parsed, &textfile.YAMLError{Line: lineOfJSONError(text, err), Message: err.Error()}
+		}
+		if !bytes.HasPrefix(parsed.sections[keyJourneys], []byte("{")) { // otherwise it is the YAML form, written as JSON
+			return parsed, r.checkSections(parsed)
 		}
 	}
+	short := yamlReader{kinds: r.Kinds, shape: r.shapes[fileScope.global], scope: fileScope, lookUp: func(key, name string) (string, error) {
+		if key == keyFromEnv {
+			return r.Getenv(name), nil
+		}
+		if !filepath.IsAbs(name) {
+			name = filepath.Join(r.name, filepath.Dir(f.path), name)
+		}
+		data, err := readReference(name)
+		r.references = append(r.references, realmFile{path: name, raw: data})
+		return string(data), err
+	}}
+	if err := short.read(text); err != nil {
+		return parsed, err
+	}
+	parsed.export = config.EncodeValue(short.sections)
+	parsed.lines = short.lines
+	parsed.sections = nil
+	return parsed, json.Unmarshal(parsed.export, &parsed.sections)
 }
 
-// addDocument adds a configuration document that is not part of a journey, such as an OAuth client,
-// to those to be stored. It returns an error if the same document was already defined with
-// different content.
-func (b *stateBuilder) addDocument(d realm.Document, file string) error {
-	key := keyOf(d)
-	if other, exists := b.standalone[key]; exists && string(other.body) != string(d.Body) {
-		return fmt.Errorf("conflicts with a different definition in %s", other.file)
+// checkSections refuses a misspelled section in a JSON file that is named like one of an export. Other files of
+// PingAM's tools have many sections that Sojourn skips.
+func (r *reader) checkSections(f parsedFile) error {
+	expected := map[string]bool{}
+	if path.Base(f.path) == settingsFileName {
+		expected = map[string]bool{sectionService: true, sectionServer: true, sectionAuthentication: true}
 	}
-	b.standalone[key] = standaloneDocument{d.Body, file}
+	for _, kind := range r.Kinds {
+		if form := kind.Form; form.Suffix != "" && strings.HasSuffix(f.path, form.Suffix) && f.sections[form.Section] == nil {
+			expected[form.Section] = true
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(f.sections)) {
+		if hint := textfile.DidYouMean(key, expected); hint != "" && !expected[key] {
+			return &textfile.YAMLError{Line: findKeyLine(f.export, 0, key), Message: fmt.Sprintf("unknown key %.80q%s", key, hint)}
+		}
+	}
 	return nil
 }
 
-// parseJourneys collects the journeys in data, the JSON export in file. Script files that they
-// refer to are read relative to file.
-func (b *stateBuilder) parseJourneys(file string, data []byte, fileScope scope) {
-	files := tree.Files{Read: func(name string) ([]byte, error) {
-		name = path.Join(path.Dir(file), name)
-		data, err := b.referenceReader.read(name)
-		b.state.referencedFiles = append(b.state.referencedFiles, realmFile{name, data})
-		return data, err
-	}}
-	err := files.Add(tree.File{Text: data})
-	var export tree.Export
-	if err == nil {
-		export, err = files.Export("")
+// readSection calls add for each entry of a section, in order of ID. It reports whether all were valid.
+func (r *reader) readSection(f parsedFile, section string, add func(definition) error) (isValid bool) {
+	if f.sections[section] == nil || section == "" {
+		return true
 	}
-	if err != nil {
-		b.addError(file, 0, err)
-		b.state.incompleteRealms[fileScope.realm] = true
-		return
+	state := r.state(f.scope)
+	state.sections[section] = true
+	known := len(r.Errors)
+	var entries map[string]json.RawMessage
+	if err := json.Unmarshal(f.sections[section], &entries); err != nil {
+		r.addError(f.path, findKeyLine(r.texts[f.path], 0, section), errors.New("each section must be an object"))
 	}
-	b.exports[fileScope.realm] = append(b.exports[fileScope.realm], export)
-	if b.journeyFiles[fileScope.realm] == nil {
-		b.journeyFiles[fileScope.realm] = map[string]string{}
+	for _, id := range slices.Sorted(maps.Keys(entries)) {
+		def := definition{Document: realm.Document{Realm: f.realm, ID: id, Body: entries[id]}, file: f.path, line: f.lines[[2]string{section, id}]}
+		if err := add(def); err != nil {
+			r.addError(f.path, cmp.Or(def.line, findKeyLine(r.texts[f.path], 0, id)), fmt.Errorf("%.80q: %w", id, err))
+		}
 	}
-	for _, j := range export.Journeys {
-		b.journeyFiles[fileScope.realm][j.Tree.Name] = file
-	}
-	for _, refused := range export.Rejected {
-		b.journeyFiles[fileScope.realm][refused.Name] = file
-	}
+	state.isIncomplete = state.isIncomplete || len(r.Errors) > known
+	return len(r.Errors) == known
 }
 
-// parseRealm collects a realm's name and aliases from its JSON representation in the REST API.
-func (b *stateBuilder) parseRealm(raw json.RawMessage) error {
+// addEntry adds a document of a kind with a config.Form.
+func (r *reader) addEntry(kind realm.DocumentKind, def definition) error {
+	def.Kind = kind
+	def.ID = strings.TrimPrefix(def.ID, string(realm.KindEmailTemplate)+"/")
+	if s, err := tree.DecodeScript(def.Body); kind == realm.KindScript && err == nil && s.Text == "" && !isYAML(def.file) {
+		return nil // PingAM has empty default scripts
+	}
+	return r.define(def)
+}
+
+// define adds a document, unless another file defines it differently.
+func (r *reader) define(def definition) error {
+	address := config.AddressOf(def.Document)
+	normalize := func(d realm.Document) []byte {
+		return config.EncodeValue(config.DecodeObject(r.Kinds.Of(d.Kind).Minimal(d, nil)))
+	}
+	if other, exists := r.defined[address]; exists && !bytes.Equal(normalize(other.Document), normalize(def.Document)) {
+		return fmt.Errorf("conflicts with a different definition in %s", other.file)
+	}
+	r.defined[address] = def
+	r.definitions = append(r.definitions, def)
+	return nil
+}
+
+// addRealm adds a realm's aliases from its JSON representation in the REST API.
+func (r *reader) addRealm(def definition) error {
 	var body struct {
 		Parent  string   `json:"parentPath"`
 		Name    string   `json:"name"`
 		Aliases []string `json:"aliases"`
 	}
-	if err := json.Unmarshal(raw, &body); err != nil {
+	if err := json.Unmarshal(def.Body, &body); err != nil {
 		return fmt.Errorf("invalid realm: %w", err)
 	}
 	name, err := realm.Parse(path.Join(body.Parent, body.Name))
 	if err != nil || name == realm.Root {
 		return err
 	}
-	b.realms[name], err = encodeRealm(name, body.Aliases)
-	return err
-}
-
-// encodeRealm returns the JSON body of a realm document, in the form in which the REST API stores
-// it.
-func encodeRealm(name realm.Name, aliases []string) (json.RawMessage, error) {
-	if aliases == nil {
-		aliases = []string{}
-	}
-	return json.Marshal(struct {
-		Parent  string   `json:"parentPath"`
-		Active  bool     `json:"active"`
-		Name    string   `json:"name"`
-		Aliases []string `json:"aliases"`
-	}{path.Dir(string(name)), true, path.Base(string(name)), aliases})
-}
-
-// addRealms schedules one atomic write with a document for each realm that the files mention, and
-// for all of their parent realms.
-func (b *stateBuilder) addRealms() {
-	for _, name := range slices.Collect(maps.Keys(b.realms)) {
-		for ; name != realm.Root; name = realm.Name(path.Dir(string(name))) {
-			if _, known := b.realms[name]; !known {
-				b.realms[name] = nil
-			}
-		}
-	}
-	var documents []realm.Document
-	for _, name := range slices.Sorted(maps.Keys(b.realms)) {
-		if name == realm.Root {
-			continue
-		}
-		body := b.realms[name]
-		if body == nil {
-			body, _ = encodeRealm(name, nil) // encoding strings cannot fail
-		}
-		documents = append(documents, realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(name), Body: body})
-	}
-	b.addBatch(documents)
-}
-
-// addBatch adds the documents to the configuration that is to be stored, as one batch that is
-// written atomically.
-func (b *stateBuilder) addBatch(documents []realm.Document) {
-	if len(documents) == 0 {
-		return
-	}
-	for _, d := range documents {
-		b.state.defined[keyOf(d)] = true
-	}
-	b.state.batches = append(b.state.batches, documents)
-}
-
-// addJourneys validates the journeys of a realm and schedules one atomic write for each valid
-// journey. If a journey is invalid, its stored version stays in effect.
-func (b *stateBuilder) addJourneys(realmName realm.Name) {
-	joined, journeyFiles := tree.MergeExports(b.exports[realmName]), b.journeyFiles[realmName]
-	for _, refused := range joined.Rejected {
-		b.addError(journeyFiles[refused.Name], findKeyLine(b.sources[journeyFiles[refused.Name]], refused.Name), refused)
-		b.state.retained[documentKey{realm.KindTree, realmName, refused.Name}] = true
-	}
-	for _, j := range tree.ValidateImport(&tree.Set{Realm: realmName}, joined, b.types) {
-		file := journeyFiles[j.Tree.Name]
-		invalid := false
-		for _, p := range j.Report {
-			if p.Severity == tree.Error {
-				keys := []string{p.Tree}
-				if p.Node != "" {
-					keys = append(keys, "nodes", string(p.Node))
-				}
-				if isYAML(file) {
-					keys = append(keys, p.DisplayName)
-				}
-				b.addError(file, findKeyLine(b.sources[file], keys...), p)
-				invalid = true
-			}
-		}
-		documents, err := j.Documents(realmName, b.types)
-		if err != nil {
-			b.addError(file, findKeyLine(b.sources[file], j.Tree.Name), err)
-			invalid = true
-		}
-		if invalid {
-			b.state.retained[documentKey{realm.KindTree, realmName, j.Tree.Name}] = true
-			continue
-		}
-		b.addBatch(documents)
-		for _, d := range j.ProviderDocuments(realmName) {
-			if _, hasOwnFile := b.standalone[keyOf(d)]; !hasOwnFile { // a separate identity provider file takes precedence over the journey's copy
-				b.standalone[keyOf(d)] = standaloneDocument{d.Body, file}
-			}
-		}
-	}
-}
-
-// addStandaloneDocuments schedules one atomic write with all parsed documents that are not part of
-// a journey, such as settings and OAuth clients.
-func (b *stateBuilder) addStandaloneDocuments() {
-	var documents []realm.Document
-	for key, d := range b.standalone {
-		if !b.state.defined[key] { // skip documents that are already in a journey's batch
-			documents = append(documents, realm.Document{Kind: key.kind, Realm: key.realm, ID: key.id, Body: d.body})
-		}
-	}
-	slices.SortFunc(documents, func(a, b realm.Document) int { return strings.Compare(string(a.Realm)+a.ID, string(b.Realm)+b.ID) })
-	b.addBatch(documents)
+	def.Document = config.RealmDocument(name, body.Aliases)
+	r.state(scope{realm: name})
+	return r.define(def)
 }

@@ -2,13 +2,13 @@ package realmdir
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/fstest"
 
-	"sojourn/actors/nodes"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 )
 
@@ -41,95 +41,97 @@ func TestReadRealms(t *testing.T) {
 	tests := []struct {
 		name   string
 		files  map[string]string
-		want   []documentKey
+		want   []config.Address
 		faults []string
 	}{
-		{"one file", map[string]string{"journeys.json": good}, []documentKey{{realm.KindTree, "/", "Login"}}, nil},
-		{"the same twice", map[string]string{"journeys.json": good, "root/journeys.json": good}, []documentKey{{realm.KindTree, "/", "Login"}}, nil},
-		{"realms below realms", map[string]string{"alpha/eu/a.json": good}, []documentKey{
-			{realm.KindRealm, "/", "/alpha"}, {realm.KindRealm, "/", "/alpha/eu"}, {realm.KindTree, "/alpha/eu", "Login"},
+		{"one file", map[string]string{"journeys.json": good}, []config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}}, nil},
+		{"the same twice", map[string]string{"journeys.json": good, "root/journeys.json": good}, []config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}}, nil},
+		{"realms below realms", map[string]string{"alpha/eu/a.json": good}, []config.Address{
+			{Kind: realm.KindRealm, Realm: "/", ID: "/alpha"}, {Kind: realm.KindRealm, Realm: "/", ID: "/alpha/eu"}, {Kind: realm.KindTree, Realm: "/alpha/eu", ID: "Login"},
 		}, nil},
 		{"frodo's folders", map[string]string{
 			"realm/root-alpha/journey/Login.journey.json": good, "realm/root/journey/Login.journey.json": good,
 			"global/service/session.service.json": `{"service":{"session":{"dynamic":{"maxIdleTime":7}}}}`,
-		}, []documentKey{{realm.KindTree, "/alpha", "Login"}, {realm.KindTree, "/", "Login"}, {realm.KindGlobal, "/", "session"}}, nil},
+		}, []config.Address{{Kind: realm.KindTree, Realm: "/alpha", ID: "Login"}, {Kind: realm.KindTree, Realm: "/", ID: "Login"}, {Kind: realm.KindGlobal, Realm: "/", ID: "session"}}, nil},
 		{"a mark, and what lies about", map[string]string{
 			"a.json": "\ufeff" + good, ".DS_Store": "\x00", "a.json~": "{", ".a.json.swp": "{", "README.md": "#", "..data/a.json": "{",
-		}, []documentKey{{realm.KindTree, "/", "Login"}}, nil},
+		}, []config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}}, nil},
 		{"a script and a template", map[string]string{
 			"alpha/s.json": `{"script":{"` + folderNode + `":{"name":"s","script":["1"]}}}`,
 			"alpha/t.json": `{"emailTemplate":{"welcome":{"subject":{"en":"Hi"},"message":{"en":"Hi"}}}}`,
-		}, []documentKey{{realm.KindScript, "/alpha", folderNode}, {realm.KindEmailTemplate, "/alpha", "welcome"}}, nil},
+		}, []config.Address{{Kind: realm.KindScript, Realm: "/alpha", ID: folderNode}, {Kind: realm.KindEmailTemplate, Realm: "/alpha", ID: "welcome"}}, nil},
 		{"clients and a provider", map[string]string{
 			"alpha/grafana.oauth2.app.json": `{"meta":{},"script":{},"application":{"grafana":{"_id":"grafana","_provider":{},"coreOAuth2ClientConfig":{"scopes":{"inherited":false,"value":["openid"]}}}}}`,
 			"alpha/settings.json":           `{"service":{"oauth-oidc":{}}}`,
-		}, []documentKey{{realm.KindClient, "/alpha", "grafana"}, {realm.KindSettings, "/alpha", "oauth-oidc"}}, nil},
+		}, []config.Address{{Kind: realm.KindClient, Realm: "/alpha", ID: "grafana"}, {Kind: realm.KindSettings, Realm: "/alpha", ID: "oauth-oidc"}}, nil},
 		{"identity providers", map[string]string{
 			"alpha/all.idp.json": `{"idp":{"google":{"_type":{"_id":"googleConfig"},"clientId":"1"},` + "\n" + `"x":{"_type":{"_id":"twitterConfig"}}}}`,
-		}, []documentKey{{realm.KindIdentityProvider, "/alpha", "google"}}, []string{"alpha/all.idp.json:2 "}},
+		}, []config.Address{{Kind: realm.KindIdentityProvider, Realm: "/alpha", ID: "google"}}, []string{"alpha/all.idp.json:2 "}},
 		{
 			"a client that nobody comes back to",
 			map[string]string{"alpha/a.json": "{\"application\":{\n\"a\":{\"coreOAuth2ClientConfig\":{\"redirectionUris\":[\"/cb\"]}}}}"},
 			nil,
-			[]string{`alpha/a.json:2 "a": settings OAuth2Client: coreOAuth2ClientConfig.redirectionUris: "/cb" is not an absolute URI`},
+			[]string{`alpha/a.json:2 client "a": coreOAuth2ClientConfig.redirectionUris: "/cb" is not an absolute URI`},
 		},
 		{
 			"half a file",
 			map[string]string{"a.json": good, "alpha/b.json": "{\n\"trees\":\n"},
-			[]documentKey{{realm.KindTree, "/", "Login"}},
+			[]config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}},
 			[]string{"alpha/b.json:2 unexpected end"},
 		},
 		{
 			"an older encoding",
 			map[string]string{"a.json": good, "b.json": "{\n\"a\":\"\xe4\"}"},
-			[]documentKey{{realm.KindTree, "/", "Login"}},
+			[]config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}},
 			[]string{"b.json:2 is not UTF-8"},
 		},
 		{
 			"a journey with errors",
 			map[string]string{"a.json": good, "b.json": folderJourney("Bad", "NoSuchNode")},
-			[]documentKey{{realm.KindTree, "/", "Login"}},
+			[]config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}},
 			[]string{"b.json:2 journey \"Bad\""},
 		},
 		{"two that differ", map[string]string{"a.json": good, "b.json": folderJourney("Login", "PasswordCollectorNode")}, nil, []string{"journey \"Login\": another file defines it differently"}},
 		{"journeys that people write", map[string]string{
 			"alpha/gate.yaml": handwritten, "alpha/gate.js": `action.goTo("in")`, "compose.yaml": "services: {}", "tests.yaml": "journeys: gate.yaml\ncases: []",
-		}, []documentKey{{realm.KindTree, "/alpha", "Gate"}}, nil},
+		}, []config.Address{{Kind: realm.KindTree, Realm: "/alpha", ID: "Gate"}}, nil},
 		{"mistakes of people", map[string]string{
 			"a.json": good, "alpha/gate.yaml": strings.Replace(handwritten, "outcomes", "outcome", 1),
-		}, []documentKey{{realm.KindTree, "/", "Login"}}, []string{`alpha/gate.yaml:7 ScriptedDecisionNode has no attribute "outcome"; did you mean outcomes?`}},
+		}, []config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}}, []string{`alpha/gate.yaml:7 ScriptedDecisionNode has no attribute "outcome"; did you mean outcomes?`}},
 		{
 			"an inner tree that is not there",
 			map[string]string{"a.json": good, "b.yaml": "journeys:\n  Gate:\n    nodes:\n      Look:\n        type: InnerTreeEvaluatorNode\n        tree: Nowhere\n        then: {true: success, false: failure}\n"},
-			[]documentKey{{realm.KindTree, "/", "Login"}},
+			[]config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}},
 			[]string{"b.yaml:4 journey \"Gate\""},
 		},
+		{"YAML of other programs", map[string]string{
+			"a.json": good, "values.yaml": "settings: {debug: true}\nreplicas: 2", "map.yaml": "apiVersion: v1\nclients: {a: {}}", "ci.yml": "scripts: [lint]",
+		}, []config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}}, nil},
+		{"a misspelled section", map[string]string{"a.json": good, "policy.yaml": "setings:\n  session: {}"}, nil, []string{`policy.yaml:1 unknown key "setings"`}},
+		{"a misspelled service", map[string]string{"a.json": good, "settings.json": `{"service":{"sojurn":{}}}`}, nil, []string{"did you mean sojourn"}},
+		{"a misspelled JSON section", map[string]string{"a.json": good, "settings.json": `{"services":{"sojourn":{}}}`}, nil, []string{"did you mean service"}},
+		{"a value in realm.yaml", map[string]string{"a.json": good, "realm.yaml": "settings:\n  sojourn:\n    mfa:\n      mode: required"}, nil, []string{"realm.yaml:4 "}},
+		{"a reserved name", map[string]string{"a.json": good, "users/a.json": good}, []config.Address{{Kind: realm.KindTree, Realm: "/", ID: "Login"}}, []string{"reserved"}},
+		{"a placeholder without a value", map[string]string{"realm.yaml": "webhooks:\n  a: {url: 'https://example.com/&{esv.none}'}"}, nil, []string{"realm.yaml:2 webhook"}},
 		{"a setting", map[string]string{"alpha/settings.json": "{\"service\":{\"session\":\n{\"dynamic\":{\n\"maxIdleTime\":\"x\"}}}}"}, nil, []string{"alpha/settings.json:"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			folder := fstest.MapFS{}
-			for name, text := range tt.files {
-				folder[name] = &fstest.MapFile{Data: []byte(text)}
-			}
-			files, err := readRealmFiles(folder)
-			if err != nil {
-				t.Fatal(err)
-			}
-			state := buildDesiredState(folder, files, nodes.Builtin(), realm.DefaultDeployment())
-			for _, key := range tt.want {
-				if !state.defined[key] {
-					t.Errorf("no %v among %v", key, state.defined)
-				}
-			}
-			for key := range state.defined {
-				if key.kind == realm.KindTree && tt.want == nil {
-					t.Errorf("%v is defined, want no journey", key)
-				}
-			}
+			in := newInstallation(t)
+			dir := writeFiles(t, tt.files)
 			var said strings.Builder
-			for _, f := range state.errs {
-				said.WriteString(f.file + ":" + string(rune('0'+f.line%10)) + " " + f.err.Error() + "\n")
+			for _, f := range in.load(dir) {
+				fmt.Fprintf(&said, "%s:%d %v\n", strings.TrimPrefix(f.File, dir+"/"), f.Line, f.Err)
+			}
+			for _, address := range tt.want {
+				if !in.has(address) {
+					t.Errorf("%v is not stored", address)
+				}
+			}
+			for _, d := range in.documents(false) {
+				if d.Kind == string(realm.KindTree) && tt.want == nil {
+					t.Errorf("%v is stored, want no journey", d.Address)
+				}
 			}
 			for _, want := range tt.faults {
 				if !strings.Contains(said.String(), want) {
@@ -141,7 +143,7 @@ func TestReadRealms(t *testing.T) {
 			}
 		})
 	}
-	if _, err := readRealmFiles(fstest.MapFS{"README.md": {}}); err == nil {
+	if errs := Check(t.Context(), writeFiles(t, map[string]string{"README.md": "", "compose.yaml": "services: {}"}), config.NewEnvironment(realm.DefaultDeployment())); errs == nil {
 		t.Error("a directory without realm files was accepted")
 	}
 }

@@ -37,8 +37,8 @@ type Realms interface {
 // ErrStillDeleting means that the deletion of a realm has started, and continues after the request.
 var ErrStillDeleting = errors.New("the realm is still being deleted")
 
-// Config holds the dependencies of the configuration endpoints. All fields but DefaultJourney and
-// InitialKeys are required.
+// Config holds the dependencies of the configuration endpoints. All fields but DefaultJourney,
+// InitialKeys and InvalidFiles are required.
 type Config struct {
 	Service *config.Service
 	Users   Users
@@ -54,9 +54,6 @@ type Config struct {
 	InitialKeys func(realm.Name) []realm.DocumentWrite
 	// Attachments stores the drafts and tests of journeys.
 	Attachments Attachments
-	// ProcessSettings are the global settings from this process's configuration file. Stored
-	// settings override them.
-	ProcessSettings realm.Deployment
 	// NodeTypes is the registry of the node types that journeys can use.
 	NodeTypes *node.Registry
 	// DefaultRedirectURI is the OAuth redirect URI for external identity providers that do not
@@ -68,13 +65,13 @@ type Config struct {
 	// ProviderTrials runs test logins at identity providers.
 	ProviderTrials ProviderTrials
 	Emails         Emails
-	// CheckWebhook returns an error if this member would refuse to call a webhook. The client
-	// receives the error's message.
-	CheckWebhook func(realm.Webhook) error
 	// CheckScript validates a script that is about to be stored. CheckDraft validates a script that
 	// a client submits without storing it. Such a draft may omit evaluatorVersion, the field that
 	// selects the version of the script engine.
 	CheckScript, CheckDraft ScriptValidator
+
+	// InvalidFiles, if set, returns the number of errors in this member's realms directory.
+	InvalidFiles func() int
 
 	// documents is Service or, within apply, the transaction.
 	documents config.Reader
@@ -91,7 +88,7 @@ const treesPath = "authentication/authenticationtrees/"
 // settings operations of global-config. All operations except listing realms require an
 // administrator.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Service == nil || c.Attachments == nil || c.Users == nil || c.Realms == nil || c.Archive == nil || c.Logouts == nil || c.Jobs == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckWebhook == nil || c.CheckScript == nil || c.CheckDraft == nil {
+	if c.Service == nil || c.Attachments == nil || c.Users == nil || c.Realms == nil || c.Archive == nil || c.Logouts == nil || c.Jobs == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckScript == nil || c.CheckDraft == nil {
 		return api.RouteTable{}, errors.New("admin: every field is required")
 	}
 	c.documents = c.Service
@@ -119,9 +116,9 @@ func (c Config) Mount() (api.RouteTable, error) {
 	}
 	realmOps = append(realmOps, c.journeyOperations()...)
 	realmOps = append(realmOps, c.attachmentOperations()...)
-	realmOps = append(realmOps, c.emailTemplateHandler().operations("emailTemplates")...)
+	realmOps = append(realmOps, c.resourceOperations()...)
+	realmOps = append(realmOps, c.configurationOperations()...)
 	realmOps = append(realmOps, c.emailOperations()...)
-	realmOps = append(realmOps, c.webhookHandler().operations("webhooks")...)
 	realmOps = append(realmOps, c.clientOperations()...)
 	realmOps = append(realmOps, c.logoutOperations()...)
 	realmOps = append(realmOps, c.jobOperations()...)
@@ -141,6 +138,9 @@ func (c Config) Mount() (api.RouteTable, error) {
 
 // mapError converts the errors of the configuration service and the stores to HTTP errors.
 func mapError(err error) (api.Error, bool) {
+	if invalid, isInvalid := errors.AsType[*config.InvalidError](err); isInvalid {
+		return api.BadRequest(api.ShortenTo(invalid.Reason, api.MaxDetailBytes)), true
+	}
 	switch conflict, isConflict := errors.AsType[*config.ConflictError](err); {
 	case isConflict:
 		return api.Error{Status: http.StatusConflict, Message: conflict.Reason}, true

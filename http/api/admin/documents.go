@@ -123,7 +123,7 @@ func (c Config) apply(r *api.Request, change func(c Config, tx *config.Tx) error
 
 // save stores a document if the precondition holds.
 func (h documentHandler) save(r *api.Request, d realm.Document, p realm.Precondition) (config.Result, error) {
-	if err := authorizeWrite(r, d.Kind); err != nil {
+	if err := h.authorizeWrite(r, d.Kind); err != nil {
 		return config.Result{}, err
 	}
 	return h.apply(r, func(c Config, tx *config.Tx) error {
@@ -135,8 +135,8 @@ func (h documentHandler) save(r *api.Request, d realm.Document, p realm.Precondi
 }
 
 // authorizeWrite requires a recent login to store a document with which an old session could give itself one.
-func authorizeWrite(r *api.Request, kind realm.DocumentKind) error {
-	if !config.KindOf(kind).GrantsLogin {
+func (c Config) authorizeWrite(r *api.Request, kind realm.DocumentKind) error {
+	if !c.Service.Kinds.Of(kind).GrantsLogin {
 		return nil
 	}
 	return r.RequireRecentLogin()
@@ -207,40 +207,23 @@ func definitionError(err error) api.Error {
 	return api.BadRequest(api.Shorten(err.Error()))
 }
 
-// webhookHandler returns the handler for a realm's named webhooks, which are called when a session
-// ends. If a session refers to a deleted webhook, the session ends without that call.
-func (c Config) webhookHandler() documentHandler {
-	h := c.verbatimHandler(realm.KindWebhook, api.ResourceType{ID: "webhooks", Name: "Webhook Service", Collection: true})
-	h.prepare = func(c Config, _ *api.Request, d config.Draft) (json.RawMessage, error) {
-		body, err := config.KindOf(d.Kind).Prepare(d)
-		if err != nil {
-			return nil, err
+// resourceOperations returns the operations of the kinds whose documents are served as they are stored.
+func (c Config) resourceOperations() (operations []api.Operation) {
+	for _, kind := range c.Service.Kinds {
+		if kind.Resource.Path == "" {
+			continue
 		}
-		w, _ := realm.DecodeWebhook(body) // Prepare has accepted it
-		if err := c.CheckWebhook(w); err != nil {
-			return nil, &realm.SettingError{Attribute: "url", Detail: err.Error()}
+		h := documentHandler{
+			Config: c, kind: kind.Name,
+			render: func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
+				return api.WithMeta(d.Body, d.ID, d.Rev, api.ResourceType{ID: kind.Resource.Path, Name: kind.Resource.Title, Collection: true})
+			},
+			parse: func(r *api.Request, name string) (realm.Document, error) {
+				body, err := r.Body()
+				return realm.Document{Kind: kind.Name, Realm: r.Realm, ID: name, Body: body}, err
+			},
 		}
-		return body, nil
+		operations = append(operations, h.operations(kind.Resource.Path)...)
 	}
-	return h
-}
-
-// emailTemplateHandler returns the handler for email templates. The JSON format is PingIDM's, and
-// the URL path is specific to Sojourn because PingAM has no email templates.
-func (c Config) emailTemplateHandler() documentHandler {
-	return c.verbatimHandler(realm.KindEmailTemplate, api.ResourceType{ID: "emailTemplates", Name: "Email Templates", Collection: true})
-}
-
-// verbatimHandler returns a handler for documents that are returned as they are stored.
-func (c Config) verbatimHandler(kind realm.DocumentKind, resourceType api.ResourceType) documentHandler {
-	return documentHandler{
-		Config: c, kind: kind,
-		render: func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
-			return api.WithMeta(d.Body, d.ID, d.Rev, resourceType)
-		},
-		parse: func(r *api.Request, name string) (realm.Document, error) {
-			body, err := r.Body()
-			return realm.Document{Kind: kind, Realm: r.Realm, ID: name, Body: body}, err
-		},
-	}
+	return operations
 }

@@ -14,7 +14,7 @@ import (
 // effective value and where that comes from. For a value that is set at the requested level, the
 // response also has the inherited value that it overrides.
 func (c Config) listEffectiveSettings(r *api.Request, global bool) error {
-	layers, err := c.loadSettingsLayers(r, r.Realm)
+	layers, err := c.Service.Layers(r.Context(), c.documents, r.Realm)
 	if err != nil {
 		return err
 	}

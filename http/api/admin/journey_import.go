@@ -95,7 +95,7 @@ func (c Config) previewJourney(r *api.Request, h *journeyhistory.History, name s
 			storedScripts = append(storedScripts, h.Script(id))
 		}
 	}
-	warnings, err := c.collectScriptWarnings(r, p.log, storedScripts...)
+	warnings, err := c.checkScripts(r.Context(), r.Realm, p.log, storedScripts...)
 	if err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (c Config) preparePublication(r *api.Request, h *journeyhistory.History, j 
 			return nil, err
 		}
 	}
-	if p.warnings, err = c.collectScriptWarnings(r, p.log, slices.Collect(maps.Values(j.AllScripts()))...); err != nil {
+	if p.warnings, err = c.checkScripts(r.Context(), r.Realm, p.log, slices.Collect(maps.Values(j.AllScripts()))...); err != nil {
 		return nil, err
 	}
 	if err := c.addWrites(r, p, j); err != nil {
@@ -236,7 +236,7 @@ func (c Config) publish(r *api.Request, p *publication) (journeyhistory.Result, 
 		result, err := c.Service.DryRun(r.Context(), change)
 		return result.Journey, explainJourneyConflict(err)
 	}
-	if err := authorizeWrite(r, realm.KindTree); err != nil {
+	if err := c.authorizeWrite(r, realm.KindTree); err != nil {
 		return journeyhistory.Result{}, err
 	}
 	result, err := c.Service.Apply(r.Context(), p.log, change)

@@ -180,15 +180,7 @@ func (c Config) parseNode(r *api.Request, id string) (realm.Document, error) {
 		n.Version = r.Path[4]
 	}
 	n.ID, n.Type = tree.NodeID(id), typeName
-	if d, _ := c.NodeTypes.Describe(n); len(d.Errors) > 0 {
-		attribute, detail, _ := strings.Cut(d.Errors[0], ": ")
-		return realm.Document{}, api.InvalidAttribute(attribute, detail)
-	}
-	raw, err := tree.EncodeNode(n, nodeType.Title)
-	if err != nil {
-		return realm.Document{}, err
-	}
-	stored, err := api.WithoutMeta(raw, true)
+	stored, err := tree.EncodeNode(n, nodeType.Title)
 	return realm.Document{Kind: realm.KindNode, Realm: r.Realm, ID: id, Body: stored}, err
 }
 

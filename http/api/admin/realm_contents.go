@@ -2,7 +2,6 @@ package admin
 
 import (
 	"sojourn/http/api"
-	"sojourn/http/service/config"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
@@ -22,7 +21,7 @@ func (c Config) getRealmContents(r *api.Request) error {
 		return err
 	}
 	contents := wire.RealmContents{Users: min(len(users), maxCountedUsers), MoreUsers: len(users) > maxCountedUsers, Documents: map[string]int{}}
-	for _, kind := range config.RealmKinds() {
+	for _, kind := range c.Service.Kinds.OfRealms() {
 		documents, err := c.documents.Documents(r.Context(), kind, name)
 		if err != nil {
 			return err

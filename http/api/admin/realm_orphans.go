@@ -12,7 +12,7 @@ import (
 // hasOrphanedUsers reports whether a realm is missing although it has users. Release 0.4.0 left those that were
 // added during a realm's deletion, and removing a realm's files leaves all of them.
 func (c Config) hasOrphanedUsers(r *api.Request, name realm.Name) (bool, error) {
-	if _, err := c.documents.Document(r.Context(), realm.KindRealm, realm.Root, string(name)); !errors.Is(err, realm.ErrNoDocument) {
+	if _, err := c.Service.Document(r.Context(), realm.KindRealm, realm.Root, string(name)); !errors.Is(err, realm.ErrNoDocument) {
 		return false, err
 	}
 	users, err := c.Users.Identities(r.Context(), name, "", 1)

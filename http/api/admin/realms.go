@@ -5,10 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
-	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +13,6 @@ import (
 	"sojourn/http/api"
 	"sojourn/http/service/config"
 	"sojourn/http/wire"
-	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
@@ -124,7 +120,7 @@ func parseRealm(r *api.Request) (realm.Document, error) {
 	if err := wire.Members(raw, func(_, _ []byte) error { return nil }); err != nil {
 		return realm.Document{}, err
 	}
-	body := realmBody{Aliases: []string{}}
+	var body realmBody
 	if err := json.Unmarshal(raw, &body); err != nil {
 		return realm.Document{}, api.ErrNotJSON
 	}
@@ -142,13 +138,7 @@ func parseRealm(r *api.Request) (realm.Document, error) {
 	if err != nil || body.Name == "" || strings.Contains(body.Name, "/") || name == realm.Root || len(name.Segments()) != len(parent.Segments())+1 {
 		return realm.Document{}, api.InvalidAttribute("name", "")
 	}
-	body.Active = new(true)
-	body.ParentPath = new(string(parent))
-	if body.Aliases == nil {
-		body.Aliases = []string{}
-	}
-	stored, err := amjson.Marshal(body)
-	return realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(name), Body: stored}, err
+	return config.RealmDocument(name, body.Aliases), nil
 }
 
 // createRealm creates the realm in the request body, whose parent realm must exist.
@@ -159,17 +149,13 @@ func (c Config) createRealm(r *api.Request) error {
 	}
 	result, err := c.apply(r, func(c Config, tx *config.Tx) error {
 		name := realm.Name(d.ID)
-		if err := cmp.Or(c.validateRealmNames(r, d, nil), c.checkNoOrphanedUsers(r, name), c.checkParentExists(r, name)); err != nil {
-			return err
-		}
 		if err := tx.Put(r.Context(), d, realm.Precondition{IfNoneMatch: true}); err != nil {
 			return err
 		}
-		initial, err := c.initialDocuments(r, name)
-		if err != nil {
+		if err := cmp.Or(c.initializeRealm(r, tx, name), tx.AddBaseline(r.Context(), name)); err != nil {
 			return err
 		}
-		return tx.Write(r.Context(), initial...)
+		return c.addDefaultJourney(r, tx, name)
 	})
 	if err != nil {
 		return existsIfConflict(err)
@@ -177,49 +163,24 @@ func (c Config) createRealm(r *api.Request) error {
 	return c.realmHandler().writeSaved(r, result.Document, true, realmID(realm.Name(d.ID)))
 }
 
-func (c Config) checkParentExists(r *api.Request, name realm.Name) error {
-	parent := path.Dir(string(name))
-	if parent == string(realm.Root) {
-		return nil
+// initializeRealm gives a realm that tx creates its signing keys.
+func (c Config) initializeRealm(r *api.Request, tx *config.Tx, name realm.Name) error {
+	if err := c.checkNoOrphanedUsers(r, name); err != nil || c.InitialKeys == nil {
+		return err
 	}
-	_, err := c.documents.Document(r.Context(), realm.KindRealm, realm.Root, parent)
-	if errors.Is(err, realm.ErrNoDocument) {
-		return api.InvalidAttribute("parentPath", "")
-	}
-	return err
+	return tx.Write(r.Context(), c.InitialKeys(name)...)
 }
 
-// initialDocuments returns the writes of a new realm's settings and keys and, on request, its default journey.
-func (c Config) initialDocuments(r *api.Request, name realm.Name) ([]realm.DocumentWrite, error) {
-	initial, err := c.initialSettings(r, name)
-	if err != nil {
-		return nil, err
-	}
-	if c.InitialKeys != nil {
-		initial = append(initial, c.InitialKeys(name)...)
-	}
+// addDefaultJourney gives a new realm its default journey, if the request asks for that.
+func (c Config) addDefaultJourney(r *api.Request, tx *config.Tx, name realm.Name) error {
 	if r.Query.Get(wire.ParamDefaultJourney) != "true" || c.DefaultJourney == nil {
-		return initial, nil
+		return nil
 	}
 	documents, err := c.DefaultJourney(name)
 	for _, document := range documents {
-		initial = append(initial, realm.DocumentWrite{Document: document})
+		err = cmp.Or(err, tx.Write(r.Context(), realm.DocumentWrite{Document: document}))
 	}
-	return initial, err
-}
-
-// initialSettings returns the write that gives a new realm the security baseline, unless it inherits that.
-func (c Config) initialSettings(r *api.Request, name realm.Name) ([]realm.DocumentWrite, error) {
-	layers, err := c.loadSettingsLayers(r, name)
-	if err != nil {
-		return nil, err
-	}
-	body, err := layers.InitialDocument()
-	if err != nil || body == nil {
-		return nil, err
-	}
-	d := realm.Document{Kind: realm.KindSettings, Realm: name, ID: realm.DocumentSojourn, Body: body}
-	return []realm.DocumentWrite{{Document: d}}, nil
+	return err
 }
 
 // putRealm updates the aliases of an existing realm. A realm cannot be renamed.
@@ -236,9 +197,6 @@ func (c Config) updateRealm(r *api.Request, tx *config.Tx) error {
 	if old.ID == string(realm.Root) {
 		return api.Error{Status: http.StatusForbidden, Message: "The top-level realm cannot be changed"}
 	}
-	if state := realm.StateOf(old); state != realm.Complete {
-		return api.Error{Status: http.StatusConflict, Message: "The realm cannot be changed while its state is " + string(state) + ": finish restoring or deleting it"}
-	}
 	d, err := parseRealm(r)
 	if err != nil {
 		return err
@@ -247,9 +205,6 @@ func (c Config) updateRealm(r *api.Request, tx *config.Tx) error {
 		return api.InvalidAttribute("name", "a realm cannot be renamed; create a new realm instead")
 	}
 	d.ID = old.ID
-	if err := c.validateRealmNames(r, d, &old); err != nil {
-		return err
-	}
 	p, err := api.ParsePrecondition(r)
 	if err != nil {
 		return err
@@ -300,57 +255,4 @@ func (c Config) deleteAndWait(r *api.Request, d realm.Document) error {
 	apiErr, _ := r.ToAPIError(&unavailable.Error{Reason: "the realm " + d.ID + " is still being deleted: repeat the request to wait for the end", RetryAfter: time.Second})
 	apiErr.Detail = []callback.Entry{{Name: wire.DetailState, Value: string(realm.Deleting)}}
 	return apiErr
-}
-
-// reservedNames returns the names that PingAM forbids for realms. They are endpoint names, which
-// would be ambiguous in short paths such as /json/alpha/users.
-func reservedNames() []string {
-	return []string{
-		"agents", "api", "applications", "applicationtypes", "authenticate", "cache", "conditiontypes", "dashboard",
-		"decisioncombiners", "docs", "email", "global-audit", "global-config", "groups", "health", "metrics", "policies",
-		"push", "realm-audit", "realm-config", "realms", "records", "resourcetypes", "root", "scripts", "selfservice",
-		"serverinfo", "sessions", "subjectattributes", "subjecttypes", "things", "timetravel", "token", "tokens", "users",
-	}
-}
-
-// validateRealmNames checks that the name and aliases of realm d are valid and not used by another
-// realm. old is the stored document, or nil for a new realm. Names and aliases that are already
-// stored are not checked again, because an earlier release may have accepted them.
-func (c Config) validateRealmNames(r *api.Request, d realm.Document, old *realm.Document) error {
-	added := realm.AliasesOf(d)
-	if len(added) > realm.MaxAliases {
-		return api.InvalidAttribute("aliases", fmt.Sprintf("a realm can have at most %d aliases", realm.MaxAliases))
-	}
-	if old != nil {
-		known := realm.AliasesOf(*old)
-		added = slices.DeleteFunc(added, func(alias string) bool { return slices.Contains(known, alias) })
-	}
-	for _, alias := range added {
-		if err := realm.CheckAlias(alias); err != nil {
-			return api.InvalidAttribute("aliases", err.Error())
-		}
-	}
-	realms, err := c.documents.Documents(r.Context(), realm.KindRealm, realm.Root)
-	if err != nil {
-		return err
-	}
-	if old == nil {
-		name := d.ID[strings.LastIndexByte(d.ID, '/')+1:]
-		if slices.Contains(reservedNames(), strings.ToLower(name)) {
-			return api.InvalidAttribute("name", name+" is reserved for an endpoint; choose another name")
-		}
-		for _, other := range realms {
-			if other.ID == d.ID && realm.StateOf(other) == realm.Deleting {
-				return api.Error{Status: http.StatusConflict, Message: "A realm of that name is still being deleted: try again when it is gone"}
-			}
-		}
-		if other := realm.FindSimilarRealm(realm.Name(d.ID), realms); other != "" {
-			return api.Error{Status: http.StatusConflict, Message: "The realm " + string(other) + " has the same name, apart from case or invisible characters: choose another name"}
-		}
-		added = append(added, strings.TrimPrefix(d.ID, "/"))
-	}
-	if name, other := realm.FindAliasConflict(realm.Name(d.ID), added, realms); other != "" {
-		return api.Error{Status: http.StatusConflict, Message: name + " is an alias of the realm " + string(other) + ": choose another name, or remove that alias"}
-	}
-	return nil
 }

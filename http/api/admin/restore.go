@@ -248,7 +248,7 @@ func (rr *realmRestorer) eachUserBatch(realmName realm.Name, visit func([]identi
 // documentKinds returns the kinds of configuration documents to restore from a backup. The stored
 // snapshots of journey versions are left untouched, because logins in progress still need them.
 func (rr *realmRestorer) documentKinds() []realm.DocumentKind {
-	kinds := config.RealmKinds()
+	kinds := rr.Service.Kinds.OfRealms()
 	if rr.rootRealm == realm.Root {
 		kinds = append(kinds, realm.KindGlobal)
 	}

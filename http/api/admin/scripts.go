@@ -2,6 +2,7 @@ package admin
 
 import (
 	"cmp"
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -77,16 +78,8 @@ func (c Config) parseScript(r *api.Request, id string) (realm.Document, error) {
 			id = uuid.NewString()
 		}
 	}
-	switch {
-	case !tree.IsScriptID(id):
-		return realm.Document{}, api.BadRequest("The script's id must be a UUID")
-	case s.Text == "":
-		return realm.Document{}, api.InvalidAttribute("script", "")
-	case s.Name == "":
-		return realm.Document{}, api.InvalidAttribute("name", "")
-	}
 	s.ID = id
-	if _, err := c.collectScriptWarnings(r, r.Logger(), s); err != nil {
+	if _, err := c.checkScripts(r.Context(), r.Realm, r.Logger(), s); err != nil {
 		return realm.Document{}, err
 	}
 	return realm.Document{Kind: realm.KindScript, Realm: r.Realm, ID: id, Body: body}, nil
@@ -113,11 +106,10 @@ func (c Config) prepareScript(r *api.Request, d config.Draft) (json.RawMessage, 
 	}
 	setAuthorAttributes(r, &s, previous)
 	s.ID = d.ID
-	raw, err := tree.EncodeScript(s)
-	if err != nil {
+	if d.Body, err = tree.EncodeScript(s); err != nil {
 		return nil, err
 	}
-	return api.WithoutMeta(raw, false)
+	return d.Prepare()
 }
 
 // decodeScript decodes the script in a request body. Invalid UTF-8 in the base64-encoded source is
@@ -188,24 +180,24 @@ func decodeScripts(documents []realm.Document) []tree.Script {
 	return all
 }
 
-// collectScriptWarnings validates scripts, and logs and returns their errors as warnings. Scripts
+// checkScripts validates scripts, and logs and returns their errors as warnings. Scripts
 // with errors are stored anyway, as in PingAM.
-func (c Config) collectScriptWarnings(r *api.Request, log *slog.Logger, scripts ...tree.Script) (warnings []string, err error) {
+func (c Config) checkScripts(ctx context.Context, in realm.Name, log *slog.Logger, scripts ...tree.Script) (warnings []string, err error) {
 	libraries := scripts
 	if slices.ContainsFunc(scripts, func(s tree.Script) bool { return script.MayRequireLibraries(s.Text) }) {
-		stored, err := c.documents.Documents(r.Context(), realm.KindScript, r.Realm)
+		stored, err := c.documents.Documents(ctx, realm.KindScript, in)
 		if err != nil {
 			return nil, err
 		}
 		libraries = append(decodeScripts(stored), scripts...)
 	}
 	for _, s := range scripts {
-		problems, err := c.CheckScript(r.Context(), s, libraries)
+		problems, err := c.CheckScript(ctx, s, libraries)
 		if err != nil {
-			log.WarnContext(r.Context(), "stored a script without validating it", "script", s.Name, "err", err)
+			log.WarnContext(ctx, "stored a script without validating it", "script", s.Name, "err", err)
 		}
 		for _, problem := range problems {
-			log.WarnContext(r.Context(), "stored a script that has errors: fix it before a journey uses it", "script", s.Name, "err", problem)
+			log.WarnContext(ctx, "stored a script that has errors: fix it before a journey uses it", "script", s.Name, "err", problem)
 			warnings = append(warnings, problem.Error())
 		}
 	}

@@ -3,7 +3,6 @@ package admin
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"reflect"
 
 	"sojourn/http/api"
@@ -112,7 +111,7 @@ func (h settingsHandler) render(r *api.Request, resourceID string) (body json.Ra
 	if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 		return nil, "", err
 	}
-	layers, err := h.loadSettingsLayers(r, stored.Realm)
+	layers, err := h.Service.Layers(r.Context(), h.documents, stored.Realm)
 	if err != nil {
 		return nil, "", err
 	}
@@ -130,29 +129,6 @@ func (h settingsHandler) render(r *api.Request, resourceID string) (body json.Ra
 	}
 	body, err = api.WithMeta(effective, resourceID, rev, settingsType(h.id))
 	return body, rev, err
-}
-
-// loadSettingsLayers loads the sources of a realm's settings: the configuration file, the global
-// documents and the realm's own documents.
-func (c Config) loadSettingsLayers(r *api.Request, realmName realm.Name) (settings.Layers, error) {
-	layers := settings.Layers{Process: c.ProcessSettings}
-	var err error
-	if layers.Global, err = c.loadSettingsBodies(r, realm.KindGlobal, realm.Root); err != nil {
-		return layers, err
-	}
-	layers.Realm, err = c.loadSettingsBodies(r, realm.KindSettings, realmName)
-	return layers, err
-}
-
-// loadSettingsBodies returns the bodies of all documents of one kind in a realm, keyed by document
-// ID.
-func (c Config) loadSettingsBodies(r *api.Request, kind realm.DocumentKind, realmName realm.Name) (map[string]json.RawMessage, error) {
-	documents, err := c.documents.Documents(r.Context(), kind, realmName)
-	bodies := make(map[string]json.RawMessage, len(documents))
-	for _, d := range documents {
-		bodies[d.ID] = d.Body
-	}
-	return bodies, err
 }
 
 // get responds with the settings document, showing the effective value of every attribute,
@@ -207,15 +183,30 @@ func (h settingsHandler) create(r *api.Request) error {
 	return h.writeSettings(r, true)
 }
 
-// update stores the body that prepare returns for the stored one, which may be nil, if the precondition holds.
-func (h settingsHandler) update(
-	r *api.Request, p realm.Precondition, prepare func(h settingsHandler, current json.RawMessage) (json.RawMessage, error),
-) (created bool, err error) {
+// change commits what write does to the settings, if the caller may cause its effects.
+func (h settingsHandler) change(r *api.Request, write func(h settingsHandler, tx *config.Tx) error) (created bool, err error) {
 	result, err := h.apply(r, func(c Config, tx *config.Tx) error {
 		h.Config = c
-		return tx.Update(r.Context(), h.emptyDocument(r), p, func(d config.Draft) (json.RawMessage, error) { return prepare(h, d.Stored) })
+		if err := write(h, tx); err != nil {
+			return err
+		}
+		return c.authorizeSettings(r, tx)
 	})
 	return result.Created, err
+}
+
+// update stores the body that edit returns for the stored one, which may be nil, if the precondition holds.
+func (h settingsHandler) update(
+	r *api.Request, p realm.Precondition, edit func(h settingsHandler, current json.RawMessage) (json.RawMessage, error),
+) (created bool, err error) {
+	return h.change(r, func(h settingsHandler, tx *config.Tx) error {
+		return tx.Update(r.Context(), h.emptyDocument(r), p, func(d config.Draft) (_ json.RawMessage, err error) {
+			if d.Body, err = edit(h, d.Stored); err != nil {
+				return nil, err
+			}
+			return d.Prepare()
+		})
+	})
 }
 
 // saveBody validates the request body and stores it as the settings document if the precondition
@@ -225,15 +216,14 @@ func (h settingsHandler) saveBody(r *api.Request, p realm.Precondition) (created
 	if err != nil {
 		return false, err
 	}
+	if body, err = api.WithoutMeta(body, false); err != nil {
+		return false, api.ErrNotJSON
+	}
 	return h.update(r, p, func(h settingsHandler, current json.RawMessage) (json.RawMessage, error) {
-		prepared, err := h.prepareBody(r, body)
-		switch {
-		case err != nil:
-			return nil, err
-		case h.id == realm.DocumentProvider:
-			return settings.KeepExtensions(prepared, current)
+		if h.id == realm.DocumentProvider {
+			return settings.KeepExtensions(body, current)
 		}
-		return h.keepBaseline(r, prepared)
+		return h.keepBaseline(r, body)
 	})
 }
 
@@ -243,7 +233,7 @@ func (h settingsHandler) keepBaseline(r *api.Request, body json.RawMessage) (jso
 	if h.id != realm.DocumentSojourn {
 		return body, nil
 	}
-	layers, err := h.loadSettingsLayers(r, r.Realm)
+	layers, err := h.Service.Layers(r.Context(), h.documents, r.Realm)
 	if err != nil {
 		return nil, err
 	}
@@ -268,7 +258,7 @@ func (h settingsHandler) patch(r *api.Request) error {
 		if current == nil && h.isOptional() {
 			return nil, realm.ErrNoDocument
 		}
-		return h.prepareBody(r, applyMergePatch(current, patch))
+		return applyMergePatch(current, patch), nil
 	})
 	if err != nil {
 		return err
@@ -300,19 +290,6 @@ func applyMergePatch(document, patch json.RawMessage) json.RawMessage {
 	return body
 }
 
-// prepareBody validates a new body for the settings document and returns it ready for storage,
-// without metadata and without PingAM's secret attributes.
-func (h settingsHandler) prepareBody(r *api.Request, body json.RawMessage) (json.RawMessage, error) {
-	if err := h.validateChange(r, body); err != nil {
-		return nil, err
-	}
-	plain, err := api.WithoutMeta(body, false)
-	if err != nil {
-		return nil, api.ErrNotJSON
-	}
-	return settings.Layers{Process: h.ProcessSettings}.PrepareForStorage(h.id, plain, h.global)
-}
-
 // reset deletes the stored settings document, so that global or default values apply again, and
 // responds with those values. For a document that exists only while it is stored, it responds with
 // the deleted values. The settings of the security baseline return to their initial values instead.
@@ -325,9 +302,7 @@ func (h settingsHandler) reset(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := h.apply(r, func(c Config, tx *config.Tx) error {
-		return settingsHandler{Config: c, id: h.id, global: h.global}.resetIn(r, tx, p)
-	}); err != nil {
+	if _, err := h.change(r, func(h settingsHandler, tx *config.Tx) error { return h.resetIn(r, tx, p) }); err != nil {
 		return err
 	}
 	if h.isOptional() {
@@ -337,9 +312,6 @@ func (h settingsHandler) reset(r *api.Request) error {
 }
 
 func (h settingsHandler) resetIn(r *api.Request, tx *config.Tx, p realm.Precondition) (err error) {
-	if err := h.validateChange(r, nil); err != nil {
-		return err
-	}
 	d := h.emptyDocument(r)
 	if d.Body, err = h.keepBaseline(r, nil); err != nil {
 		return err
@@ -360,49 +332,23 @@ func (h settingsHandler) writeSettings(r *api.Request, created bool) error {
 	return api.WriteSaved(r, body, rev, created, "")
 }
 
-// validateChange returns the first new error that replacing the settings document with body would
-// cause; existing errors are ignored. A global document is validated against the settings of every
-// realm.
-func (h settingsHandler) validateChange(r *api.Request, body json.RawMessage) error {
-	realms := []realm.Name{r.Realm}
-	if h.global {
-		documents, err := h.documents.Documents(r.Context(), realm.KindRealm, realm.Root)
-		if err != nil {
-			return err
-		}
-		realms = []realm.Name{realm.Root}
-		for _, d := range documents {
-			realms = append(realms, realm.Name(d.ID))
+// authorizeSettings checks that the caller may make the changes that tx causes in the settings of any realm.
+func (c Config) authorizeSettings(r *api.Request, tx *config.Tx) error {
+	changes, err := tx.SettingsChanges(r.Context())
+	for _, change := range changes {
+		if !change.IsValid() {
+			return nil // the service refuses it
 		}
 	}
-	for _, name := range realms {
-		layers, err := h.loadSettingsLayers(r, name)
-		if err != nil {
-			return err
+	for _, change := range changes {
+		if err == nil && !hasSameAccessPolicy(&change.Before, &change.After) {
+			err = r.RequireRecentLogin()
 		}
-		oldSettings, oldErr := layers.Settings()
-		bodies := layers.Realm
-		if h.global {
-			bodies = layers.Global
-		}
-		bodies[h.id] = body
-		newSettings, newErr := layers.Settings()
-		if settingErr := firstNewError(flattenSettingErrors(oldErr), flattenSettingErrors(newErr)); settingErr != nil {
-			if name != r.Realm {
-				settingErr.Detail += fmt.Sprintf(" (settings of realm %s)", name)
-			}
-			return settingErr
-		}
-		if !hasSameAccessPolicy(&oldSettings, &newSettings) {
-			if err := r.RequireRecentLogin(); err != nil {
-				return err
-			}
-		}
-		if err := h.checkLockout(r, name, &oldSettings, &newSettings); err != nil {
-			return err
+		if err == nil {
+			err = c.checkLockout(r, change.Realm, &change.Before, &change.After)
 		}
 	}
-	return nil
+	return err
 }
 
 // hasSameAccessPolicy reports whether two versions of a realm's settings grant the same roles, and protect
@@ -411,39 +357,6 @@ func hasSameAccessPolicy(a, b *realm.Settings) bool {
 	return a.Administrators == b.Administrators && a.LoginPage == b.LoginPage && // emailed links lead to that page
 		a.Passwords.RestrictFirst == b.Passwords.RestrictFirst &&
 		reflect.DeepEqual(a.Roles, b.Roles) && reflect.DeepEqual(a.MFA, b.MFA) && reflect.DeepEqual(a.Account, b.Account)
-}
-
-// flattenSettingErrors returns all setting errors contained in a possibly joined error.
-func flattenSettingErrors(err error) []*realm.SettingError {
-	var (
-		single *realm.SettingError
-		joined interface{ Unwrap() []error }
-	)
-	switch {
-	case errors.As(err, &joined):
-		var all []*realm.SettingError
-		for _, e := range joined.Unwrap() {
-			all = append(all, flattenSettingErrors(e)...)
-		}
-		return all
-	case errors.As(err, &single):
-		return []*realm.SettingError{single}
-	}
-	return nil
-}
-
-// firstNewError returns the first error in after that is not in before, or nil if there is none.
-func firstNewError(before, after []*realm.SettingError) *realm.SettingError {
-	known := map[realm.SettingError]bool{}
-	for _, settingErr := range before {
-		known[*settingErr] = true
-	}
-	for _, settingErr := range after {
-		if !known[*settingErr] {
-			return settingErr
-		}
-	}
-	return nil
 }
 
 // listServices responds with the settings of all existing services, which are PingAM's named groups

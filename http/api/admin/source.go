@@ -2,7 +2,6 @@ package admin
 
 import (
 	"sojourn/http/api"
-	"sojourn/http/service/config"
 	"sojourn/http/wire"
 )
 
@@ -10,11 +9,14 @@ import (
 // therefore read-only in the API. It does not read the store.
 func (c Config) getConfigSource(r *api.Request) error {
 	source := wire.ConfigSource{ReadOnly: []string{}}
-	for _, kind := range config.Kinds() {
+	for _, kind := range c.Service.Kinds {
 		if c.Service.Writable(kind.Name) != nil {
 			source.FromFiles = true
 			source.ReadOnly = append(source.ReadOnly, string(kind.Name))
 		}
+	}
+	if c.InvalidFiles != nil {
+		source.Errors = c.InvalidFiles()
 	}
 	return api.WriteJSON(r, source)
 }

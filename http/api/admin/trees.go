@@ -41,14 +41,8 @@ func parseTree(r *api.Request, name string) (realm.Document, error) {
 			return realm.Document{}, api.BadRequest("The _id of the new tree is missing")
 		}
 	}
-	t, err := tree.DecodeTreeStrict(name, body)
-	if err != nil {
+	if _, err := tree.DecodeTreeStrict(name, body); err != nil {
 		return realm.Document{}, definitionError(err)
 	}
-	raw, err := t.Encode()
-	if err != nil {
-		return realm.Document{}, err
-	}
-	stored, err := api.WithoutMeta(raw, false)
-	return realm.Document{Kind: realm.KindTree, Realm: r.Realm, ID: name, Body: stored}, err
+	return realm.Document{Kind: realm.KindTree, Realm: r.Realm, ID: name, Body: body}, nil
 }

@@ -112,10 +112,10 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 	r.Clients = &Clients{Recorder: clientstatus.NewRecorder(Noon), fixture: r}
 	r.Users.sessions = r.Store
 	r.Service = &config.Service{
-		History:   config.NewHistory(r.Docs, func() time.Time { return r.Now }, slog.New(slog.DiscardHandler)),
-		NodeTypes: nodes.Builtin(),
-		Origin:    func(context.Context) changelog.Origin { return changelog.Origin{Via: changelog.ViaREST} },
-		OnWrite:   func(context.Context, config.Write) {},
+		History:     config.NewHistory(r.Docs, func() time.Time { return r.Now }, slog.New(slog.DiscardHandler)),
+		Environment: config.NewEnvironment(realm.DefaultDeployment()),
+		Origin:      func(context.Context) changelog.Origin { return changelog.Origin{Via: changelog.ViaREST} },
+		OnWrite:     func(context.Context, config.Write) {},
 	}
 	editor := &account.Editor{Users: r.Users, Hash: r.Users.HashPassword, Store: r.Users, Now: func() time.Time { return r.Now }}
 	cfg := Config{
@@ -143,7 +143,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 		Groups:  r.groupsConfig(),
 		Admin: admin.Config{
 			Service: r.Service, Attachments: r.Docs, Users: r.Users, Realms: realmDeleter{r}, Archive: &Backup{}, Logouts: noLogouts{}, Jobs: noJobs{}, Changes: r.Changes, Clients: r.Clients,
-			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
+			NodeTypes:     nodes.Builtin(),
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
 			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,
 			ProviderTrials: admin.ProviderTrials{Runner: echoTrials{}, Key: []byte("test")},

@@ -58,7 +58,7 @@ func (tx *Tx) commit(ctx context.Context) error {
 			s.OnWrite(ctx, w)
 		}
 	}
-	if d := tx.draft; d.Rev != "" {
+	if d := tx.discarded; d.Rev != "" {
 		s.OnWrite(ctx, Write{Kind: d.Kind, Realm: d.Realm, ID: d.ID, Before: []byte("{}")}) // the content can have secrets
 	}
 	first := tx.writes[0]
@@ -73,15 +73,15 @@ func (tx *Tx) commit(ctx context.Context) error {
 // transaction returns the store's transaction for the writes of tx. Its conditions are that no guard has changed.
 //
 // A leader of release 0.4.0 checks only the documents that it writes, and commits only the first of them
-// together with the attached writes. So that is the document whose conflict matters most: a realm, a single
+// together with the attached writes. So that is the document whose conflict matters most: a realm or group, a single
 // document that 0.4.0 writes without the guard, or else the guard.
 func (tx *Tx) transaction() record.Transaction {
 	t := record.Transaction{AllowSharedAliases: tx.isRestore, StartsDeletion: true}
 	isWritten := map[realm.Name]bool{}
 	for _, w := range tx.writes {
-		isWritten[w.Realm] = isWritten[w.Realm] || KindOf(w.Kind).Name != "" // not by the keys of a new realm
+		isWritten[w.Realm] = isWritten[w.Realm] || tx.service.Kinds.Of(w.Kind).Name != "" // not by the keys of a new realm
 		t.StartsDeletion = t.StartsDeletion && w.After == nil
-		if w.Kind == realm.KindRealm || len(tx.writes) == 1 && !journeyhistory.IsPart(w.Kind) {
+		if tx.service.Kinds.Of(w.Kind).HasData || len(tx.writes) == 1 && !journeyhistory.IsPart(w.Kind) {
 			t.Documents = append(t.Documents, ifUnchanged(w.documentWrite()))
 		} else {
 			t.Attached = append(t.Attached, w.documentWrite())
@@ -100,8 +100,8 @@ func (tx *Tx) transaction() record.Transaction {
 		w.CheckOnly = true
 		checks = append(checks, w)
 	}
-	if tx.draft.Rev != "" {
-		t.Documents = append(t.Documents, ifUnchanged(realm.DocumentWrite{Document: tx.draft, Delete: true}))
+	if tx.discarded.Rev != "" {
+		t.Documents = append(t.Documents, ifUnchanged(realm.DocumentWrite{Document: tx.discarded, Delete: true}))
 	}
 	t.Documents = append(t.Documents, checks...)
 	return t

@@ -34,7 +34,7 @@ const maxCompared = 500
 func (s *Service) entriesFor(ctx context.Context, writes []Write) (entries []realm.DocumentWrite) {
 	byRealm := map[realm.Name][]changelog.Object{}
 	for _, w := range writes {
-		if kind := KindOf(w.Kind); kind.Name != "" && !bytes.Equal(w.Before, w.After) {
+		if kind := s.Kinds.Of(w.Kind); kind.Name != "" && !bytes.Equal(w.Before, w.After) {
 			byRealm[w.owner()] = append(byRealm[w.owner()], kind.describe(w, s.NodeTypes, len(writes) <= maxCompared))
 		}
 	}

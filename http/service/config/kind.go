@@ -1,12 +1,13 @@
 package config
 
 import (
+	"context"
 	"encoding/json"
-	"log/slog"
 	"slices"
 	"time"
 
 	"sojourn/actors/node"
+	"sojourn/actors/nodes"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -19,23 +20,42 @@ type Kind struct {
 	Noun string
 	// Shared is true if the documents concern all realms, and are stored in the top-level realm.
 	Shared bool
-	// InFiles is true if a realms directory defines the documents, which makes them read-only in the API.
+	// InFiles is true if only a realms directory defines the documents, which makes them read-only in the API.
 	InFiles bool
+	// HasData is true if deleting a document also concerns users. Reconcile never lists one as left over.
+	HasData bool
 	// GrantsLogin is true if a document decides who logs in, or sees login codes and links.
 	GrantsLogin bool
+	// ResolvesPlaceholders is true if the users of a document replace placeholders such as "&{esv.host}" in it.
+	ResolvesPlaceholders bool
+
+	// Resource, if set, serves the documents as they are stored in the REST API. Otherwise PingAM's API has its
+	// own routes for them.
+	Resource Resource
+	// Form is how files hold the documents.
+	Form Form
 
 	// Prepare validates a document as a client or a file supplies it, and returns the body to store.
 	Prepare func(Draft) (json.RawMessage, error)
+	// Check validates the writes of this kind against the other documents, as they are after the change.
+	Check func(context.Context, *Tx, []Write) (Refusals, error)
 	// Keys returns the names by which other documents refer to d. Each is unique in its realm, and cannot be
 	// removed while a document refers to it.
 	Keys func(d realm.Document) []Key
 	// References returns the keys of the documents that d needs.
 	References func(d realm.Document) []Key
 
+	// Minimize returns d's body without what has no effect, such as default values. Two bodies mean the same if
+	// they are equal after that. global holds the global settings.
+	Minimize func(d realm.Document, global Bodies) json.RawMessage
+	// Redact returns the body for an export, and names the secrets that it omits. If reveal is true, it retains
+	// those that an administrator may read.
+	Redact func(body []byte, types *node.Registry, reveal bool) (_ json.RawMessage, secrets []string)
+
 	// DisplayName returns the name that a document has in addition to its ID.
 	DisplayName func(body []byte) string
-	// Secrets returns the attributes that can hold a secret, apart from those that changelog.Compare recognizes
-	// by their names.
+	// Secrets returns the attributes that the change history withholds, apart from those that changelog.Compare
+	// recognizes by their names.
 	Secrets func(body []byte, types *node.Registry) []string
 	// Readable returns the body as the change history shows it.
 	Readable func(body []byte) json.RawMessage
@@ -44,6 +64,9 @@ type Kind struct {
 	EqualExceptSecret func(a, b json.RawMessage) bool
 }
 
+// Resource is a collection in the REST API. Path is relative to realm-config.
+type Resource struct{ Path, Title string }
+
 // Key is a name by which documents refer to one document of their realm.
 type Key struct {
 	// Field says what kind of name it is, such as "library name".
@@ -51,62 +74,101 @@ type Key struct {
 	Value string
 }
 
-// Draft is the input of Kind.Prepare.
-type Draft struct {
-	realm.Document
+// Bodies holds the documents of one kind and realm, by ID.
+type Bodies = map[string]json.RawMessage
 
-	// Stored is the body that the draft replaces, or nil. It supplies the secrets that the draft omits.
-	Stored    json.RawMessage
-	Now       time.Time
+// Environment is what the rules need to know about the server. All fields are required.
+type Environment struct {
+	Kinds     Table
 	NodeTypes *node.Registry
-	Log       *slog.Logger
+	// Process holds the settings from the server's configuration file.
+	Process realm.Deployment
+	// LookupPlaceholder returns the value of a placeholder. It can read only scripts.values and the variables that
+	// are meant for placeholders.
+	LookupPlaceholder func(name string) (string, bool)
+	// CheckWebhook returns an error if the server would refuse to call a webhook.
+	CheckWebhook func(realm.Webhook) error
 }
 
-// Kinds returns all kinds of configuration.
-func Kinds() []Kind {
-	return []Kind{
-		{Name: realm.KindRealm, Noun: "realm", Shared: true, InFiles: true},
-		{Name: realm.KindGlobal, Noun: "global settings", Shared: true, InFiles: true, References: settingsReferences},
-		{Name: realm.KindSettings, Noun: "settings", InFiles: true, References: settingsReferences},
-		{Name: realm.KindTree, Noun: "journey", InFiles: true, GrantsLogin: true},
-		{
-			Name: realm.KindNode, Noun: "node", InFiles: true, GrantsLogin: true,
-			Prepare: prepareNode, References: nodeReferences, DisplayName: readNodeType, Secrets: listNodeSecrets,
-		},
-		{
-			Name: realm.KindScript, Noun: "script", InFiles: true, GrantsLogin: true,
-			Keys: scriptKeys, References: scriptReferences, DisplayName: readName, Readable: withPlainSource,
-		},
-		{Name: realm.KindEmailTemplate, Noun: "email template", InFiles: true, GrantsLogin: true, Prepare: prepareEmailTemplate},
-		{
-			Name: realm.KindWebhook, Noun: "webhook", GrantsLogin: true,
-			Prepare: prepareWebhook, Secrets: fixedSecrets("url", "headers", "body"), Readable: withHost,
-		},
-		{
-			Name: realm.KindClient, Noun: "client", InFiles: true, GrantsLogin: true,
-			Prepare: prepareClient, References: clientReferences, EqualExceptSecret: settings.EqualExceptSecret,
-			Secrets: fixedSecrets("advancedOAuth2ClientConfig.customProperties", "signEncOAuth2ClientConfig.jwkSet"),
-		},
-		{
-			Name: realm.KindIdentityProvider, Noun: "identity provider", InFiles: true, GrantsLogin: true,
-			Prepare: prepareProvider, References: providerReferences,
-		},
-		{Name: realm.KindGroup, Noun: "group", DisplayName: readName},
+// NewEnvironment returns that of a server which has no values for placeholders, and may call any webhook.
+func NewEnvironment(process realm.Deployment) Environment {
+	return Environment{
+		Kinds: Kinds(), NodeTypes: nodes.Builtin(), Process: process,
+		LookupPlaceholder: func(string) (string, bool) { return "", false },
+		CheckWebhook:      func(realm.Webhook) error { return nil },
 	}
 }
 
-// KindOf returns the declaration of a kind, or the zero Kind if its documents are not configuration.
-func KindOf(name realm.DocumentKind) Kind {
-	kinds := Kinds()
-	if i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Name == name }); i >= 0 {
-		return kinds[i]
+// Draft is the input of Kind.Prepare.
+type Draft struct {
+	realm.Document
+	*Environment
+
+	// Stored is the body that the draft replaces, or nil. It supplies the secrets that the draft omits.
+	Stored json.RawMessage
+	Now    time.Time
+	// Warn reports something that does not prevent the write.
+	Warn func(text string)
+}
+
+// Table lists kinds, each after those that its documents can need.
+type Table []Kind
+
+// Kinds returns all kinds of configuration.
+func Kinds() Table {
+	return Table{
+		{Name: realm.KindRealm, Noun: "realm", Shared: true, InFiles: true, HasData: true, Prepare: prepareRealm, Check: checkRealms, Minimize: minimizeRealm},
+		{
+			Name: realm.KindGlobal, Noun: "global settings", Shared: true, InFiles: true,
+			Prepare: prepareSettings, Check: checkSettings, References: settingsReferences, Minimize: minimizeSettings,
+		},
+		{
+			Name: realm.KindSettings, Noun: "settings", InFiles: true,
+			Prepare: prepareSettings, Check: checkSettings, References: settingsReferences, Minimize: minimizeSettings,
+		},
+		{Name: realm.KindGroup, Noun: "group", HasData: true, Form: groupForm(), Prepare: prepareGroup, Minimize: minimizeGroup, Redact: redactGroup, DisplayName: readName},
+		{
+			Name: realm.KindClient, Noun: "client", InFiles: true, GrantsLogin: true, Form: clientForm(),
+			Prepare: prepareClient, References: clientReferences, Minimize: minimizeClient, Redact: redactClient, EqualExceptSecret: settings.EqualExceptSecret,
+			Secrets: fixedSecrets("advancedOAuth2ClientConfig.customProperties", "signEncOAuth2ClientConfig.jwkSet"),
+		},
+		{
+			Name: realm.KindIdentityProvider, Noun: "identity provider", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Form: providerForm(),
+			Prepare: prepareProvider, References: providerReferences, Minimize: minimizeProvider, Redact: redactProvider,
+		},
+		{
+			Name: realm.KindWebhook, Noun: "webhook", GrantsLogin: true, ResolvesPlaceholders: true, Form: webhookForm(),
+			Resource: Resource{Path: "webhooks", Title: "Webhook Service"},
+			Prepare:  prepareWebhook, Minimize: minimizeWebhook, Redact: redactWebhook, Secrets: fixedSecrets("url", "headers", "body"), Readable: withHost,
+		},
+		{
+			Name: realm.KindEmailTemplate, Noun: "email template", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Form: templateForm(),
+			Resource: Resource{Path: "emailTemplates", Title: "Email Templates"},
+			Prepare:  prepareEmailTemplate,
+		},
+		{
+			Name: realm.KindScript, Noun: "script", InFiles: true, GrantsLogin: true, Form: scriptForm(),
+			Prepare: prepareScript, Keys: scriptKeys, References: scriptReferences, Minimize: minimizeScript, DisplayName: readName, Readable: withPlainSource,
+		},
+		{
+			Name: realm.KindNode, Noun: "node", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true,
+			Prepare: prepareNode, References: nodeReferences, Minimize: minimizeNode, Redact: redactNode, DisplayName: readNodeType, Secrets: listNodeSecrets,
+		},
+		{Name: realm.KindTree, Noun: "journey", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Prepare: prepareTree},
+	}
+}
+
+// Of returns the declaration of a kind, or the zero Kind if its documents are not configuration.
+func (t Table) Of(name realm.DocumentKind) Kind {
+	if i := slices.IndexFunc(t, func(k Kind) bool { return k.Name == name }); i >= 0 {
+		return t[i]
 	}
 	return Kind{}
 }
 
-// RealmKinds returns the kinds of configuration that each realm has for itself.
-func RealmKinds() (names []realm.DocumentKind) {
-	for _, k := range Kinds() {
+// OfRealms returns the kinds of configuration that each realm has for itself.
+func (t Table) OfRealms() (names []realm.DocumentKind) {
+	for _, k := range t {
 		if !k.Shared {
 			names = append(names, k.Name)
 		}
@@ -120,4 +182,12 @@ func (k Kind) realmOf(r realm.Name) realm.Name {
 		return realm.Root
 	}
 	return r
+}
+
+// Minimal returns the result of Minimize, if the kind has that function and the document exists.
+func (k Kind) Minimal(d realm.Document, global Bodies) json.RawMessage {
+	if k.Minimize == nil || d.Body == nil {
+		return d.Body
+	}
+	return k.Minimize(d, global)
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -11,7 +12,7 @@ import (
 // checkWritable refuses the writes of documents that are loaded from files.
 func (tx *Tx) checkWritable() error {
 	for _, w := range tx.writes {
-		equal := KindOf(w.Kind).EqualExceptSecret
+		equal := tx.service.Kinds.Of(w.Kind).EqualExceptSecret
 		if err := tx.service.Writable(w.Kind); err != nil && (equal == nil || w.Before == nil || w.After == nil || !equal(w.Before, w.After)) {
 			return err
 		}
@@ -19,39 +20,57 @@ func (tx *Tx) checkWritable() error {
 	return nil
 }
 
-// checkKeys refuses a change that gives a key a second owner, or removes a key that is still in use. It looks only
-// at the keys that the change adds or removes, so a violation in the stored data blocks nothing else.
-func (tx *Tx) checkKeys(ctx context.Context) error {
+// check applies the rules between documents to the result of the change. The error comes from the store.
+func (tx *Tx) check(ctx context.Context) (refusals Refusals, err error) {
 	if tx.isRestore {
-		return nil
+		return nil, nil
+	}
+	for _, kind := range tx.service.Kinds {
+		writes := slices.DeleteFunc(tx.Writes(), func(w Write) bool { return w.Kind != kind.Name })
+		if kind.Check == nil || len(writes) == 0 {
+			continue
+		}
+		found, err := kind.Check(ctx, tx, writes)
+		if err != nil {
+			return nil, err
+		}
+		refusals = append(refusals, found...)
 	}
 	indexes := map[realm.Name]*keyIndex{}
 	for _, w := range tx.writes {
-		kind := KindOf(w.Kind)
-		if kind.Keys == nil {
-			continue
-		}
 		if indexes[w.Realm] == nil {
-			indexes[w.Realm] = &keyIndex{documents: tx, realm: w.Realm}
+			indexes[w.Realm] = &keyIndex{kinds: tx.service.Kinds, documents: tx, realm: w.Realm}
 		}
-		before := kind.keysOf(w.documentWith(w.Before))
-		after := kind.keysOf(w.documentWith(w.After))
-		for _, key := range without(after, before) {
-			if err := indexes[w.Realm].checkUnique(ctx, key, w); err != nil {
-				return err
-			}
+		err := indexes[w.Realm].check(ctx, w)
+		if _, isInUse := errors.AsType[*ConflictError](err); err != nil && !isInUse && !errors.Is(err, realm.ErrTaken) {
+			return nil, err
 		}
-		for _, key := range without(before, after) {
-			if err := indexes[w.Realm].checkUnused(ctx, key, w); err != nil {
-				return err
-			}
+		refusals.add(w, err)
+	}
+	return refusals, nil
+}
+
+// check refuses a write that gives a key a second owner, or removes a key that is still in use. It looks only at the
+// keys that the write adds or removes, so a violation in the stored data blocks nothing else.
+func (x *keyIndex) check(ctx context.Context, w Write) error {
+	kind := x.kinds.Of(w.Kind)
+	before := kind.keysOf(w.documentWith(w.Before))
+	after := kind.keysOf(w.documentWith(w.After))
+	for _, key := range without(after, before) {
+		if err := x.checkUnique(ctx, key, w); err != nil {
+			return err
+		}
+	}
+	for _, key := range without(before, after) {
+		if err := x.checkUnused(ctx, key, w); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
 func (k Kind) keysOf(d realm.Document) []Key {
-	if d.Body == nil {
+	if d.Body == nil || k.Keys == nil {
 		return nil
 	}
 	return k.Keys(d)
@@ -63,6 +82,7 @@ func without(keys, others []Key) []Key {
 
 // keyIndex finds the owners and the users of keys in one realm. It reads the documents when it first needs them.
 type keyIndex struct {
+	kinds     Table
 	documents Reader
 	realm     realm.Name
 	owners    map[Key][]realm.Document
@@ -73,7 +93,7 @@ func (x *keyIndex) checkUnique(ctx context.Context, key Key, w Write) error {
 	owners, err := x.findOwners(ctx, key)
 	for _, other := range owners {
 		if other.Kind != w.Kind || other.ID != w.ID {
-			return realm.Taken(key.Field, key.Value, identify(other))
+			return realm.Taken(key.Field, key.Value, x.kinds.Identify(other))
 		}
 	}
 	return err
@@ -88,7 +108,7 @@ func (x *keyIndex) checkUnused(ctx context.Context, key Key, w Write) error {
 		return err
 	}
 	return &ConflictError{Reason: fmt.Sprintf("The %s is used by %s: change or delete the %s first",
-		KindOf(w.Kind).Noun, identify(users[0]), KindOf(users[0].Kind).Noun)}
+		x.kinds.Of(w.Kind).Noun, x.kinds.Identify(users[0]), x.kinds.Of(users[0].Kind).Noun)}
 }
 
 func (x *keyIndex) findOwners(ctx context.Context, key Key) (_ []realm.Document, err error) {
@@ -108,7 +128,7 @@ func (x *keyIndex) findUsers(ctx context.Context, key Key) (_ []realm.Document, 
 // build groups the realm's documents by their keys. choose returns the function that lists them for one kind.
 func (x *keyIndex) build(ctx context.Context, choose func(Kind) func(realm.Document) []Key) (map[Key][]realm.Document, error) {
 	byKey := map[Key][]realm.Document{}
-	for _, kind := range Kinds() {
+	for _, kind := range x.kinds {
 		listKeys := choose(kind)
 		if listKeys == nil {
 			continue
@@ -126,9 +146,9 @@ func (x *keyIndex) build(ctx context.Context, choose func(Kind) func(realm.Docum
 	return byKey, nil
 }
 
-// identify names a document in a message.
-func identify(d realm.Document) string {
-	kind := KindOf(d.Kind)
+// Identify names a document in a message.
+func (t Table) Identify(d realm.Document) string {
+	kind := t.Of(d.Kind)
 	if kind.DisplayName == nil {
 		return fmt.Sprintf("%s %.100s", kind.Noun, d.ID)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 
-	"sojourn/actors/node"
 	"sojourn/http/changelog"
 	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
@@ -22,9 +21,9 @@ type Reader interface {
 // Service changes the configuration on behalf of one source of changes, such as the REST API. All fields but
 // RealmsDir are required.
 type Service struct {
+	Environment
+
 	History *History
-	// NodeTypes declares which attributes of nodes are secret.
-	NodeTypes *node.Registry
 	// RealmsDir, if set, is the directory that owns the kinds with InFiles. This service cannot change those.
 	RealmsDir string
 	// Origin identifies the author of the change with the given context.
@@ -41,15 +40,9 @@ type Result struct {
 	Created  bool
 	// Journey is set if the change published a journey.
 	Journey journeyhistory.Result
+	// Warnings holds what Kind.Prepare has reported.
+	Warnings []Problem
 }
-
-// ConflictError refuses a change because of the state of the configuration. Its message says what to do.
-type ConflictError struct{ Reason string }
-
-func (e *ConflictError) Error() string { return e.Reason }
-
-// ErrTooLarge refuses a document of more than realm.MaxDocumentBytes.
-var ErrTooLarge = errors.New("the document is too large")
 
 // Document implements Reader.
 func (s *Service) Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
@@ -63,7 +56,7 @@ func (s *Service) Documents(ctx context.Context, kind realm.DocumentKind, r real
 
 // Writable returns a *ConflictError if the documents of a kind are loaded from files.
 func (s *Service) Writable(kind realm.DocumentKind) error {
-	if s.RealmsDir == "" || !KindOf(kind).InFiles {
+	if s.RealmsDir == "" || !s.Kinds.Of(kind).InFiles {
 		return nil
 	}
 	return &ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, " +
@@ -92,37 +85,40 @@ func (s *Service) Apply(ctx context.Context, log *slog.Logger, change func(*Tx) 
 }
 
 func (s *Service) try(ctx context.Context, log *slog.Logger, change func(*Tx) error) (Result, error) {
-	tx, err := s.plan(ctx, log, change)
+	tx, err := s.plan(ctx, change)
 	if err != nil || len(tx.writes) == 0 {
 		return Result{}, err
 	}
 	if err := tx.checkWritable(); err != nil {
 		return Result{}, err
 	}
-	err = tx.commit(ctx)
-	return tx.result, err
+	if err := tx.commit(ctx); err != nil {
+		return Result{}, err
+	}
+	for _, w := range tx.result.Warnings {
+		log.Warn("stored a document with a warning", "kind", string(w.Kind), "id", w.ID, "warning", w.Err.Error())
+	}
+	return tx.result, nil
 }
 
 // DryRun is like Apply, but stores nothing, and also works for documents that are loaded from files.
 func (s *Service) DryRun(ctx context.Context, change func(*Tx) error) (Result, error) {
-	tx, err := s.plan(ctx, slog.New(slog.DiscardHandler), change)
+	tx, err := s.plan(ctx, change)
 	return tx.result, err
 }
 
 // plan runs change, checks its result and adds the journey versions that it creates.
-func (s *Service) plan(ctx context.Context, log *slog.Logger, change func(*Tx) error) (*Tx, error) {
-	tx := &Tx{service: s, log: log, positions: map[documentKey]int{}}
+func (s *Service) plan(ctx context.Context, change func(*Tx) error) (*Tx, error) {
+	tx := s.newTx()
 	if err := change(tx); err != nil {
 		return tx, err
 	}
-	if err := tx.checkKeys(ctx); err != nil {
+	if refusals, err := tx.check(ctx); err != nil {
 		return tx, err
+	} else if len(refusals) > 0 {
+		return tx, refusals
 	}
 	return tx, tx.addJourneyVersions(ctx)
 }
 
-// Replace stores or deletes documents as they are, in one change. See Tx.Restore.
-func (s *Service) Replace(ctx context.Context, writes []realm.DocumentWrite) error {
-	_, err := s.Apply(ctx, s.History.Log, func(tx *Tx) error { return tx.Restore(ctx, writes...) })
-	return err
-}
+func (s *Service) newTx() *Tx { return &Tx{service: s, positions: map[Address]int{}} }

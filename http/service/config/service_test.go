@@ -45,7 +45,7 @@ func TestApplyRefusesOnlyNewViolations(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := apitest.New(t)
-			if err := f.Service.Replace(t.Context(), stored); err != nil {
+			if err := restore(f, stored...); err != nil {
 				t.Fatal(err)
 			}
 			change := func(tx *config.Tx) error { return tx.Write(t.Context(), c.writes...) }
@@ -80,7 +80,7 @@ func TestWhatAChangeHasReadHoldsAtItsCommit(t *testing.T) {
 				groups, err := tx.Documents(t.Context(), other.Kind, other.Realm)
 				runtime.Gosched()
 				other.Body = json.RawMessage(strconv.Itoa(len(groups)))
-				return errors.Join(err, tx.Put(t.Context(), other, realm.Precondition{}))
+				return errors.Join(err, tx.Write(t.Context(), realm.DocumentWrite{Document: other}))
 			})
 		})
 	}
@@ -101,11 +101,17 @@ func TestDefaultScriptOfANodeCannotBeDeleted(t *testing.T) {
 	changed := scriptDocument(id, "Check", "AUTHENTICATION_TREE_DECISION_NODE", `outcome = "false";`)
 	node := realm.Document{Kind: realm.KindNode, Realm: realm.Root, ID: apitest.NodeID, Body: []byte(`{"_type":{"_id":"ScriptedDecisionNode"},"script":"` + id + `"}`)}
 	f := apitest.New(t)
-	if err := f.Service.Replace(t.Context(), []realm.DocumentWrite{put(changed), put(node)}); err != nil {
+	if err := restore(f, put(changed), put(node)); err != nil {
 		t.Fatal(err)
 	}
 	_, err := f.Service.DryRun(t.Context(), func(tx *config.Tx) error { return tx.Delete(t.Context(), changed, realm.Precondition{}) })
 	if _, isRefused := errors.AsType[*config.ConflictError](err); !isRefused {
 		t.Errorf("got %v, want a conflict", err)
 	}
+}
+
+// restore stores documents without any check, as an earlier release may have.
+func restore(f *apitest.Fixture, writes ...realm.DocumentWrite) error {
+	_, err := f.Service.Apply(f.T.Context(), f.Service.History.Log, func(tx *config.Tx) error { return tx.Restore(f.T.Context(), writes...) })
+	return err
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"log/slog"
+	"errors"
 	"slices"
 
 	"sojourn/http/journeyhistory"
@@ -14,24 +14,17 @@ import (
 // Tx collects the writes of one change. It is not safe for concurrent use.
 type Tx struct {
 	service *Service
-	log     *slog.Logger
 	// guards holds the guard of each realm that was read, with the revision that it had before that.
 	guards    []realm.Document
 	writes    []Write
-	positions map[documentKey]int // of each document in writes
+	positions map[Address]int // of each document in writes
 	// isRestore is true if the writes return to a state that was stored before.
 	isRestore bool
-	// journey is the journey that the change publishes, if any, and draft the draft that it discards.
-	journey  journeyhistory.Publication
-	draft    realm.Document
-	versions []realm.DocumentWrite
-	result   Result
-}
-
-type documentKey struct {
-	kind  realm.DocumentKind
-	realm realm.Name
-	id    string
+	// journey is the journey that the change publishes, if any, and discarded its draft.
+	journey   journeyhistory.Publication
+	discarded realm.Document
+	versions  []realm.DocumentWrite
+	result    Result
 }
 
 // Write is the write of one document. Before is nil if the document is new, and After if it is deleted.
@@ -45,12 +38,18 @@ type Write struct {
 }
 
 // owner returns the realm in whose history w appears.
-func (w Write) owner() realm.Name {
-	if w.Kind == realm.KindRealm {
-		return realm.Name(w.ID)
+func (w Write) owner() realm.Name { return OwnerOf(w.documentWith(nil)) }
+
+// OwnerOf returns the realm that a document configures.
+func OwnerOf(d realm.Document) realm.Name {
+	if d.Kind == realm.KindRealm {
+		return realm.Name(d.ID)
 	}
-	return w.Realm
+	return d.Realm
 }
+
+// Address returns that of the written document.
+func (w Write) Address() Address { return Address{Kind: w.Kind, Realm: w.Realm, ID: w.ID} }
 
 func (w Write) documentWith(body []byte) realm.Document {
 	return realm.Document{Kind: w.Kind, Realm: w.Realm, ID: w.ID, Rev: w.rev, Body: body}
@@ -77,7 +76,7 @@ func (tx *Tx) watch(ctx context.Context, r realm.Name) error {
 
 // current returns the write of the document with the key of d. If tx has none, it changes nothing.
 func (tx *Tx) current(ctx context.Context, d realm.Document) (Write, error) {
-	if i, isWritten := tx.positions[documentKey{kind: d.Kind, realm: d.Realm, id: d.ID}]; isWritten {
+	if i, isWritten := tx.positions[AddressOf(d)]; isWritten {
 		return tx.writes[i], nil
 	}
 	if err := tx.watch(ctx, d.Realm); err != nil {
@@ -92,7 +91,7 @@ func (tx *Tx) record(w Write) error {
 	if len(w.After) > realm.MaxDocumentBytes {
 		return ErrTooLarge
 	}
-	key := documentKey{kind: w.Kind, realm: w.Realm, id: w.ID}
+	key := w.Address()
 	if i, isWritten := tx.positions[key]; isWritten {
 		tx.writes[i] = w
 		return nil
@@ -121,7 +120,7 @@ func (tx *Tx) Documents(ctx context.Context, kind realm.DocumentKind, r realm.Na
 		return nil, err
 	}
 	documents = slices.DeleteFunc(documents, func(d realm.Document) bool {
-		_, isWritten := tx.positions[documentKey{kind: kind, realm: r, id: d.ID}]
+		_, isWritten := tx.positions[AddressOf(d)]
 		return isWritten
 	})
 	for _, w := range tx.writes {
@@ -135,12 +134,21 @@ func (tx *Tx) Documents(ctx context.Context, kind realm.DocumentKind, r realm.Na
 
 // Put validates and stores a document. It returns realm.ErrConflict if the precondition does not hold.
 func (tx *Tx) Put(ctx context.Context, d realm.Document, p realm.Precondition) error {
-	return tx.Update(ctx, d, p, func(draft Draft) (json.RawMessage, error) {
-		if prepare := KindOf(d.Kind).Prepare; prepare != nil {
-			return prepare(draft)
-		}
-		return d.Body, nil
-	})
+	return tx.Update(ctx, d, p, Draft.Prepare)
+}
+
+// Prepare returns the body to store, by the rules of the draft's kind.
+func (d Draft) Prepare() (json.RawMessage, error) {
+	if prepare := d.Kinds.Of(d.Kind).Prepare; prepare != nil {
+		return prepare(d)
+	}
+	return withoutMetadata(d.Body, false)
+}
+
+func (tx *Tx) draft(d realm.Document, stored []byte) Draft {
+	return Draft{Document: d, Environment: &tx.service.Environment, Stored: stored, Now: tx.service.History.Now(), Warn: func(text string) {
+		tx.result.Warnings = append(tx.result.Warnings, Problem{Address: AddressOf(d), Err: errors.New(text)})
+	}}
 }
 
 // Update is like Put, with prepare in place of the kind's own function.
@@ -149,7 +157,7 @@ func (tx *Tx) Update(ctx context.Context, d realm.Document, p realm.Precondition
 	if err != nil {
 		return err
 	}
-	w.After, err = prepare(Draft{Document: d, Stored: w.After, Now: tx.service.History.Now(), NodeTypes: tx.service.NodeTypes, Log: tx.log})
+	w.After, err = prepare(tx.draft(d, w.After))
 	if err != nil {
 		return err
 	}
@@ -193,7 +201,7 @@ func (tx *Tx) Write(ctx context.Context, writes ...realm.DocumentWrite) error {
 	return nil
 }
 
-// Restore is like Write, for documents from a backup. It exempts the change from the rules for keys and aliases,
+// Restore is like Write, for documents from a backup. It exempts the change from the rules between documents,
 // because whatever an earlier release has stored must be accepted again.
 func (tx *Tx) Restore(ctx context.Context, writes ...realm.DocumentWrite) error {
 	tx.isRestore = true
@@ -210,8 +218,33 @@ func (tx *Tx) Publish(ctx context.Context, p journeyhistory.Publication) error {
 			return err
 		}
 		if draft.Rev == p.DiscardDraft {
-			tx.draft = draft
+			tx.discarded = draft
 		}
 	}
 	return tx.Write(ctx, p.Writes...)
+}
+
+// Writes returns the writes so far.
+func (tx *Tx) Writes() []Write { return slices.Clone(tx.writes) }
+
+// NewRealms returns the realms that tx creates.
+func (tx *Tx) NewRealms() (names []realm.Name) {
+	for _, w := range tx.writes {
+		if w.Kind == realm.KindRealm && w.Before == nil && w.After != nil {
+			names = append(names, w.owner())
+		}
+	}
+	return names
+}
+
+// realmsWithin returns a realm and all realms below it.
+func (tx *Tx) realmsWithin(ctx context.Context, root realm.Name) ([]realm.Name, error) {
+	all, err := tx.Documents(ctx, realm.KindRealm, realm.Root)
+	names := []realm.Name{root}
+	for _, d := range all {
+		if name := realm.Name(d.ID); name != root && name.IsWithin(root) {
+			names = append(names, name)
+		}
+	}
+	return names, err
 }

@@ -47,13 +47,14 @@ func BelowBaseline(document, path string, value json.RawMessage) (BaselineSettin
 // InitialGlobalDocument returns the global document "sojourn" of a new installation.
 func InitialGlobalDocument() (json.RawMessage, error) { return withBaseline(nil, baseline(), true) }
 
-// InitialDocument returns the document "sojourn" of a new realm, or nil if the realm inherits the whole baseline.
+// InitialDocument returns the document "sojourn" of a new realm with the baseline settings that it neither sets
+// nor inherits, or nil if there are none.
 func (l Layers) InitialDocument() (json.RawMessage, error) {
-	gaps, err := Layers{Process: l.Process, Global: l.Global}.findBaselineGaps("")
-	if err != nil {
+	gaps, err := l.findBaselineGaps(FromRealm)
+	if err != nil || len(gaps) == 0 {
 		return nil, err
 	}
-	return withBaseline(nil, gaps, false)
+	return withBaseline(l.Realm[realm.DocumentSojourn], gaps, false)
 }
 
 // KeepBaseline returns body, which is about to replace the realm's or the global document "sojourn", with

@@ -3,6 +3,7 @@ package settings
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	"sojourn/internal/amjson"
@@ -14,6 +15,10 @@ import (
 type Setting struct {
 	// Document is the settings document's ID. Path is the attribute's dotted path in that document.
 	Document, Path string
+	// Group is the first part of Path if the attribute is nested, and empty otherwise.
+	Group string
+	// Secret is true if the API never returns the value.
+	Secret bool
 	// Global and Realm indicate whether the setting can be set globally and per realm. GlobalInAM
 	// indicates that AM has it only globally.
 	Global, Realm, GlobalInAM bool
@@ -31,6 +36,9 @@ type Setting struct {
 	// settings.
 	Choices []string
 }
+
+// Name returns the setting's key within its group.
+func (s Setting) Name() string { return strings.TrimPrefix(s.Path, s.Group+".") }
 
 // JourneyName is the AllowedValues of a setting that names a journey.
 const JourneyName = "journey name"
@@ -77,7 +85,7 @@ func (a attribute) toSetting(document string, global bool) Setting {
 		panic("realm: the default of " + a.path() + " is not valid JSON: " + err.Error())
 	}
 	return Setting{
-		Document: document, Path: a.path(), Global: global, Realm: !global, GlobalInAM: a.globalInAM, AllowedValues: a.allowedValues, Description: a.description,
+		Document: document, Path: a.path(), Group: a.group, Secret: a.secret, Global: global, Realm: !global, GlobalInAM: a.globalInAM, AllowedValues: a.allowedValues, Description: a.description,
 		Ignored: a.ignored, Default: defaultValue, ProcessDefault: a.processDefault, Unit: a.unit, Choices: a.choices,
 	}
 }

@@ -285,6 +285,7 @@ func miscFamilies() []family {
 			r.addCount(nonNegative(cur.Jobs[logout.JobKind].Failed), "abandoned")
 		}},
 		{"sojourn_backchannel_logouts_pending", "Back-channel logout tokens that wait for delivery. Only the leader reports more than 0.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.Jobs[logout.JobKind].Pending) })},
+		{"sojourn_realm_file_errors", "Errors in the files of this member's realmsDir. What they concern stays as it was.", gauge, nil, singleValue(func(s *Sample) float64 { return float64(s.RealmFileErrors) })},
 		{"sojourn_jobs_total", "Attempts at background jobs. done: succeeded. retrying: failed, and will be repeated. failed: abandoned.", counter, []string{"kind", "outcome"}, func(r *rowSet, cur, _ *Sample) {
 			for _, kind := range slices.Sorted(maps.Keys(cur.Jobs)) {
 				r.addCount(nonNegative(cur.Jobs[kind].Done), string(kind), "done")

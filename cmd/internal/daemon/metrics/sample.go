@@ -35,14 +35,15 @@ type Sample struct {
 	Logins    LoginCounts
 	// ByJourney counts finished logins per journey. LoginMedian is the median login duration in
 	// seconds, or nil if there were no recent logins.
-	ByJourney      []logbook.Count
-	LoginMedian    *float64
-	Hashing        userstore.HashPoolMetrics
-	PasswordChecks userstore.EmbeddedMetrics
-	Server         server.Metrics
-	Requests       []server.RouteStats
-	Jobs           map[job.Kind]job.Metrics
-	Mail           outbox.Metrics
+	ByJourney       []logbook.Count
+	LoginMedian     *float64
+	Hashing         userstore.HashPoolMetrics
+	PasswordChecks  userstore.EmbeddedMetrics
+	Server          server.Metrics
+	Requests        []server.RouteStats
+	Jobs            map[job.Kind]job.Metrics
+	RealmFileErrors int
+	Mail            outbox.Metrics
 	// AuditDropped counts audit events that could not be written. It is nil if the audit log is
 	// disabled.
 	AuditDropped *int64

@@ -42,7 +42,7 @@ var mutants = []mutant{
 		{editorFile, "if revoked != revokeNothing {\n", "if revoked != revokeNothing && !changes.Password {\n"},
 	}},
 	{"an email change revokes nothing", revocationRule, "", []edit{
-		{editorFile, "case changes.Email && len(before.Values(identity.AttributeEmail)) > 0:", "case false:"},
+		{editorFile, "case changes.Email && len(before.Values(identity.AttributeEmail))+len(changes.FormerRecipients) > 0:", "case false:"},
 	}},
 	{"disabling moves no marker", revocationRule, "", []edit{
 		{editorFile, "if revoked != revokeNothing {\n", "if revoked != revokeNothing && revoked != revokeAccount {\n"},
