@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -62,9 +61,6 @@ func fetchChanges(ctx context.Context, c *client.Client, q changelog.Query, limi
 	for {
 		q.Limit = limit - len(found)
 		page, err := c.ConfigChanges(ctx, q)
-		if client.IsStatus(err, http.StatusNotFound) {
-			return nil, fmt.Errorf("list configuration changes: %w: the change history requires release 0.4.0 on the server", err)
-		}
 		if err != nil {
 			return nil, fmt.Errorf("list configuration changes: %w", err)
 		}

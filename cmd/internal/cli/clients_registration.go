@@ -132,7 +132,7 @@ remove one, run "sojourn clients remove ID".`,
 }
 
 // noteRegistrations points out the self-registered clients, which "clients list" omits. It ignores
-// errors, because release 0.3.0 cannot list them.
+// errors, because the note is only a hint.
 func noteRegistrations(ctx context.Context, env Env, c *client.Client, realmPath string) {
 	if all, _ := c.Registrations(ctx, realmPath); len(all) > 0 {
 		fmt.Fprintf(env.Stderr, "self-registered clients not shown: %d; \"sojourn clients registration list\" shows them\n", len(all))

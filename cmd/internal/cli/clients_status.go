@@ -72,7 +72,7 @@ application's.`,
 
 func warnOfMissingMembers(env Env, coverage clientstatus.Coverage) {
 	if len(coverage.MissingMembers) > 0 {
-		fmt.Fprintf(env.Stderr, "warning: requests to these members are not included, because they are down or run an earlier release: %s\n",
+		fmt.Fprintf(env.Stderr, "warning: requests to these members are not included, because they are unreachable: %s\n",
 			command.Printable(strings.Join(coverage.MissingMembers, ", ")))
 	}
 }

@@ -56,7 +56,7 @@ The flag --since accepts the same times as in "sojourn logins", and is rounded d
 
 func warnOfMissingCounts(env command.Env, t logbook.Traffic) {
 	if len(t.MissingMembers) > 0 {
-		fmt.Fprintf(env.Stderr, "warning: the counts of these members are missing, because they are unreachable or older than release 0.4.0: %s\n",
+		fmt.Fprintf(env.Stderr, "warning: the counts of these members are missing, because they are unreachable: %s\n",
 			command.Printable(strings.Join(t.MissingMembers, ", ")))
 	}
 }

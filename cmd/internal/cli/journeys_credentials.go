@@ -113,7 +113,7 @@ func (f *credentialFlags) validate(checkedFile string) error {
 
 // readEarlier returns the journeys to compare with, or an empty set if no flag specifies any.
 func (f *credentialFlags) readEarlier(cmd *cobra.Command, env command.Env, member *command.Member) (journeys.Content, error) {
-	earlier := journeys.Content{Set: &tree.Set{}, Scripts: map[string]tree.Script{}}
+	earlier := journeys.Content{Set: &tree.Set{}, Resources: journeys.Resources{Scripts: map[string]tree.Script{}}}
 	switch {
 	case f.compareServer:
 		err := member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) (err error) {

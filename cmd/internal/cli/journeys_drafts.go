@@ -28,9 +28,6 @@ changes, which retain the YAML comments of a published journey.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			drafts, err := c.JourneyDrafts(ctx, realmPath)
-			if client.IsStatus(err, http.StatusNotFound) {
-				return fmt.Errorf("there is no realm %s, or the server is older than release 0.4.0", realmPath)
-			}
 			if err != nil {
 				return fmt.Errorf("list drafts: %w", err)
 			}
@@ -62,7 +59,7 @@ func newDraftsDiscardCommand(env command.Env, member *command.Member) *cobra.Com
 // names.
 func explainAttachmentError(action, noun, journey, realmPath string, err error) error {
 	if client.IsStatus(err, http.StatusNotFound) {
-		return fmt.Errorf("there is no %s for journey %q in realm %s, or the server is older than release 0.4.0", noun, journey, realmPath)
+		return fmt.Errorf("there is no %s for journey %q in realm %s", noun, journey, realmPath)
 	}
 	return fmt.Errorf("%s the %s of journey %q: %w", action, noun, journey, err)
 }

@@ -89,7 +89,7 @@ func formatVersionRow(v countedVersion) []string {
 // explainHistoryError describes the failure of an action on a journey's history.
 func explainHistoryError(action, journey, realmPath string, err error) error {
 	if client.IsStatus(err, http.StatusNotFound) {
-		return fmt.Errorf("there is no journey %q in realm %s, or the server is older than release 0.4.0; \"sojourn journeys list\" shows the journeys", journey, realmPath)
+		return fmt.Errorf("there is no journey %q in realm %s; \"sojourn journeys list\" shows the journeys", journey, realmPath)
 	}
 	return fmt.Errorf("%s journey %q: %w", action, journey, err)
 }

@@ -10,7 +10,6 @@ import (
 
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
-	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
 	"sojourn/http/manage/journeys"
@@ -61,7 +60,7 @@ are imported.`,
 				return err
 			}
 			stderrEnv := command.Env{Stdout: env.Stderr, Stderr: env.Stderr}
-			_, valid, err := validateAndReportJourneys(ctx, stderrEnv, stored, export, resources, false)
+			_, valid, err := validateAndReportJourneys(ctx, stderrEnv, stored, export, &resources, false)
 			if err != nil && !errors.Is(err, errInvalidJourneys) {
 				return err
 			}
@@ -116,23 +115,16 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realm
 	if len(valid) == 0 && total > 0 {
 		return fmt.Errorf("nothing was stored: %w; %s", errInvalidJourneys, advice)
 	}
-	warnings, err := realmdir.KeepSecrets(ctx, c, realmPath, valid)
-	if err != nil {
-		return err
-	}
-	for _, warning := range warnings {
-		fmt.Fprintln(env.Stderr, "warning:", command.Printable(warning))
-	}
 	progress := command.NewProgress(env)
 	defer progress.Done()
 	stored := 0
 	var rejected []string
-	lockouts := map[string]changelog.Lockout{}
+	results := map[string]changelog.Publication{}
 	for i, journey := range valid {
 		progress.Show("%d of %d: %s", i+1, len(valid), command.Printable(journey.Tree.Name))
-		result, err := journeys.StoreWith(ctx, c, realmPath, journey, options)
+		result, err := journeys.Store(ctx, c, realmPath, journey, options)
 		if err == nil {
-			lockouts[journey.Tree.Name] = result.Lockout
+			results[journey.Tree.Name] = result
 			stored++
 			continue
 		}
@@ -143,7 +135,11 @@ func storeJourneys(ctx context.Context, env command.Env, c *client.Client, realm
 	}
 	progress.Done()
 	for _, journey := range valid {
-		warnAboutLockout(env, realmPath, journey.Tree.Name, lockouts[journey.Tree.Name])
+		result := results[journey.Tree.Name]
+		for _, warning := range result.Warnings {
+			fmt.Fprintf(env.Stderr, "warning: journey %q: %s\n", journey.Tree.Name, command.Printable(warning))
+		}
+		warnAboutLockout(env, realmPath, journey.Tree.Name, result.Lockout)
 	}
 	for _, message := range rejected {
 		fmt.Fprintln(env.Stderr, message)

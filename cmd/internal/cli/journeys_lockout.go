@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -14,7 +13,7 @@ import (
 	"sojourn/internal/shellword"
 )
 
-const keepAccessUsage = "refuse a change that would lock administrators out (requires 0.4.0)"
+const keepAccessUsage = "refuse a change that would lock administrators out"
 
 // warnAboutLockout prints why administrators may be unable to sign in after a change of the named journey,
 // and the command that undoes the change.
@@ -36,10 +35,8 @@ func warnAboutLockout(env command.Env, realmPath, name string, lockout changelog
 func checkDeletion(ctx context.Context, c *client.Client, realmPath, name string, keepAccess bool) (changelog.Lockout, error) {
 	lockout, err := c.PreviewJourneyDeletion(ctx, realmPath, name)
 	switch {
-	case !keepAccess: // the result is only advice, and earlier releases have none
+	case !keepAccess: // the result is only advice
 		return lockout, nil
-	case client.IsStatus(err, http.StatusNotFound):
-		return lockout, explainHistoryError("delete", name, realmPath, err)
 	case lockout.Certain:
 		return lockout, fmt.Errorf("journey %q was not deleted, because that would lock administrators out: %s; to delete it anyway, omit --keep-access", name, lockout.Problems[0])
 	}

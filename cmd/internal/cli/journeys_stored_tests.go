@@ -82,9 +82,7 @@ func uploadTests(ctx context.Context, c *client.Client, realmPath, journey, text
 	case stored != text && !replace:
 		return fmt.Errorf("journey %q already has other stored tests: download them first, or pass --replace", journey)
 	}
-	if _, err = c.PutJourneyTests(ctx, realmPath, journey, rev, text); client.IsStatus(err, http.StatusNotFound) {
-		return fmt.Errorf("there is no realm %s, or the server is older than release 0.4.0", realmPath)
-	} else if err != nil {
+	if _, err = c.PutJourneyTests(ctx, realmPath, journey, rev, text); err != nil {
 		return fmt.Errorf("store the tests of journey %q: %w", journey, err)
 	}
 	return nil

@@ -145,7 +145,7 @@ func applyUpdates(ctx context.Context, c *client.Client, rows []updateRow) error
 		case row.Kind == builtin.KindEmailTemplate:
 			_, err = c.PutEmailTemplate(ctx, row.Realm, row.Name, row.Template)
 		default:
-			err = managejourneys.Store(ctx, c, row.Realm, row.Journey, false)
+			_, err = managejourneys.Store(ctx, c, row.Realm, row.Journey, client.JourneyOptions{})
 		}
 		if client.IsStatus(err, http.StatusConflict) {
 			return fmt.Errorf("cannot update realm %s: %w\nFor realms that are served from a directory (realmsDir), replace the files "+

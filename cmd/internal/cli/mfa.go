@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -44,12 +43,8 @@ type mfaPolicy struct {
 	revision string
 }
 
-// errOldMember means that the member would store a setting of release 0.4.0 and ignore it.
-var errOldMember = errors.New("the member runs release 0.3.0 or earlier, which cannot enforce an MFA policy: upgrade all members first")
-
 // fetchMFAPolicy reads from a realm's effective settings which users must use MFA. It does not look
-// up the OAuth clients that require MFA, so the Clients field is empty. It returns errOldMember if
-// the server's release has no MFA policy settings.
+// up the OAuth clients that require MFA, so the Clients field is empty.
 func fetchMFAPolicy(ctx context.Context, c *client.Client, realmPath string) (mfaPolicy, error) {
 	all, err := c.SettingsInForce(ctx, realmPath)
 	if err != nil {
@@ -66,9 +61,6 @@ func fetchMFAPolicy(ctx context.Context, c *client.Client, realmPath string) (mf
 				return p, fmt.Errorf("read %s of realm %s: %w", s.Setting, realmPath, err)
 			}
 		}
-	}
-	if p.Mode == "" {
-		return p, errOldMember
 	}
 	return p, nil
 }

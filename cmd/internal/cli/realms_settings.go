@@ -162,9 +162,6 @@ can be nested, as "sojourn realms get" prints it, or use dotted keys such as
 			default:
 				err = c.ChangeSettings(ctx, realmPath, service, body)
 			}
-			if client.IsStatus(err, http.StatusMethodNotAllowed) {
-				return fmt.Errorf("set %s of %s: the server at %s runs an older release that cannot change single settings: upgrade it, or pass all settings with --replace", service, args[0], member.URL())
-			}
 			if err != nil {
 				return explainMissingService(service, fmt.Errorf("set %s of %s: %w", service, args[0], err))
 			}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"os"
 	"slices"
@@ -128,8 +127,6 @@ func restoreRealm(ctx context.Context, env Env, member *command.Member, backupFi
 			warnBelowBaseline(ctx, env, c, realm)
 		}
 		switch {
-		case client.IsStatus(err, http.StatusNotImplemented):
-			return fmt.Errorf("%w: this member's release cannot restore a single realm: upgrade it, or select an upgraded member with --server", err)
 		case err != nil:
 			return err
 		case asJSON:

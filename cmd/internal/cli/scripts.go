@@ -19,6 +19,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
 	"sojourn/http/journeytest"
+	"sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
 )
 
@@ -71,30 +72,12 @@ func loadScripts(cmd *cobra.Command, env command.Env, member *command.Member, ar
 // fetchRealmScripts fetches a realm's scripts, including those of Node Designer types. The map key
 // is the script ID or the node type name.
 func fetchRealmScripts(ctx context.Context, c *client.Client, realmPath string) (map[string]tree.Script, error) {
-	all := tree.Journey{Scripts: map[string]tree.Script{}, Nodes: map[tree.NodeID]tree.Config{}}
-	scripts, err := c.Scripts(ctx, realmPath)
+	scripts, err := journeys.FetchScripts(ctx, c, realmPath)
 	if err != nil {
 		return nil, err
 	}
-	for _, raw := range scripts {
-		s, err := tree.DecodeScript(raw)
-		if err != nil {
-			return nil, fmt.Errorf("parse a stored script: %w", err)
-		}
-		all.Scripts[s.ID] = s
-	}
-	nodes, err := c.Nodes(ctx, realmPath)
-	if err != nil {
-		return nil, err
-	}
-	for _, raw := range nodes {
-		n, err := tree.DecodeNode(raw)
-		if err != nil {
-			return nil, fmt.Errorf("parse a stored node: %w", err)
-		}
-		all.Nodes[n.ID] = n
-	}
-	return all.AllScripts(), nil
+	nodes, err := journeys.FetchNodes(ctx, c, realmPath)
+	return tree.Journey{Scripts: scripts, Nodes: nodes}.AllScripts(), err
 }
 
 // readScriptFile reads the JavaScript file args[0] as a single script. It has the same signature as

@@ -162,7 +162,7 @@ func warnOfDuplicateEmails(ctx context.Context, env Env, c *client.Client, realm
 }
 
 // checkDuplicateEmails is the doctor check for duplicate email addresses. It reports no failure of its
-// own, because the cluster check explains an unavailable server or an older release.
+// own, because the cluster check explains an unavailable server.
 func checkDuplicateEmails(ctx context.Context, member command.Member) (findings []doctor.Finding) {
 	_ = member.WithClient(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		findings, err = findDuplicateEmails(ctx, c, client.Global)

@@ -87,7 +87,7 @@ func fetchUserDetails(ctx context.Context, c *client.Client, realmPath, name str
 	d.Sessions = len(sessions)
 	for _, kind := range wire.DeviceKinds() {
 		devices, err := c.Devices(ctx, realmPath, user.Name, kind)
-		if err != nil && !client.IsStatus(err, http.StatusNotFound) { // earlier releases return 404 for device kinds that they do not support
+		if err != nil {
 			return d, err
 		}
 		for _, device := range devices {

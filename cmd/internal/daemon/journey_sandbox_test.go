@@ -94,7 +94,8 @@ func TestTryingAJourneyHasNoRealEffects(t *testing.T) {
 	export, err := builtin.Decode(fmt.Appendf(nil, sandboxJourneys, address.Port))
 	must(err)
 	for _, j := range export.Journeys {
-		must(journeys.Store(ctx, c, realm, j, false))
+		_, err := journeys.Store(ctx, c, realm, j, client.JourneyOptions{})
+		must(err)
 	}
 	signIn := func(user string) (token string) {
 		t.Helper()

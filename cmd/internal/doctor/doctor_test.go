@@ -157,7 +157,6 @@ func TestMembers(t *testing.T) {
 	older.Name, older.Protocol = "m3", 1
 	alive.Version = "1.0"
 	expect(t, CheckVersions([]wire.ClusterMember{alive, dead}), OK, "all members run Sojourn 1.0")
-	expect(t, CheckVersions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 an earlier release")
 	older.Version = "0.9"
 	expect(t, CheckVersions([]wire.ClusterMember{alive, older}), Warning, "m1 1.0, m3 0.9")
 }

@@ -71,8 +71,7 @@ func CheckCluster(members []wire.ClusterMember) []Finding {
 	return slices.Concat(findings, checkSkewedMembers(members), checkSlowMembers(members), checkDistance(members))
 }
 
-// CheckVersions warns if the live members run different versions of Sojourn. A member that reports
-// no release is listed as running an earlier release.
+// CheckVersions warns if the live members run different versions of Sojourn.
 func CheckVersions(members []wire.ClusterMember) Finding {
 	const check = "versions"
 	var versions, descriptions []string
@@ -81,7 +80,7 @@ func CheckVersions(members []wire.ClusterMember) Finding {
 			continue
 		}
 		versions = append(versions, m.Version)
-		descriptions = append(descriptions, m.Name+" "+cmp.Or(m.Release(), "an earlier release"))
+		descriptions = append(descriptions, m.Name+" "+m.Release())
 	}
 	if slices.Sort(versions); len(slices.Compact(versions)) < 2 {
 		return newFinding(check, "all members run Sojourn %s", strings.Join(slices.Compact(versions), ""))

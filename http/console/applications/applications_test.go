@@ -184,7 +184,7 @@ func TestListIsPagedAndSearched(t *testing.T) {
 		f.Docs.All[apitest.DocumentKey{Kind: realm.KindClient, Realm: "/", ID: id}] = realm.Document{Kind: realm.KindClient, Realm: "/", ID: id, Body: []byte("{}")}
 	}
 	f.Clients.MissingMembers = []string{"m3"}
-	first := f.chief.Get("/applications").Expect(http.StatusOK, "app49", "51 applications", "earlier release: m3")
+	first := f.chief.Get("/applications").Expect(http.StatusOK, "app49", "51 applications", "unreachable: m3")
 	next := regexp.MustCompile(`after=[\w-]+`).FindString(first.HTML)
 	for _, query := range []string{next, "search=GRAFANA.example"} {
 		if page := f.chief.Get("/applications?"+query).Expect(http.StatusOK, "Grafana"); strings.Contains(page.Text(), "app49") {

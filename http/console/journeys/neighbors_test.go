@@ -9,6 +9,7 @@ import (
 
 	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
+	"sojourn/http/client"
 	"sojourn/http/console/consoletest"
 	manage "sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
@@ -22,7 +23,8 @@ func (p publishFixture) importYAML(text string) {
 	p.must(err)
 	export, err := tree.DecodeExport(raw)
 	p.must(err)
-	p.must(manage.Store(p.T.Context(), p.api, "/", export.Journeys[0], false))
+	_, err = manage.Store(p.T.Context(), p.api, "/", export.Journeys[0], client.JourneyOptions{})
+	p.must(err)
 }
 
 const builtInLoginYAML = `journeys:

@@ -250,7 +250,7 @@ func TestPublishAfterAnotherChange(t *testing.T) {
 	review = outdated.Submit("Update the draft", nil).Expect(http.StatusOK, "Publish as version 3")
 
 	// A member stores the journey, and fails before it removes the draft.
-	_, err := manage.StoreWith(t.Context(), p.api, "/", p.readDraft("Password").Journey(), client.JourneyOptions{})
+	_, err := manage.Store(t.Context(), p.api, "/", p.readDraft("Password").Journey(), client.JourneyOptions{})
 	p.must(err)
 	p.review("Password").Expect(http.StatusOK, "Already published", "Close the draft")
 	review.Submit("Publish", nil).Expect(http.StatusOK, "already has the content")
@@ -298,7 +298,8 @@ func TestPublishingWithoutAChangeExportsTheSameJourney(t *testing.T) {
 		}
 		p := newPublishFixture(t)
 		for _, j := range export.Journeys {
-			p.must(manage.Store(t.Context(), p.api, "/", j, true))
+			_, err := manage.Store(t.Context(), p.api, "/", j, client.JourneyOptions{Force: true})
+			p.must(err)
 		}
 		for _, j := range export.Journeys {
 			p.republish(j.Tree.Name)
@@ -328,7 +329,7 @@ func (p publishFixture) republish(name string) {
 		_, err = review.Publish(p.T.Context(), p.api, "/", revision, "", "")
 		p.must(err)
 	}
-	_, err = manage.StoreWith(p.T.Context(), p.api, "/", j, client.JourneyOptions{Force: true, Prune: true})
+	_, err = manage.Store(p.T.Context(), p.api, "/", j, client.JourneyOptions{Force: true, Prune: true})
 	p.must(err)
 
 	after, newRevision := p.export(name)

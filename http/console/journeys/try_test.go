@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
+	"sojourn/http/client"
 	"sojourn/http/console/consoletest"
 	"sojourn/http/journeytest"
 	manage "sojourn/http/manage/journeys"
@@ -59,7 +60,7 @@ func newTrialServer(t *testing.T, realmPath string) (server, *consoletest.Browse
 		t.Fatal(err)
 	}
 	for _, j := range export.Journeys {
-		if err := manage.Store(t.Context(), s.Client(t), realmPath, j, false); err != nil {
+		if _, err := manage.Store(t.Context(), s.Client(t), realmPath, j, client.JourneyOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}

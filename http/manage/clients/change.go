@@ -41,9 +41,6 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 	if o.grantsRole() && (app.Public || !slices.Contains(app.GrantTypes, "client_credentials")) {
 		return nil, errRoleNeedsService
 	}
-	if err := o.checkSupport(ctx, c, realmPath); err != nil {
-		return nil, err
-	}
 	patch := o.buildAttributes()
 	if app.Public && o.Redirects != nil {
 		derived := extractOrigins(app.Redirects)

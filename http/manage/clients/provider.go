@@ -16,9 +16,9 @@ import (
 // already set up and shows a consent page to all users, a note says how to turn that page off,
 // unless skipConsentHint is true.
 func EnsureOpenIDProvider(ctx context.Context, c *client.Client, realmPath string, skipConsentHint bool) ([]Note, error) {
-	notes, err := createOpenIDProvider(ctx, c, realmPath)
+	err := createOpenIDProvider(ctx, c, realmPath)
 	if err == nil {
-		return append(notes, Note{Text: fmt.Sprintf("enabled OpenID Connect for realm %s (see: sojourn realms get %[1]s %s)", realmPath, realm.DocumentProvider)}), nil
+		return []Note{{Text: fmt.Sprintf("enabled OpenID Connect for realm %s (see: sojourn realms get %[1]s %s)", realmPath, realm.DocumentProvider)}}, nil
 	}
 	if !client.IsStatus(err, http.StatusConflict) {
 		return nil, fmt.Errorf("enable OpenID Connect for realm %s: %w", realmPath, err)
@@ -44,35 +44,18 @@ func EnsureOpenIDProvider(ctx context.Context, c *client.Client, realmPath strin
 const defaultRefreshMaxSeconds = 30 * 24 * 60 * 60
 
 // createOpenIDProvider enables OpenID Connect for a realm by creating its OpenID provider settings.
-// It returns an error with status 409 if the settings already exist. The settings make the "sub"
-// claim the user ID, or the username if the server runs release 0.3.0, which supports only
-// usernames. That release also lacks offline access and the absolute refresh token lifetime.
-func createOpenIDProvider(ctx context.Context, c *client.Client, realmPath string) ([]Note, error) {
-	create := func(extensions map[string]any) error {
-		extensions["scopeClaim"] = "string"
-		body, err := json.Marshal(map[string]map[string]any{
-			"consent": {"clientsCanSkipConsent": true}, "advancedOAuth2Config": {"supportedScopes": defaultScopes()},
-			"advancedOIDCConfig": {"alwaysAddClaimsToToken": true}, // many applications never call the userinfo endpoint
-			"sojournConfig":      extensions,
-			"deviceCodeConfig":   {"deviceUserCodeCharacterSet": realm.RecommendedUserCodeCharacters},
-			"coreOIDCConfig":     {"supportedClaims": strings.Fields("sub name given_name family_name preferred_username zoneinfo locale email email_verified groups")},
-		})
-		if err != nil {
-			return err
-		}
-		return c.CreateSettings(ctx, realmPath, realm.DocumentProvider, body)
-	}
-	old, err := runsOldRelease(ctx, c, realmPath)
+// It returns an error with status 409 if the settings already exist.
+func createOpenIDProvider(ctx context.Context, c *client.Client, realmPath string) error {
+	body, err := json.Marshal(attributes{
+		"consent":              {"clientsCanSkipConsent": true},
+		"advancedOAuth2Config": {"supportedScopes": defaultScopes()},
+		"advancedOIDCConfig":   {"alwaysAddClaimsToToken": true}, // many applications never call the userinfo endpoint
+		groupSojourn:           {"scopeClaim": "string", "subject": "id", "offlineAccess": true, "refreshTokenMaxLifetime": defaultRefreshMaxSeconds},
+		"deviceCodeConfig":     {"deviceUserCodeCharacterSet": realm.RecommendedUserCodeCharacters},
+		"coreOIDCConfig":       {"supportedClaims": strings.Fields("sub name given_name family_name preferred_username zoneinfo locale email email_verified groups")},
+	})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if !old {
-		return nil, create(map[string]any{"subject": "id", "offlineAccess": true, "refreshTokenMaxLifetime": defaultRefreshMaxSeconds})
-	}
-	if err := create(map[string]any{"subject": "username"}); err != nil {
-		return nil, err
-	}
-	warning := warningf("the claim sub will be the user's name, because not all members run release 0.4.0. To use IDs, finish the upgrade and run this before the first login:")
-	warning.Command = []string{"realms", "set", realmPath, realm.DocumentProvider, "sojournConfig.subject=id"}
-	return []Note{warning}, nil
+	return c.CreateSettings(ctx, realmPath, realm.DocumentProvider, body)
 }

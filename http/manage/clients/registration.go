@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 
@@ -18,12 +17,6 @@ import (
 func EnableRegistration(ctx context.Context, c *client.Client, realmPath string, o Options) ([]Note, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
-	}
-	switch old, err := runsOldRelease(ctx, c, realmPath); {
-	case err != nil:
-		return nil, err
-	case old:
-		return nil, errors.New("the member runs release 0.3.0 or earlier, which has no dynamic client registration: upgrade all members first")
 	}
 	notes, err := EnsureOpenIDProvider(ctx, c, realmPath, true)
 	if err != nil {

@@ -2,10 +2,8 @@ package journeys
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 
 	"sojourn/actors/tree"
@@ -32,7 +30,7 @@ func AddMissing(ctx context.Context, c *client.Client, realmPath string, journey
 	if err != nil {
 		return nil, err
 	}
-	storedTemplates, err := fetchTemplateNames(ctx, c, realmPath)
+	storedTemplates, err := fetchTemplates(ctx, c, realmPath)
 	if err != nil {
 		return nil, err
 	}
@@ -40,36 +38,16 @@ func AddMissing(ctx context.Context, c *client.Client, realmPath string, journey
 		addition := Addition{Name: j.Tree.Name, Existed: stored.Trees[j.Tree.Name] != nil}
 		if !addition.Existed {
 			for _, name := range slices.Sorted(maps.Keys(j.EmailTemplates)) {
-				if storedTemplates[name] {
+				if storedTemplates[name] != nil {
 					addition.ExistingTemplates = append(addition.ExistingTemplates, name)
 					delete(j.EmailTemplates, name)
 				}
 			}
-			if err := Store(ctx, c, realmPath, j, false); err != nil {
+			if _, err := Store(ctx, c, realmPath, j, client.JourneyOptions{}); err != nil {
 				return additions, fmt.Errorf("store journey %q: %w", j.Tree.Name, err)
 			}
 		}
 		additions = append(additions, addition)
 	}
 	return additions, nil
-}
-
-// fetchTemplateNames returns the names of a realm's email templates. It returns none if the server runs
-// release 0.1.0, which cannot list them.
-func fetchTemplateNames(ctx context.Context, c *client.Client, realmPath string) (map[string]bool, error) {
-	templates, err := c.EmailTemplates(ctx, realmPath)
-	if err != nil && !client.IsStatus(err, http.StatusNotFound) {
-		return nil, fmt.Errorf("read the email templates of the realm: %w", err)
-	}
-	names := map[string]bool{}
-	for _, raw := range templates {
-		var template struct {
-			ID string `json:"_id"`
-		}
-		if err := json.Unmarshal(raw, &template); err != nil {
-			return nil, fmt.Errorf("parse a stored email template: %w", err)
-		}
-		names[template.ID] = true
-	}
-	return names, nil
 }

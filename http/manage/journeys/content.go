@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 
 	"sojourn/actors/tree"
 	"sojourn/http/client"
@@ -13,59 +12,79 @@ import (
 // Content holds a realm's journeys and the scripts, email templates and identity providers that
 // they can use.
 type Content struct {
+	Resources
+
 	Set       *tree.Set
-	Scripts   map[string]tree.Script
-	Templates map[string]json.RawMessage // email templates by ID
 	Providers map[string]json.RawMessage
 }
 
 // FetchContent fetches the trees, nodes, scripts, email templates and identity providers of a realm.
 // The nodes include their secrets.
-func FetchContent(ctx context.Context, c *client.Client, realmName string) (Content, error) {
-	set, err := FetchSet(ctx, c, realmName)
+func FetchContent(ctx context.Context, c *client.Client, realmPath string) (content Content, err error) {
+	if content.Set, err = FetchSet(ctx, c, realmPath); err != nil {
+		return Content{}, err
+	}
+	if content.Resources, err = FetchResources(ctx, c, realmPath); err != nil {
+		return Content{}, err
+	}
+	providers, err := c.IdentityProviders(ctx, realmPath)
 	if err != nil {
-		return Content{}, err
+		return Content{}, fmt.Errorf("list identity providers: %w", err)
 	}
-	content := Content{set, map[string]tree.Script{}, map[string]json.RawMessage{}, map[string]json.RawMessage{}}
-	scripts, err := c.Scripts(ctx, realmName)
-	if err := decodeEach(scripts, err, "scripts", "a script", func(raw json.RawMessage) error {
-		s, err := tree.DecodeScript(raw)
-		content.Scripts[s.ID] = s
-		return err
-	}); err != nil {
-		return Content{}, err
-	}
-	providers, err := c.IdentityProviders(ctx, realmName)
-	if client.IsStatus(err, http.StatusNotFound) { // older releases have no identity provider endpoint
-		err = nil
-	}
-	if err := decodeEach(providers, err, "identity providers", "an identity provider", func(raw json.RawMessage) error {
-		id, err := decodeID(raw)
-		content.Providers[id] = raw
-		return err
-	}); err != nil {
-		return Content{}, err
-	}
-	templates, err := c.EmailTemplates(ctx, realmName)
-	return content, decodeEach(templates, err, "email templates", "an email template", func(raw json.RawMessage) error {
-		id, err := decodeID(raw)
-		content.Templates[id] = raw
-		return err
-	})
+	content.Providers, err = indexByID(providers)
+	return content, err
 }
 
-// decodeEach calls decode for each item of a list response, or returns listErr if the list request
-// failed. plural and singular name the items in error messages.
-func decodeEach(items []json.RawMessage, listErr error, plural, singular string, decode func(json.RawMessage) error) error {
-	if listErr != nil {
-		return fmt.Errorf("list %s: %w", plural, listErr)
+// Resources holds the scripts and email templates of a realm, by ID.
+type Resources struct {
+	Scripts   map[string]tree.Script
+	Templates map[string]json.RawMessage
+}
+
+// FetchResources fetches a realm's scripts and email templates.
+func FetchResources(ctx context.Context, c *client.Client, realmPath string) (resources Resources, err error) {
+	if resources.Scripts, err = FetchScripts(ctx, c, realmPath); err != nil {
+		return Resources{}, err
 	}
-	for _, raw := range items {
-		if err := decode(raw); err != nil {
-			return fmt.Errorf("decode %s from the server: %w", singular, err)
+	resources.Templates, err = fetchTemplates(ctx, c, realmPath)
+	return resources, err
+}
+
+// FetchScripts fetches a realm's scripts, by ID.
+func FetchScripts(ctx context.Context, c *client.Client, realmPath string) (map[string]tree.Script, error) {
+	listed, err := c.Scripts(ctx, realmPath)
+	if err != nil {
+		return nil, fmt.Errorf("list scripts: %w", err)
+	}
+	all := make(map[string]tree.Script, len(listed))
+	for _, raw := range listed {
+		s, err := tree.DecodeScript(raw)
+		if err != nil {
+			return nil, fmt.Errorf("decode a script from the server: %w", err)
 		}
+		all[s.ID] = s
 	}
-	return nil
+	return all, nil
+}
+
+func fetchTemplates(ctx context.Context, c *client.Client, realmPath string) (map[string]json.RawMessage, error) {
+	listed, err := c.EmailTemplates(ctx, realmPath)
+	if err != nil {
+		return nil, fmt.Errorf("list email templates: %w", err)
+	}
+	return indexByID(listed)
+}
+
+func indexByID(listed []json.RawMessage) (map[string]json.RawMessage, error) {
+	all := make(map[string]json.RawMessage, len(listed))
+	for _, raw := range listed {
+		id, err := decodeID(raw)
+		if err != nil {
+			return nil, fmt.Errorf("decode a list from the server: %w", err)
+		}
+		all[id] = raw
+	}
+	return all, nil
 }
 
 // decodeID returns the "_id" field of a JSON object.

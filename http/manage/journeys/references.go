@@ -1,17 +1,13 @@
 package journeys
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
-	"sojourn/http/client"
 	"sojourn/http/journeyhistory"
 )
 
@@ -20,50 +16,6 @@ const (
 	kindInvalidScript   tree.Kind = "script"           // a script has a syntax error or uses something that does not exist
 	kindMissingDocument tree.Kind = "missing-document" // a script or email template is in neither the file nor the realm
 )
-
-// Resources holds the scripts and the email template names that a realm stores. A nil
-// *Resources means that they are unknown.
-type Resources struct {
-	Scripts   map[string]tree.Script
-	templates map[string]bool
-}
-
-// FetchResources fetches a realm's scripts and the names of its email templates. It returns
-// nil and no error if the server runs release 0.1.0, which cannot list all of them.
-func FetchResources(ctx context.Context, c *client.Client, realmPath string) (*Resources, error) {
-	resources := &Resources{map[string]tree.Script{}, map[string]bool{}}
-	scripts, err := c.Scripts(ctx, realmPath)
-	if client.IsStatus(err, http.StatusNotFound) {
-		return nil, nil //nolint:nilnil // nil means that the server is too old to list its scripts
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the scripts of the realm: %w", err)
-	}
-	for _, raw := range scripts {
-		s, err := tree.DecodeScript(raw)
-		if err != nil {
-			return nil, fmt.Errorf("parse a stored script: %w", err)
-		}
-		resources.Scripts[s.ID] = s
-	}
-	templates, err := c.EmailTemplates(ctx, realmPath)
-	if client.IsStatus(err, http.StatusNotFound) {
-		return nil, nil //nolint:nilnil // nil means that the server is too old to list its email templates
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the email templates of the realm: %w", err)
-	}
-	for _, raw := range templates {
-		var t struct {
-			ID string `json:"_id"`
-		}
-		if err := json.Unmarshal(raw, &t); err != nil {
-			return nil, fmt.Errorf("parse a stored email template: %w", err)
-		}
-		resources.templates[t.ID] = true
-	}
-	return resources, nil
-}
 
 // ValidateReferences checks the scripts and email templates that the nodes of journey j refer to.
 // It warns about each node whose script has errors in scriptErrs. If the target realm's resources
@@ -97,7 +49,7 @@ func ValidateReferences(j tree.Journey, scriptErrs map[string][]*script.Error, r
 	}
 	if resources != nil {
 		for _, name := range j.EmailTemplateNames() {
-			if _, exported := j.EmailTemplates[name]; !exported && !resources.templates[name] {
+			if _, exported := j.EmailTemplates[name]; !exported && resources.Templates[name] == nil {
 				problem("", kindMissingDocument, "the email template %q is neither in the file nor in the realm: import the template", name)
 			}
 		}

@@ -34,13 +34,9 @@ func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tr
 	if err != nil {
 		return nil, err
 	}
-	resources := &Resources{Scripts: stored.Scripts, templates: map[string]bool{}}
-	for name := range stored.Templates {
-		resources.templates[name] = true
-	}
 	export := tree.Export{Journeys: []tree.Journey{withStoredSecrets(j, stored.Set)}}
 	r := &Review{
-		Problems: slices.Concat(tree.ValidateImport(stored.Set, export, nodes.Builtin())[0].Report, ValidateReferences(j, nil, resources), validateCallers(stored.Set, export)),
+		Problems: slices.Concat(tree.ValidateImport(stored.Set, export, nodes.Builtin())[0].Report, ValidateReferences(j, nil, &stored.Resources), validateCallers(stored.Set, export)),
 		Findings: AnalyzeCredentials(stored, export), journey: j,
 	}
 	r.journey.Scripts = maps.Clone(j.Scripts)
@@ -65,7 +61,7 @@ func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tr
 // administrators out.
 // draftRev, if not empty, is the revision of the draft to delete in the same transaction.
 func (r *Review) Publish(ctx context.Context, c *client.Client, realmPath, base, draftRev, note string) (changelog.Publication, error) {
-	return StoreWith(ctx, c, realmPath, r.journey, client.JourneyOptions{Note: note, IfMatch: base, MustNotExist: base == "", Prune: true, KeepAccess: true, DiscardDraft: draftRev})
+	return Store(ctx, c, realmPath, r.journey, client.JourneyOptions{Note: note, IfMatch: base, MustNotExist: base == "", Prune: true, KeepAccess: true, DiscardDraft: draftRev})
 }
 
 // withStoredSecrets returns j as the server would store it.

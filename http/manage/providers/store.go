@@ -113,7 +113,7 @@ func (w write) put(ctx context.Context, c *client.Client, realmPath, providerTyp
 func checkIssuer(ctx context.Context, c *client.Client, realmPath string, p *realm.IdentityProvider, body []byte) (warnings []string, err error) {
 	result, err := c.CheckIdentityProvider(ctx, realmPath, p.Type, p.Name, body)
 	switch {
-	case err != nil: // a server of release 0.3.0 has no such check
+	case err != nil:
 		result.Message = err.Error()
 	case result.Status == wire.ProviderInvalid:
 		return nil, &IssuerError{result.Message}

@@ -36,7 +36,7 @@ func Create(ctx context.Context, c *client.Client, realmPath string, initial []t
 	for _, j := range initial {
 		_, err := c.Tree(ctx, realmPath, j.Tree.Name)
 		if client.IsStatus(err, http.StatusNotFound) {
-			err = journeys.Store(ctx, c, realmPath, j, false)
+			_, err = journeys.Store(ctx, c, realmPath, j, client.JourneyOptions{})
 		}
 		if err != nil {
 			created.JourneyErr = fmt.Errorf("store journey %q: %w", j.Tree.Name, err)
