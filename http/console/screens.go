@@ -36,7 +36,7 @@ func Screens(random io.Reader, loadJourneys manage.LoadBuiltIn, sandbox *journey
 		journeys.Screen(random, sandbox),
 		providers.Screen(loadJourneys),
 		branding.Screen(),
-		settings.Screen(loadJourneys),
+		settings.Screen(),
 		audit.Screen(),
 		cluster.Screen(),
 		logins.Screen(),

@@ -208,14 +208,13 @@ func newJourneysDeleteCommand(env command.Env, member *command.Member) *cobra.Co
 				if err != nil {
 					return err
 				}
-				deletion, err := journeys.Delete(ctx, c, stored, args[0])
-				if err != nil {
-					return err
+				if err := c.DeleteJourney(ctx, realmPath, args[0], client.JourneyOptions{}); err != nil {
+					return fmt.Errorf("delete journey %q: %w", args[0], err)
 				}
-				fmt.Fprintf(env.Stderr, "deleted journey %s and %d nodes\n", command.Printable(args[0]), deletion.Nodes)
+				fmt.Fprintf(env.Stderr, "deleted journey %s and %d nodes\n", command.Printable(args[0]), len(journeys.ListExclusiveNodes(stored, args[0])))
 				warnAboutLockout(env, realmPath, args[0], lockout)
 				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
-				return deletion.NodeErr
+				return nil
 			})
 		},
 	}

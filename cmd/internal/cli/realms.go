@@ -8,11 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"sojourn/actors/tree"
-	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
-	"sojourn/http/manage/realms"
 )
 
 func newRealmsCommand(env Env) *cobra.Command {
@@ -63,23 +60,20 @@ created through the REST API start without any journey.`,
 		if err != nil {
 			return err
 		}
-		var initial tree.Export
-		if !*empty {
-			if initial, err = builtin.LoadJourneys("login"); err != nil {
-				return err
-			}
-		}
 		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-			created, err := realms.Create(ctx, c, realmPath, initial.Journeys)
-			if err != nil {
+			create := c.CreateRealmWithLogin
+			if *empty {
+				create = c.CreateRealm
+			}
+			if err := create(ctx, path.Dir(realmPath), path.Base(realmPath)); err != nil {
 				return fmt.Errorf("create realm %s: %w", realmPath, explainCreateRealmError(realmPath, err))
 			}
 			fmt.Fprintf(env.Stderr, "created realm %s\n", realmPath)
-			for _, name := range created.Journeys {
-				fmt.Fprintf(env.Stderr, "added journey %s to realm %s\n", name, realmPath)
-			}
-			if created.JourneyErr != nil { // a server of an earlier release may reject the journey
-				fmt.Fprintf(env.Stderr, "warning: could not add the built-in journey Login: %s\n", sanitizeError(created.JourneyErr))
+			if !*empty {
+				if _, err := c.Tree(ctx, realmPath, "Login"); client.IsStatus(err, http.StatusNotFound) {
+					return fmt.Errorf("the realm has no journey, because a server of release 0.4.0 adds none: run \"sojourn journeys add login --realm %s\"", realmPath)
+				}
+				fmt.Fprintf(env.Stderr, "added journey Login to realm %s\n", realmPath)
 			}
 			warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 			return nil

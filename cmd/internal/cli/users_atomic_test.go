@@ -12,8 +12,8 @@ import (
 	"sojourn/internal/testenv"
 )
 
-// Each command must be complete after its first write, and must also work without the requests that
-// release 0.4.0 lacks.
+// Each command must be complete after its first write, and inviting a user or removing a device must
+// also work without the requests that release 0.4.0 lacks.
 func TestUserCommandsNeedOneWrite(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "runs many commands against a whole member")
 	for name, isOld := range map[string]bool{"interrupted": false, "release 0.4.0": true} {
@@ -30,7 +30,7 @@ func TestUserCommandsNeedOneWrite(t *testing.T) {
 			proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				action := r.URL.Query().Get("_action")
 				switch {
-				case isOld && (action == "changeMemberships" || action == "invite" && strings.HasSuffix(r.URL.Path, "/users")):
+				case isOld && action == "invite" && strings.HasSuffix(r.URL.Path, "/users"):
 					http.Error(w, `{"code":501,"message":"Action not implemented"}`, http.StatusNotImplemented)
 					return
 				case isOld:

@@ -15,7 +15,7 @@ import (
 )
 
 // roleAdministrator is the name of the administrator role. Unlike other roles, it is stored in the
-// user's Admin flag, because release 0.1.0 had no other roles.
+// user's Admin flag.
 var roleAdministrator = realm.Administrator.String() //nolint:gochecknoglobals // never changes, but a method call cannot initialize a constant
 
 func addRoleFlag(cmd *cobra.Command, defaultRole string) *string {

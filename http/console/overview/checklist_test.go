@@ -38,7 +38,7 @@ func TestChecklist(t *testing.T) {
 }
 
 func TestChecklistLinksToTheMFAPolicy(t *testing.T) {
-	screens := []ui.Screen{overview.Screen(), settings.Screen(consoletest.NoJourneys)}
+	screens := []ui.Screen{overview.Screen(), settings.Screen()}
 	chief := consoletest.New(t, consoletest.Config{Screens: screens, API: func(c *apitest.Config) {
 		c.Ops.Setup = func(context.Context) (wire.Setup, error) { return wire.Setup{}, nil }
 	}}).SignIn("/", "chief")

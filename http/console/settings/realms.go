@@ -8,8 +8,6 @@ import (
 
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
-	"sojourn/http/manage/journeys"
-	"sojourn/http/manage/realms"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
@@ -45,11 +43,8 @@ func listRealms(r *ui.Request) error {
 	return r.Render(ui.Page{Title: "Realms", Template: "realms", Data: view, Commands: []string{ui.GlobalCommand("realms", "list")}})
 }
 
-// realmAdder loads the journeys that a new realm starts with.
-type realmAdder journeys.LoadBuiltIn
-
-// serve shows the form for a new realm, and creates the realm.
-func (loadJourneys realmAdder) serve(r *ui.Request) error {
+// addRealm shows the form for a new realm, and creates the realm.
+func addRealm(r *ui.Request) error {
 	parents, err := r.Client.Realms(r.Context())
 	if err != nil {
 		return err
@@ -77,20 +72,10 @@ func (loadJourneys realmAdder) serve(r *ui.Request) error {
 	if slices.Contains(parents, realmPath) {
 		return r.RenderDialog(dialog, &ui.Error{Status: http.StatusConflict, Field: "name", Message: "The realm " + realmPath + " already exists."})
 	}
-	initial, err := loadJourneys("login")
-	if err != nil {
-		return err
-	}
-	created, err := realms.Create(r.Context(), r.Client, realmPath, initial.Journeys)
-	if err != nil {
+	if err := r.Client.CreateRealmWithLogin(r.Context(), path.Dir(realmPath), path.Base(realmPath)); err != nil {
 		return r.RenderDialog(dialog, atField(r, "name", err))
 	}
-	notice := ui.Notice{Text: "The realm " + realmPath + " was added.", Command: ui.GlobalCommand("realms", "create", realmPath)}
-	if created.JourneyErr != nil {
-		notice.Warnings = []string{"The journey Login could not be added, so users cannot sign in to the realm yet. " + r.Explain(created.JourneyErr).Message +
-			" To add it, run: " + ui.GlobalCommand("journeys", "add", "login", "--realm", realmPath)}
-	}
-	return r.Redirect(r.URL(realmsPath), notice)
+	return r.Redirect(r.URL(realmsPath), ui.Notice{Text: "The realm " + realmPath + " was added.", Command: ui.GlobalCommand("realms", "create", realmPath)})
 }
 
 // atField attaches err to the named form field, if err means that the API has rejected the input.

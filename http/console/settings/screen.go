@@ -8,7 +8,6 @@ import (
 
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
-	"sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
 )
 
@@ -16,9 +15,10 @@ import (
 var files embed.FS
 
 // Screen returns the screen.
-func Screen(loadJourneys journeys.LoadBuiltIn) ui.Screen {
+func Screen() ui.Screen {
 	const role = realm.Administrator
-	own, global, add := scope{}, scope{global: true}, realmAdder(loadJourneys).serve
+	own := scope{}
+	global := scope{global: true}
 	return ui.Screen{
 		Tab: "Settings", Files: []fs.FS{files},
 		Routes: []ui.Route{
@@ -27,7 +27,7 @@ func Screen(loadJourneys journeys.LoadBuiltIn) ui.Screen {
 			{Path: global.path(), Role: role, Global: true, Get: global.list},
 			{Path: global.editPath(), Role: role, Global: true, Get: global.edit, Post: global.edit, MaxBodyBytes: realm.MaxDocumentBytes},
 			{Path: realmsPath, Role: role, Global: true, Get: listRealms},
-			{Path: realmsPath + "/add", Role: role, Global: true, Get: add, Post: add},
+			{Path: realmsPath + "/add", Role: role, Global: true, Get: addRealm, Post: addRealm},
 			{Path: realmsPath + "/delete", Role: role, Global: true, Get: deleteRealm, Post: deleteRealm},
 		},
 	}

@@ -22,7 +22,7 @@ const idleTime = "/settings/edit?service=session&name=dynamic.maxIdleTime"
 type server struct{ *consoletest.Server }
 
 func newServer(t testing.TB) (server, *consoletest.Browser) {
-	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{screen.Screen(consoletest.NoJourneys)}})
+	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{screen.Screen()}})
 	return server{s}, s.SignIn("/", "chief")
 }
 

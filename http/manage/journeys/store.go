@@ -1,4 +1,4 @@
-// Package journeys fetches, reviews, stores and deletes journeys through the REST API, for the command line and
+// Package journeys fetches, reviews and stores journeys through the REST API, for the command line and
 // the console.
 package journeys
 

@@ -8,8 +8,8 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Role returns the name of the user's role, or "" if the user has none. Earlier releases do not return
-// the Role field, so Role falls back to the Admin flag and the role attribute.
+// Role returns the name of the user's role, or "" if the user has none. Without the Role field, which the
+// server sets, it is the role that the Admin flag or the role attribute assigns.
 func Role(user wire.User) string {
 	switch values := user.Attributes[identity.AttributeRole]; {
 	case user.Role != "":

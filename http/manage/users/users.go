@@ -27,22 +27,11 @@ func ParseEmail(address string) (string, error) {
 }
 
 // JoinGroups adds a user to the named groups, and creates those that do not exist. It returns all names as the
-// server spells them. Unlike ChangeGroups, it also works with release 0.4.0, which needs several requests.
+// server spells them.
 func JoinGroups(ctx context.Context, c *client.Client, realmPath, username string, names []string) (joined []string, created []wire.Group, err error) {
 	created, err = reportNewGroups(ctx, c, realmPath, names, func(spellings []string) error {
 		joined = spellings
-		if err := c.ChangeUserGroups(ctx, realmPath, username, nil, spellings); !client.IsStatus(err, http.StatusNotImplemented) {
-			return err
-		}
-		for _, name := range spellings {
-			if _, _, err := c.PutGroup(ctx, realmPath, name, wire.GroupFields{}); err != nil {
-				return err
-			}
-			if err := c.AddGroupMember(ctx, realmPath, name, username); err != nil {
-				return err
-			}
-		}
-		return nil
+		return c.ChangeUserGroups(ctx, realmPath, username, nil, spellings)
 	})
 	return joined, created, err
 }

@@ -68,12 +68,19 @@ func (m *Member) explainHTTPError(ctx context.Context, httpErr *client.Error, er
 		if strings.HasPrefix(httpErr.Message, "Invalid realm") {
 			return fmt.Errorf("%w; list the realms with \"sojourn realms list\", or create one with \"sojourn realms create\"", err)
 		}
+	case http.StatusMethodNotAllowed, http.StatusNotImplemented:
+		return ExplainMissingOperation(err)
 	case http.StatusNotFound:
 		if path := m.probeDeploymentPath(ctx); path != "" {
 			return fmt.Errorf("%w; the URL lacks the deployment path: pass --server %s", err, m.urlWith("", path))
 		}
 	}
 	return err
+}
+
+// ExplainMissingOperation appends advice to the error for a request that the server does not know.
+func ExplainMissingOperation(err error) error {
+	return fmt.Errorf("%w; the server may run release 0.4.0, which lacks this operation: upgrade it, or use the sojourn binary of that release", err)
 }
 
 // ErrSessionEnded means that the session saved by "sojourn login" has expired or was revoked.
