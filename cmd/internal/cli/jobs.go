@@ -32,6 +32,9 @@ for up to 7 days. The list of the top-level realm has the jobs of all realms.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			jobs, err := c.Jobs(ctx, realm)
+			if client.IsStatus(err, http.StatusNotFound) {
+				err = command.ExplainMissingOperation(err)
+			}
 			if err != nil {
 				return fmt.Errorf("list the jobs of realm %s: %w", realm, err)
 			}

@@ -41,9 +41,12 @@ func TestCommandsThatThePreviousReleaseLacks(t *testing.T) {
 	defer proxy.Close()
 	o.server = proxy.URL + target.Path
 	for line, want := range map[string]string{
-		"journeys delete Login":      "the server may run release 0.4.0",
-		"users set anna --group one": "the server may run release 0.4.0",
-		"realms create /new":         "sojourn journeys add login --realm /new",
+		"journeys delete Login":                       "the server may run release 0.4.0",
+		"users set anna --group one":                  "the server may run release 0.4.0",
+		"jobs list":                                   "the server may run release 0.4.0",
+		"realms create /new":                          "sojourn journeys add login --realm /new",
+		"clients add deploy --service --role support": "runs release 0.4.0, which would ignore --role",
+		"clients set reports --role reader":           "runs release 0.4.0, which would ignore --role",
 	} {
 		if code, _, stderr := o.runAs("", "", strings.Fields(line)...); code != 1 || !strings.Contains(stderr, want) {
 			t.Errorf("%s: exit code %d, want 1 and %q in: %s", line, code, want, stderr)

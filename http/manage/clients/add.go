@@ -73,6 +73,9 @@ func Add(ctx context.Context, c *client.Client, realmPath string, r Registration
 	if err := r.Check(); err != nil {
 		return Client{}, nil, err
 	}
+	if err := r.checkRoleSupport(ctx, c); err != nil {
+		return Client{}, nil, err
+	}
 	notes, err := EnsureOpenIDProvider(ctx, c, realmPath, r.Consent || len(r.Redirects) == 0)
 	if err != nil {
 		return Client{}, nil, err

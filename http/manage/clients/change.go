@@ -41,6 +41,9 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 	if o.grantsRole() && (app.Public || !slices.Contains(app.GrantTypes, "client_credentials")) {
 		return nil, errRoleNeedsService
 	}
+	if err := o.checkRoleSupport(ctx, c); err != nil {
+		return nil, err
+	}
 	patch := o.buildAttributes()
 	if app.Public && o.Redirects != nil {
 		derived := extractOrigins(app.Redirects)

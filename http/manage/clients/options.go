@@ -2,6 +2,7 @@ package clients
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -11,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"sojourn/http/client"
 	"sojourn/internal/realm"
 )
 
@@ -111,6 +113,21 @@ func (o Options) Check() error {
 func (o Options) grantsRole() bool { return o.Role != nil && *o.Role != "none" }
 
 var errRoleNeedsService = optionErrorf("role", "only a --service client can have a role: add a separate client")
+
+// checkRoleSupport returns an error if the options grant a role, and the server would store it without effect.
+func (o Options) checkRoleSupport(ctx context.Context, c *client.Client) error {
+	if !o.grantsRole() {
+		return nil
+	}
+	version, err := c.Version(ctx)
+	if err != nil {
+		return fmt.Errorf("read the server's release: %w", err)
+	}
+	if strings.HasPrefix(version.FullVersion, "Sojourn 0.4.") {
+		return errors.New("the server runs release 0.4.0, which would ignore --role: upgrade all members first")
+	}
+	return nil
+}
 
 // lifetimeOption is a token lifetime, with its flag and its attribute.
 type lifetimeOption struct {
