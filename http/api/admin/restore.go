@@ -245,10 +245,10 @@ func (rr *realmRestorer) eachUserBatch(realmName realm.Name, visit func([]identi
 	}
 }
 
-// documentKinds returns the kinds of configuration documents to restore from a backup. The stored
+// documentKinds returns the kinds of documents to restore from a backup. The stored
 // snapshots of journey versions are left untouched, because logins in progress still need them.
 func (rr *realmRestorer) documentKinds() []realm.DocumentKind {
-	kinds := rr.Service.Kinds.OfRealms()
+	kinds := append(rr.Service.Kinds.OfRealms(), realm.KindRegistration)
 	if rr.rootRealm == realm.Root {
 		kinds = append(kinds, realm.KindGlobal)
 	}
@@ -296,6 +296,8 @@ func (rr *realmRestorer) restoreDocument(d realm.Document) error {
 	switch {
 	case !exists:
 		rr.report.Documents.Back++
+	case d.Kind == realm.KindRegistration: // the stored one differs only in a later expiry or its first user
+		return nil
 	case hash != sha256.Sum256(d.Body):
 		rr.report.Documents.Changed++
 	default:

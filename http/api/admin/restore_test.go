@@ -235,6 +235,39 @@ func TestRestoreGivesOnlyDeletedRealmsNewKeys(t *testing.T) {
 	}
 }
 
+// A registration that is also in the backup is left as it is, because its expiry moves forward with each use.
+func TestRestoreBringsBackRegisteredClients(t *testing.T) {
+	const valid = `{"expires":"2100-01-01T00:00:00Z"}`
+	const renewed = `{"expires":"2101-01-01T00:00:00Z"}`
+	f := newRestoreFixture(t)
+	cases := []struct {
+		realm                      realm.Name
+		id, inBackup, stored, want string
+	}{
+		{realm: "/alpha/eu", id: "dcr-of-deleted-realm", inBackup: valid, want: valid},
+		{realm: "/alpha", id: "dcr-removed", inBackup: valid, want: valid},
+		{realm: "/alpha", id: "dcr-renewed", inBackup: valid, stored: renewed, want: renewed},
+		{realm: "/alpha", id: "dcr-new", stored: valid},
+		{realm: "/beta", id: "dcr-of-other-realm", inBackup: valid},
+	}
+	for _, c := range cases {
+		if c.inBackup != "" {
+			f.backup.Documents = append(f.backup.Documents, document(realm.KindRegistration, c.realm, c.id, c.inBackup))
+		}
+		if c.stored != "" {
+			f.Docs.All[apitest.DocumentKey{Kind: realm.KindRegistration, Realm: c.realm, ID: c.id}] = document(realm.KindRegistration, c.realm, c.id, c.stored)
+		}
+	}
+	if status, body := f.restore("realm=/alpha&yes=true"); status != 200 {
+		t.Fatalf("status %d: %s", status, body)
+	}
+	for _, c := range cases {
+		if got := f.Docs.All[apitest.DocumentKey{Kind: realm.KindRegistration, Realm: c.realm, ID: c.id}]; string(got.Body) != c.want {
+			t.Errorf("%s: got %q, want %q", c.id, got.Body, c.want)
+		}
+	}
+}
+
 func TestRestoreOneUser(t *testing.T) {
 	s := newRestoreFixture(t)
 	before := s.bodies()
