@@ -21,6 +21,17 @@ func newJobsCommand(env Env) *cobra.Command {
 	return command.Group(cmd, newJobsListCommand(env, member), newJobsRetryCommand(env, member))
 }
 
+func fetchJobs(ctx context.Context, c *client.Client, realm string) ([]wire.Job, error) {
+	jobs, err := c.Jobs(ctx, realm)
+	if client.IsStatus(err, http.StatusNotFound) {
+		err = command.ExplainMissingOperation(err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the jobs of realm %s: %w", realm, err)
+	}
+	return jobs, nil
+}
+
 func newJobsListCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "List failed and pending jobs", Args: command.RequireArgs(),
@@ -31,12 +42,9 @@ for up to 7 days. The list of the top-level realm has the jobs of all realms.`,
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
-			jobs, err := c.Jobs(ctx, realm)
-			if client.IsStatus(err, http.StatusNotFound) {
-				err = command.ExplainMissingOperation(err)
-			}
+			jobs, err := fetchJobs(ctx, c, realm)
 			if err != nil {
-				return fmt.Errorf("list the jobs of realm %s: %w", realm, err)
+				return err
 			}
 			jobs = slices.DeleteFunc(jobs, func(j wire.Job) bool { return *onlyFailed && j.State != wire.JobFailed })
 			header := []string{"ID", "STATE", "KIND", "REALM", "SUBJECT", "DESTINATION", "CREATED", "ATTEMPTS", "ERROR"}
@@ -61,9 +69,9 @@ the result. Expired jobs, which include all failed login codes, cannot be retrie
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			if *allFailed {
-				jobs, err := c.Jobs(ctx, realm)
+				jobs, err := fetchJobs(ctx, c, realm)
 				if err != nil {
-					return fmt.Errorf("list the jobs of realm %s: %w", realm, err)
+					return err
 				}
 				for _, j := range jobs {
 					if j.State == wire.JobFailed && j.Retryable {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"os"
 	"slices"
 	"strconv"
@@ -208,7 +209,11 @@ func newJourneysDeleteCommand(env command.Env, member *command.Member) *cobra.Co
 				if err != nil {
 					return err
 				}
-				if err := c.DeleteJourney(ctx, realmPath, args[0], client.JourneyOptions{}); err != nil {
+				err = c.DeleteJourney(ctx, realmPath, args[0], client.JourneyOptions{})
+				if client.IsStatus(err, http.StatusMethodNotAllowed) {
+					err = command.ExplainMissingOperation(err)
+				}
+				if err != nil {
 					return fmt.Errorf("delete journey %q: %w", args[0], err)
 				}
 				fmt.Fprintf(env.Stderr, "deleted journey %s and %d nodes\n", command.Printable(args[0]), len(journeys.ListExclusiveNodes(stored, args[0])))

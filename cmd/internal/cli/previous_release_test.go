@@ -44,6 +44,7 @@ func TestCommandsThatThePreviousReleaseLacks(t *testing.T) {
 		"journeys delete Login":                       "the server may run release 0.4.0",
 		"users set anna --group one":                  "the server may run release 0.4.0",
 		"jobs list":                                   "the server may run release 0.4.0",
+		"jobs retry --failed":                         "the server may run release 0.4.0",
 		"realms create /new":                          "sojourn journeys add login --realm /new",
 		"clients add deploy --service --role support": "runs release 0.4.0, which would ignore --role",
 		"clients set reports --role reader":           "runs release 0.4.0, which would ignore --role",

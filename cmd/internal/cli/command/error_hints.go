@@ -68,7 +68,7 @@ func (m *Member) explainHTTPError(ctx context.Context, httpErr *client.Error, er
 		if strings.HasPrefix(httpErr.Message, "Invalid realm") {
 			return fmt.Errorf("%w; list the realms with \"sojourn realms list\", or create one with \"sojourn realms create\"", err)
 		}
-	case http.StatusMethodNotAllowed, http.StatusNotImplemented:
+	case http.StatusNotImplemented:
 		return ExplainMissingOperation(err)
 	case http.StatusNotFound:
 		if path := m.probeDeploymentPath(ctx); path != "" {
