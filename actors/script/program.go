@@ -38,6 +38,9 @@ var emptyGroovyPattern = regexp.MustCompile(`^(?:\s|/\*(?:[^*]|\*+[^*/])*\*+/|//
 const (
 	DefaultProfileScriptID = "6f1d8a52-3b7e-4c90-a4d5-0e2c7b9f1a36"
 	DefaultAccountScriptID = "58c824ae-84ed-4724-82cd-db128fc3f6c"
+
+	DefaultClaimsScriptID      = "36863ffb-40ec-48b9-94b1-9a99f71cc3b5"
+	DefaultAccessTokenScriptID = "d22f9a0c-426a-4466-b95e-d0f125b0d5fa"
 )
 
 // Definition holds the fields of a stored script that determine how the script runs. Text is the
@@ -124,9 +127,9 @@ func Builtin(id string) (Definition, bool) {
 		return Definition{Name: "Authentication Tree Decision Node Script", Text: `outcome = "true";`}, true
 	case "11e1a3c0-038b-4c16-956a-6c9d89328cff":
 		return Definition{Name: "Scripted Decision Node Script", Text: `action.goTo("true");`, Evaluator: "2.0"}, true
-	case "36863ffb-40ec-48b9-94b1-9a99f71cc3b5":
+	case DefaultClaimsScriptID:
 		return Definition{Name: "OIDC Claims Script", Text: defaultClaimsSource, Context: ClaimsContext, Evaluator: "2.0"}, true
-	case "d22f9a0c-426a-4466-b95e-d0f125b0d5fa":
+	case DefaultAccessTokenScriptID:
 		return Definition{Name: "OAuth2 Access Token Modification Script", Text: emptyAccessTokenSource, Context: AccessTokenContext}, true
 	case DefaultAccountScriptID, "ed685f9f-5909-4726-86e8-22bd38b47663":
 		return Definition{Name: "Normalized Profile to Managed User", Text: defaultAccountSource, Context: ProfileContext, Evaluator: "2.0"}, true

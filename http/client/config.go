@@ -114,6 +114,27 @@ func (c *Client) PutScript(ctx context.Context, realm, id string, script []byte)
 	return c.putDocument(ctx, scriptPath(realm, id), script)
 }
 
+// PutScriptIfMatch is like PutScript if the stored script has the revision rev, or if rev is empty and
+// none is stored. Otherwise it returns an *Error with status 412.
+func (c *Client) PutScriptIfMatch(ctx context.Context, realm, id, rev string, script []byte) error {
+	return c.writeIfMatch(ctx, http.MethodPut, scriptPath(realm, id), rev, script)
+}
+
+// ScriptProblem is an error in the source code of a script. Lines and columns start at 1.
+type ScriptProblem struct {
+	Line    int    `json:"line"`
+	Column  int    `json:"column"`
+	Message string `json:"message"`
+}
+
+// ValidateScript returns the errors in a script and in the realm's libraries that it loads. It stores nothing.
+func (c *Client) ValidateScript(ctx context.Context, realm string, script []byte) ([]ScriptProblem, error) {
+	result, err := postAction[struct {
+		Errors []ScriptProblem `json:"errors"`
+	}](ctx, c, realmPath(realm)+"/scripts", "validate", json.RawMessage(script))
+	return result.Errors, err
+}
+
 // DeleteScript deletes a script. It fails if a journey node still uses the script.
 func (c *Client) DeleteScript(ctx context.Context, realm, id string) error {
 	return c.deleteDocument(ctx, scriptPath(realm, id))
@@ -138,10 +159,25 @@ func (c *Client) Webhooks(ctx context.Context, realm string) ([]json.RawMessage,
 	return listAll[json.RawMessage](ctx, c, realmPath(realm)+"/realm-config/webhooks")
 }
 
-// PutWebhook creates or replaces a logout webhook.
+func webhookPath(realm, name string) string {
+	return realmPath(realm) + "/realm-config/webhooks/" + url.PathEscape(name)
+}
+
+// PutWebhook creates or replaces a webhook.
 func (c *Client) PutWebhook(ctx context.Context, realm, name string, webhook []byte) error {
-	_, err := c.putDocument(ctx, realmPath(realm)+"/realm-config/webhooks/"+url.PathEscape(name), webhook)
+	_, err := c.putDocument(ctx, webhookPath(realm, name), webhook)
 	return err
+}
+
+// PutWebhookIfMatch is like PutWebhook if the stored webhook has the revision rev, or if rev is empty and
+// none is stored. Otherwise it returns an *Error with status 412.
+func (c *Client) PutWebhookIfMatch(ctx context.Context, realm, name, rev string, webhook []byte) error {
+	return c.writeIfMatch(ctx, http.MethodPut, webhookPath(realm, name), rev, webhook)
+}
+
+// DeleteWebhook deletes a webhook.
+func (c *Client) DeleteWebhook(ctx context.Context, realm, name string) error {
+	return c.deleteDocument(ctx, webhookPath(realm, name))
 }
 
 const realmsPath = "/json/global-config/realms"

@@ -190,7 +190,7 @@ func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 		Long: "Change a client's redirect URIs, scopes, allowed groups or other settings. A flag such as\n" +
 			"--redirect replaces the client's whole stored list instead of adding to it.",
 	}
-	readOptions := addClientFlags(cmd)
+	readOptions := addClientFlags(env, cmd)
 	enabled := cmd.Flags().Bool("enabled", true, "allow the client to be used; --enabled=false disables it")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		options, err := readOptions()

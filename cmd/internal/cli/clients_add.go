@@ -17,14 +17,14 @@ func newClientsAddCommand(env Env, member *command.Member) *cobra.Command {
 		Use: "add ID (--redirect URL | --device | --service | --preset NAME)", Short: "Register an OAuth client and print its credentials", Args: command.RequireArgs("ID"),
 		Long: `Register an application as an OpenID Connect client. The command prints the values to enter
 in the application: issuer, client ID, client secret and endpoint URLs. The secret cannot be
-shown again.
+shown again. To choose it yourself, pass --client-secret-file.
 
 Adding the first client enables OpenID Connect for the realm, with user IDs as the "sub" claim.
 
 By default, the client may request the scopes openid, profile, email, groups and
 offline_access. Users see no consent page unless you pass --consent.`,
 	}
-	readOptions := addClientFlags(cmd)
+	readOptions := addClientFlags(env, cmd)
 	var r clients.Registration
 	fs := cmd.Flags()
 	fs.BoolVar(&r.Public, "public", false, "create a public client without a secret, for single-page, mobile and command-line apps")

@@ -16,7 +16,7 @@ import (
 
 // addClientFlags registers the flags that "clients add" and "clients set" share. The function that
 // it returns converts the parsed flags to options.
-func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
+func addClientFlags(env Env, cmd *cobra.Command) func() (clients.Options, error) {
 	fs := cmd.Flags()
 	var o clients.Options
 	fs.StringArrayVar(&o.Redirects, "redirect", nil, "redirect URI (callback `URL`); repeatable; http://127.0.0.1 without a port matches any port, as does http://localhost for a public client")
@@ -26,6 +26,7 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 	journey := fs.String("journey", "", "`name` of the journey for logins to this client (default: the realm's default journey)")
 	requireMFA := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
 	role := fs.String("role", "", "administrative `role` of a --service client in its realm: reader, support, administrator or none")
+	secretFile := fs.String("client-secret-file", "", "`file` with the client secret to use, which immediately replaces any previous one; - for standard input")
 	device := fs.Bool("device", false, "allow the device flow (RFC 8628), for command-line tools and TVs, which needs no redirect URI; --device=false turns it off")
 
 	fs.StringArrayVar(&o.Groups, "group", nil, "allow only members of the group with this `name` to use the client; repeatable")
@@ -72,6 +73,13 @@ func addClientFlags(cmd *cobra.Command) func() (clients.Options, error) {
 		o.Device = ifChanged(fs, "device", device)
 		o.Name, o.URL, o.Logo = ifChanged(fs, "name", name), ifChanged(fs, "url", homeURL), ifChanged(fs, "logo", logo)
 		o.BackchannelLogout, o.BackchannelLogoutOnTimeout = ifChanged(fs, "backchannel-logout", backchannel), ifChanged(fs, "backchannel-logout-on-timeout", onTimeout)
+		if fs.Changed("client-secret-file") {
+			secret, err := readClientSecret(cmd.Context(), env, *secretFile)
+			if err != nil {
+				return o, err
+			}
+			o.Secret = &secret
+		}
 		if *logo != "" {
 			if *o.Logo, err = readLogo(*logo); err != nil {
 				return o, fmt.Errorf("--logo: %w", err)

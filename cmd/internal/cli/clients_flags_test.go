@@ -27,7 +27,7 @@ func TestClientOptionsRoundTripThroughFlags(t *testing.T) {
 		},
 	} {
 		cmd := &cobra.Command{}
-		readOptions := addClientFlags(cmd)
+		readOptions := addClientFlags(Env{}, cmd)
 		command.ApplyConventions(cmd)
 		if err := cmd.ParseFlags(want.Flags("")); err != nil {
 			t.Fatal(err)

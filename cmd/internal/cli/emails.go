@@ -15,26 +15,11 @@ import (
 )
 
 func newEmailsCommand(env Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "emails", Short: "Edit and test email templates"}
+	cmd := &cobra.Command{Use: "emails", Short: "Manage and test email templates"}
 	member := command.AddRealmFlags(env, cmd)
-	return command.Group(cmd, newEmailsListCommand(env, member), newEmailsShowCommand(env, member), newEmailsSetCommand(env, member),
-		newEmailsResetCommand(env, member), newEmailsTestCommand(env, member))
-}
-
-// runOnEmail returns the function of a command whose argument names an email template. It calls
-// run again if the template was changed between the read and the write.
-func runOnEmail(member *command.Member, run func(context.Context, *client.Client, string, emails.Template) error) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, args []string) error {
-		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			return client.RetryOnConflict(ctx, func() error {
-				t, err := emails.Find(ctx, c, realmPath, args[0])
-				if err != nil {
-					return err
-				}
-				return run(ctx, c, realmPath, t)
-			})
-		})
-	}
+	return command.Group(cmd, newEmailsListCommand(env, member), newEmailsShowCommand(env, member), newEmailsAddCommand(env, member),
+		newEmailsSetCommand(env, member), newEmailsImportCommand(env, member), newEmailsResetCommand(env, member), newEmailsRemoveCommand(env, member),
+		newEmailsTestCommand(env, member))
 }
 
 // addLanguageFlag registers --language, and returns a function that selects a template's language.
@@ -72,7 +57,11 @@ func newEmailsListCommand(env Env, member *command.Member) *cobra.Command {
 func newEmailsShowCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "show NAME", Short: "Print the subject and body of an email template", Args: command.RequireArgs("NAME")}
 	language := addLanguageFlag(cmd)
-	cmd.RunE = runOnEmail(member, func(_ context.Context, _ *client.Client, _ string, t emails.Template) error {
+	asJSON := cmd.Flags().Bool("json", false, "print the whole template as JSON, in all its languages")
+	cmd.RunE = runOnFound(member, emails.Find, func(_ context.Context, _ *client.Client, _ string, t emails.Template) error {
+		if *asJSON {
+			return command.WriteJSON(env.Stdout, t.Template)
+		}
 		text := t.Text(language(t))
 		if text.Body == "" {
 			return fmt.Errorf("email template %q has no text in the language %q: add one with \"sojourn emails set\"", t.Name, language(t))
@@ -95,7 +84,7 @@ func newEmailsSetCommand(env Env, member *command.Member) *cobra.Command {
 	body := cmd.Flags().String("body", "", "body `text`, with placeholders such as {{object.userName}}")
 	button := cmd.Flags().String("button", "", "`label` of the link's button in a branded email")
 	cmd.MarkFlagsOneRequired("subject", "body", "button")
-	cmd.RunE = runOnEmail(member, func(ctx context.Context, c *client.Client, realmPath string, t emails.Template) error {
+	cmd.RunE = runOnFound(member, emails.Find, func(ctx context.Context, c *client.Client, realmPath string, t emails.Template) error {
 		text, fs := t.Text(language(t)), cmd.Flags()
 		text = emails.Text{
 			Subject: *cmp.Or(ifChanged(fs, "subject", subject), &text.Subject),
@@ -114,7 +103,7 @@ func newEmailsSetCommand(env Env, member *command.Member) *cobra.Command {
 func newEmailsResetCommand(env Env, member *command.Member) *cobra.Command {
 	return &cobra.Command{
 		Use: "reset NAME", Short: "Restore the built-in text of an email in all languages", Args: command.RequireArgs("NAME"),
-		RunE: runOnEmail(member, func(ctx context.Context, c *client.Client, realmPath string, t emails.Template) error {
+		RunE: runOnFound(member, emails.Find, func(ctx context.Context, c *client.Client, realmPath string, t emails.Template) error {
 			if err := emails.Reset(ctx, c, realmPath, t); err != nil {
 				return err
 			}
@@ -131,7 +120,7 @@ func newEmailsTestCommand(env Env, member *command.Member) *cobra.Command {
 	}
 	language := addLanguageFlag(cmd)
 	to := cmd.Flags().String("to", "", "recipient's email `address`; only with the cluster secret")
-	cmd.RunE = runOnEmail(member, func(ctx context.Context, c *client.Client, realmPath string, t emails.Template) error {
+	cmd.RunE = runOnFound(member, emails.Find, func(ctx context.Context, c *client.Client, realmPath string, t emails.Template) error {
 		sent, err := c.SendTestEmail(ctx, realmPath, wire.EmailDraft{Template: t.Template, Language: language(t), To: *to})
 		if err != nil {
 			return fmt.Errorf("send a test email: %w", err)

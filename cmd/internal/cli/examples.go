@@ -63,13 +63,17 @@ sojourn providers set github --enabled=false`,
 		"emails list":      `sojourn emails list --realm /alpha`,
 		"emails show":      `sojourn emails show invitation --language de`,
 		"emails set":       `sojourn emails set invitation --language en --subject 'Welcome to {{object.siteName}}'`,
+		"emails add":       `sojourn emails add welcome --subject Welcome --body 'Hello {{object.givenName}}'`,
+		"emails import":    `sojourn emails import securityNotification template.yaml`,
+		"emails remove":    `sojourn emails remove welcome`,
 		"emails reset":     `sojourn emails reset invitation`,
 		"emails test":      `sojourn emails test invitation`,
 		"realms set-logo":  `sojourn realms set-logo /alpha logo.png`,
 		"clients":          `sojourn clients add grafana --redirect https://grafana.example.com/login/generic_oauth`,
 		"clients add": `sojourn clients add grafana --redirect https://grafana.example.com/login/generic_oauth
 sojourn clients add shop --public --redirect https://shop.example.com/ --realm /alpha
-sojourn clients add reports --service --scope read`,
+sojourn clients add reports --service --scope read
+sojourn clients add billing --service --client-secret-file secret.txt`,
 		"clients list":                 `sojourn clients list --realm /alpha`,
 		"clients show":                 `sojourn clients show grafana --json`,
 		"clients set":                  `sojourn clients set grafana --redirect https://g.example.com/login/generic_oauth`,
@@ -125,10 +129,24 @@ sojourn journeys draw Registration --built-in > registration.svg`,
 		"journeys stored-tests upload":   `sojourn journeys stored-tests upload Login Login.test.yaml --replace`,
 		"journeys stored-tests delete":   `sojourn journeys stored-tests delete Login`,
 
-		"scripts":       `sojourn scripts check journeys.json`,
-		"scripts list":  `sojourn scripts list --realm /alpha`,
-		"scripts check": `sojourn scripts check journeys.json`,
-		"scripts run":   `sojourn scripts run journeys.json "Check risk" --state '{"username":"alice"}'`,
+		"scripts":      `sojourn scripts check journeys.json`,
+		"scripts list": `sojourn scripts list --realm /alpha`,
+		"scripts show": `sojourn scripts show "OIDC Claims Script" > claims.js`,
+		"scripts set": `sojourn scripts set "Company claims" claims.js --kind claims
+sojourn scripts set rules rules.js --kind library`,
+		"scripts attach": `sojourn scripts attach "Company claims"
+sojourn scripts attach "Company claims" --client grafana`,
+		"scripts detach": `sojourn scripts detach "Company claims" --client grafana`,
+		"scripts remove": `sojourn scripts remove "Company claims"`,
+		"scripts check":  `sojourn scripts check journeys.json`,
+		"scripts run":    `sojourn scripts run journeys.json "Check risk" --state '{"username":"alice"}'`,
+
+		"webhooks":      `sojourn webhooks list`,
+		"webhooks list": `sojourn webhooks list --realm /alpha`,
+		"webhooks show": `sojourn webhooks show sms`,
+		"webhooks set": `sojourn webhooks set sms --url https://sms.example.com/send --header-file headers.txt --body-file body.json
+sojourn webhooks set ended --url 'https://app.example.com/ended?session=${AMCtxId}' --method GET`,
+		"webhooks remove": `sojourn webhooks remove sms`,
 
 		"login": `sojourn login --server https://login.example.com/am --realm /alpha
 sojourn login --user ann --password-stdin < password

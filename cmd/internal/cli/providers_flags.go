@@ -51,16 +51,17 @@ func addProviderFlags(env Env, cmd *cobra.Command) func() (providers.Options, er
 		o.SyncProfile, o.GroupsClaim = ifChanged(fs, "sync-profile", syncProfile), ifChanged(fs, "groups-claim", groupsClaim)
 		o.AllowMissingNonce = ifChanged(fs, "allow-missing-nonce", missingNonce)
 		if *secretFile != "" {
-			o.Secret, err = readProviderSecret(cmd.Context(), env, *secretFile)
+			var secret string
+			secret, err = readClientSecret(cmd.Context(), env, *secretFile)
+			o.Secret = realm.ProviderSecret(secret)
 		}
 		return o, err
 	}
 }
 
-// readProviderSecret reads an identity provider's client secret from file. If file is "-", it reads
+// readClientSecret reads a client secret from file. If file is "-", it reads
 // standard input, or prompts without echo on a terminal.
-func readProviderSecret(ctx context.Context, env Env, file string) (_ realm.ProviderSecret, err error) {
-	var clientSecret string
+func readClientSecret(ctx context.Context, env Env, file string) (clientSecret string, err error) {
 	if terminal := command.NewTerminal(env); terminal != nil && file == "-" {
 		clientSecret, err = terminal.ReadPassword(ctx, "Client secret: ")
 	} else {
@@ -74,7 +75,7 @@ func readProviderSecret(ctx context.Context, env Env, file string) (_ realm.Prov
 	if err != nil {
 		return "", fmt.Errorf("read the client secret: %w", err)
 	}
-	return realm.ProviderSecret(clientSecret), nil
+	return clientSecret, nil
 }
 
 // explainProviderError converts an invalid option to a usage error, and makes an identity provider's

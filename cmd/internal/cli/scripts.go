@@ -24,9 +24,11 @@ import (
 )
 
 func newScriptsCommand(env command.Env) *cobra.Command {
-	cmd := &cobra.Command{Use: "scripts", Short: "List, validate and run journey scripts"}
+	cmd := &cobra.Command{Use: "scripts", Short: "Manage, validate and run scripts"}
 	member := command.AddRealmFlags(env, cmd)
-	return command.Group(cmd, newScriptsListCommand(env, member), newScriptsCheckCommand(env, member), newScriptsRunCommand(env))
+	return command.Group(cmd, newScriptsListCommand(env, member), newScriptsShowCommand(env, member), newScriptsSetCommand(env, member),
+		newScriptsAttachCommand(env, member), newScriptsDetachCommand(env, member), newScriptsRemoveCommand(env, member),
+		newScriptsCheckCommand(env, member), newScriptsRunCommand(env))
 }
 
 // acceptOptionalFileArg is a cobra argument validator that accepts no argument or one FILE

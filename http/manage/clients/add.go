@@ -36,11 +36,13 @@ func (r Registration) Check() error {
 		return optionErrorf("", "a --service client has a secret and no users: omit --public, --consent, --group and --require-mfa")
 	case r.grantsRole() && !r.Service:
 		return errRoleNeedsService
+	case r.Public && r.Secret != nil:
+		return errSecretOfPublicClient
 	}
 	return r.Options.Check()
 }
 
-// buildClient returns the attributes of the new client, and its secret if it has one.
+// buildClient returns the attributes of the new client, and its secret if that is generated.
 func (r Registration) buildClient() (body attributes, secret string) {
 	grants := r.changeGrantTypes([]string{"refresh_token"})
 	if len(r.Redirects) > 0 {
@@ -60,15 +62,15 @@ func (r Registration) buildClient() (body attributes, secret string) {
 	if r.Public {
 		body.set(groupCore, "clientType", "Public")
 		body.set(groupAdvanced, "javascriptOrigins", extractOrigins(r.Redirects))
-	} else {
+	} else if r.Secret == nil {
 		secret = rand.Text()
 		body.set(groupCore, "userpassword", secret)
 	}
 	return body, secret
 }
 
-// Add registers an OAuth client, and returns it with its secret. It enables OpenID Connect for the
-// realm if necessary. The notes are valid even if Add returns an error.
+// Add registers an OAuth client, and returns it with its generated secret. It enables OpenID Connect
+// for the realm if necessary. The notes are valid even if Add returns an error.
 func Add(ctx context.Context, c *client.Client, realmPath string, r Registration) (Client, []Note, error) {
 	if err := r.Check(); err != nil {
 		return Client{}, nil, err

@@ -41,6 +41,9 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 	if o.grantsRole() && (app.Public || !slices.Contains(app.GrantTypes, "client_credentials")) {
 		return nil, errRoleNeedsService
 	}
+	if app.Public && o.Secret != nil {
+		return nil, errSecretOfPublicClient
+	}
 	if err := o.checkRoleSupport(ctx, c); err != nil {
 		return nil, err
 	}

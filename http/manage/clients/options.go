@@ -27,6 +27,8 @@ type Options struct {
 	Device *bool
 	// Role is the name of a service client's administrative role, or "none".
 	Role *string
+	// Secret is a client secret that the administrator has chosen. It revokes the previous one.
+	Secret *string
 
 	// Groups lists the groups whose users may use the client. An empty list allows every user.
 	Groups    []string
@@ -92,6 +94,11 @@ func (o Options) Check() error {
 	if err := realm.CheckBackchannelLogoutURI(valueOf(o.BackchannelLogout)); err != nil {
 		return &OptionError{Flag: "backchannel-logout", Err: err}
 	}
+	if o.Secret != nil {
+		if err := realm.CheckClientSecret(*o.Secret); err != nil {
+			return &OptionError{Flag: "client-secret-file", Err: err}
+		}
+	}
 	for _, lifetime := range o.lifetimes() {
 		if d := valueOf(lifetime.value); d < 0 || d%time.Second != 0 {
 			return optionErrorf(lifetime.flag, "%s is negative or not a whole number of seconds: pass a duration such as 15m, or 0 for the realm's setting", d)
@@ -113,6 +120,8 @@ func (o Options) Check() error {
 func (o Options) grantsRole() bool { return o.Role != nil && *o.Role != "none" }
 
 var errRoleNeedsService = optionErrorf("role", "only a --service client can have a role: add a separate client")
+
+var errSecretOfPublicClient = optionErrorf("client-secret-file", "a public client has no secret: omit the flag")
 
 // checkRoleSupport returns an error if the options grant a role, and the server would store it without effect.
 func (o Options) checkRoleSupport(ctx context.Context, c *client.Client) error {
@@ -216,6 +225,9 @@ func (o Options) buildAttributes() attributes {
 	}
 	if o.Role != nil {
 		body.set(groupSojourn, "role", *o.Role)
+	}
+	if o.Secret != nil {
+		body.set(groupCore, "userpassword", *o.Secret)
 	}
 	if o.Enabled != nil {
 		body.set(groupCore, "status", map[bool]string{true: StatusActive, false: StatusInactive}[*o.Enabled])

@@ -140,7 +140,6 @@ func (t Template) Draft(tag string, text Text) (wire.EmailDraft, error) {
 // checkText returns an error if the language tag is invalid, the subject or body is empty, or the
 // body lacks a link that users need.
 func (t Template) checkText(tag string, text Text) error {
-	const link = "object." + mail.LinkVariable
 	_, isKnown := t.Decoded.Bodies[tag]
 	switch _, err := language.Parse(tag); {
 	case err != nil && !isKnown:
@@ -149,7 +148,14 @@ func (t Template) checkText(tag string, text Text) error {
 		return &TextError{"subject", "it is empty"}
 	case strings.TrimSpace(text.Body) == "":
 		return &TextError{"body", "it is empty"}
-	case strings.Contains(string(t.BuiltIn), link) && !strings.Contains(text.Body, link):
+	}
+	return t.checkLink(text.Body)
+}
+
+// checkLink returns an error if body lacks a link that users need.
+func (t Template) checkLink(body string) error {
+	const link = "object." + mail.LinkVariable
+	if strings.Contains(string(t.BuiltIn), link) && !strings.Contains(body, link) {
 		return &TextError{"body", "users need the link to continue, so put {{" + link + "}} on a separate line"}
 	}
 	return nil
@@ -171,7 +177,22 @@ func Save(ctx context.Context, c *client.Client, realmPath string, t Template, t
 	if err != nil {
 		return err
 	}
-	if err := c.PutEmailTemplateIfMatch(ctx, realmPath, t.Name, t.Revision, draft.Template); err != nil {
+	return put(ctx, c, realmPath, t, draft.Template)
+}
+
+// Replace stores a document in the format of the REST API instead of the template t.
+func Replace(ctx context.Context, c *client.Client, realmPath string, t Template, document []byte) error {
+	decoded, _ := mail.DecodeTemplate(document) // the server reports an invalid template
+	for _, tag := range slices.Sorted(maps.Keys(decoded.Bodies)) {
+		if err := t.checkLink(decoded.Bodies[tag]); err != nil {
+			return fmt.Errorf("language %s: %w", tag, err)
+		}
+	}
+	return put(ctx, c, realmPath, t, document)
+}
+
+func put(ctx context.Context, c *client.Client, realmPath string, t Template, document []byte) error {
+	if err := c.PutEmailTemplateIfMatch(ctx, realmPath, t.Name, t.Revision, document); err != nil {
 		return fmt.Errorf("store email template %s in realm %s: %w", t.Name, realmPath, err)
 	}
 	return nil
