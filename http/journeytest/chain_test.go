@@ -155,16 +155,16 @@ func TestScriptErrorOutcomeIsLogged(t *testing.T) {
 	}
 }
 
-// The two journey scripts in docs/guides/scripts.md behave as the guide says. Its third script is a claims script,
-// which TestScriptedClaims runs.
+// The two journey scripts in docs/guides/scripts.md behave as the guide says. TestScriptedClaims runs its claims
+// script, and TestDocumentedCommands stores its library.
 func TestScriptsGuideExamples(t *testing.T) {
 	page, err := os.ReadFile("../../docs/guides/scripts.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	shown := regexp.MustCompile("(?s) script \\((\\S+)\\)\n\n```js\n(.*?)```").FindAllSubmatch(page, -1)
-	if len(shown) != 2 || strings.Count(string(page), "```js\n") != 3 {
-		t.Fatalf("the guide shows %d scripts with an evaluator version, want 2 of them and 3 scripts in total", len(shown))
+	if len(shown) != 2 || strings.Count(string(page), "```js\n") != 4 {
+		t.Fatalf("the guide shows %d scripts with an evaluator version, want 2 of them and 4 scripts in total", len(shown))
 	}
 	const calls = "  steps: [{ask: {NameCallback: User name}, answer: [bj]}]\n  calls:\n    - POST https://api.example.com/risk: {sent: {mail: bj@example.com}, "
 	for _, s := range shown {
