@@ -19,6 +19,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/service/config"
 	"sojourn/http/wire"
 	"sojourn/internal/textfile"
 )
@@ -97,7 +98,7 @@ func findScript(ctx context.Context, c *client.Client, realmPath, name string) (
 			return storedScript{Script: tree.Script{ID: id, Name: d.Name, Text: d.Text, Attributes: scriptAttributes(d.Context, cmp.Or(d.Evaluator, "1.0"))}}, nil
 		}
 	}
-	id := uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:script:"+name)).String() // the same in every realm, so journey files can name it
+	id := config.ScriptID(name)
 	if _, isTaken := byID[id]; isTaken {
 		id = uuid.NewString()
 	}

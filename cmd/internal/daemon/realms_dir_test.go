@@ -171,11 +171,11 @@ func TestInvalidFileNeverWeakensAPolicy(t *testing.T) {
 	t.Parallel()
 	const valid = `{"service":{"sojourn":{"mfa":{"mode":"always"}}}}`
 	for name, c := range map[string]struct{ file, text, cause string }{
-		"a misspelled key": {file: "alpha/settings.json", text: strings.Replace(valid, "mfa", "mfaa", 1), cause: `settings.json:1: "sojourn": unknown setting "mfaa`},
+		"a misspelled key": {file: "alpha/settings.json", text: strings.Replace(valid, "mfa", "mfaa", 1), cause: `settings.json:1: settings "sojourn": mfaa: unknown key; did you mean mfa?`},
 		"an invalid value": {file: "alpha/settings.json", text: strings.Replace(valid, "always", "sometimes", 1), cause: "sometimes"},
 		"a syntax error":   {file: "alpha/policy.json", text: valid[:30], cause: "policy.json"},
 		"a global mistake": {file: "@global/settings.json", text: `{"service":{"sojourn":{"defaults":{"mfaa":{}}}}}`, cause: "mfaa"},
-		"a misplaced key":  {file: "@global/settings.json", text: `{"service":{"sojourn":{"defaults":{},"mfa":{}}}}`, cause: `"mfa"`},
+		"a misplaced key":  {file: "@global/settings.json", text: `{"service":{"sojourn":{"defaults":{},"mfa":{}}}}`, cause: `mfa: unknown key`},
 		"a secret's placeholder": {
 			file: "alpha/app.json", text: `{"application":{"app":{"coreOAuth2ClientConfig":{"userpassword":"&{esv.app.secret}"}}}}`, cause: "is a placeholder",
 		},

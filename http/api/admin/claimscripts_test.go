@@ -20,10 +20,10 @@ func TestClaimsScriptInUseCannotBeDeleted(t *testing.T) {
 	r.RunSteps(t, []apitest.Step{
 		{Name: "write", Method: "PUT", Path: path, Body: document, Status: 201, Location: "/am/json" + path},
 		{Name: "the provider names it", Method: "PUT", Path: provider, Body: `{"pluginsConfig":{"oidcClaimsScript":"` + apitest.NodeID + `"}}`, Status: 201, Location: "/am/json" + provider},
-		{Name: "used by that", Method: "DELETE", Path: path, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"The script is used by settings oauth-oidc: change or delete the settings first"}`},
+		{Name: "used by that", Method: "DELETE", Path: path, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"The script is used by settings oauth-oidc: remove that use first"}`},
 		{Name: "the provider goes", Method: "DELETE", Path: provider, Status: 200},
 		{Name: "a client names it", Method: "PUT", Path: client, Body: `{"overrideOAuth2ClientConfig":{"providerOverridesEnabled":true,"oidcClaimsScript":"` + apitest.NodeID + `"}}`, Status: 201, Location: "/am/json" + client},
-		{Name: "used by the client", Method: "DELETE", Path: path, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"The script is used by client app: change or delete the client first"}`},
+		{Name: "used by the client", Method: "DELETE", Path: path, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"The script is used by client app: remove that use first"}`},
 		{Name: "the client goes", Method: "DELETE", Path: client, Status: 200},
 		{Name: "used by nobody", Method: "DELETE", Path: path, Status: 200, Want: `{"_id":"` + apitest.NodeID + `"}`},
 		{Name: "AM's own is there", Method: "GET", Path: stock, Status: 200},

@@ -6,10 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"slices"
 	"strings"
+
+	"github.com/google/uuid"
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/node"
+	"sojourn/actors/nodes"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/internal/realm"
@@ -62,6 +66,13 @@ func minimizeNode(d realm.Document, _ Bodies) json.RawMessage {
 	maps.DeleteFunc(fields, func(name string, value any) bool { return value == nil || name == "_outcomes" })
 	if typ, isObject := fields["_type"].(Object); isObject {
 		selectFields(typ, "_id", "version")
+	}
+	properties, _ := nodes.Builtin().Schema(readNodeType(d.Body)) // an unknown type has no defaults
+	for _, p := range properties {
+		value := string(EncodeValue(fields[p.Name]))
+		if value == string(EncodeValue(p.Default)) || p.Default == nil && !p.Secret && slices.Contains([]string{"false", `""`, "[]", "{}"}, value) {
+			delete(fields, p.Name)
+		}
 	}
 	return EncodeValue(fields)
 }
@@ -125,9 +136,14 @@ func minimizeScript(d realm.Document, _ Bodies) json.RawMessage {
 	return EncodeValue(fields)
 }
 
+// ScriptID returns the ID of a new script that has only a name. It is the same in every realm, so files can refer to it.
+func ScriptID(name string) string {
+	return uuid.NewSHA1(uuid.NameSpaceURL, []byte("sojourn:script:"+name)).String()
+}
+
 // scriptDefaults returns the values that a script's entry in YAML can omit.
 func scriptDefaults(name string) Object {
-	return Object{"id": string(tree.DerivedID("script", name)), "name": name, "language": "JAVASCRIPT", "context": script.DecisionContext, "evaluatorVersion": "2.0"}
+	return Object{"id": ScriptID(name), "name": name, "language": "JAVASCRIPT", "context": script.DecisionContext, "evaluatorVersion": "2.0"}
 }
 
 func scriptForm() Form {

@@ -107,8 +107,7 @@ func (x *keyIndex) checkUnused(ctx context.Context, key Key, w Write) error {
 	if len(users) == 0 {
 		return err
 	}
-	return &ConflictError{Reason: fmt.Sprintf("The %s is used by %s: change or delete the %s first",
-		x.kinds.Of(w.Kind).Noun, x.kinds.Identify(users[0]), x.kinds.Of(users[0].Kind).Noun)}
+	return &ConflictError{Reason: fmt.Sprintf("The %s is used by %s: remove that use first", x.kinds.Of(w.Kind).Noun, x.kinds.Identify(users[0]))}
 }
 
 func (x *keyIndex) findOwners(ctx context.Context, key Key) (_ []realm.Document, err error) {
