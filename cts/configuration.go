@@ -6,7 +6,9 @@ import (
 
 	"sojourn/cts/internal/state"
 	"sojourn/cts/record"
+	"sojourn/internal/docindex"
 	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 // Configuration stores the documents that configure realms. Each document has a revision, and
@@ -16,6 +18,7 @@ type Configuration struct {
 	// lastRevision is the last revision number that this member assigned when writing a
 	// configuration document.
 	lastRevision atomic.Uint64
+	journal      docindex.Journal
 }
 
 // Document returns a stored configuration document, or realm.ErrNoDocument if it does not exist.
@@ -75,6 +78,22 @@ func (s *Configuration) ScanDocuments(ctx context.Context, kind realm.DocumentKi
 			return err == nil && visit(doc), err
 		})
 	})
+}
+
+// ChangedDocuments implements docindex.Store. A change is readable just before it is in the journal, so this waits
+// until the journal has caught up with the data.
+func (s *Configuration) ChangedDocuments(ctx context.Context, since uint64) (docindex.Changes, error) {
+	var meta state.Meta
+	if err := s.leases.ConsistentView(ctx, func(v state.View) (err error) {
+		meta, err = v.Meta()
+		return err
+	}); err != nil {
+		return docindex.Changes{}, err
+	}
+	if err := s.fsm.WaitApplied(ctx, meta.Applied); err != nil {
+		return docindex.Changes{}, unavailable.FromContextError(err)
+	}
+	return s.journal.Since(since), nil
 }
 
 // PutDocument creates or replaces a configuration document and returns it with its new revision. It

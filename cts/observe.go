@@ -5,6 +5,7 @@ import (
 	"sojourn/cts/internal/membership"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/internal/docindex"
 )
 
 // observe passes the data changes (effects) that applied raft log entries made to the in-memory
@@ -28,6 +29,7 @@ func (s *Store) observe(effects []record.Effect) {
 				s.notifySessionEnded(record.SessionDeleted{Session: sess, Reason: e.Reason, At: e.At, Index: e.Index})
 			}
 		case record.DocumentChanged:
+			s.Configuration.journal.Add(docindex.Key(e))
 			s.config.OnDocument(e.Kind, e.Realm)
 		case record.JobStored:
 			s.config.OnJob(e.Token)
@@ -38,6 +40,7 @@ func (s *Store) observe(effects []record.Effect) {
 		case record.RestoreStarted:
 			s.gate.Set(coherence.Restoring, membership.RestoreIncomplete)
 		case record.RestoreCompleted:
+			s.Configuration.journal.Reset()
 			if !s.installingSnapshot {
 				s.reloadRevocations()
 				reloaded = true

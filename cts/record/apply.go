@@ -127,11 +127,11 @@ type NamesChanged struct {
 	Before, After []string
 }
 
-// DocumentChanged is the effect of storing or deleting a configuration document of this kind in
-// this realm.
+// DocumentChanged is the effect of storing or deleting a configuration document.
 type DocumentChanged struct {
 	Kind  realm.DocumentKind
 	Realm realm.Name
+	ID    string
 }
 
 // ClusterIDSet is the effect of storing the cluster's ID.

@@ -31,7 +31,7 @@ func (cmd PutDocument) apply(a *applier) Result {
 	} else {
 		a.Insert(key, value)
 	}
-	a.report(DocumentChanged{Kind: doc.Kind, Realm: doc.Realm})
+	a.report(DocumentChanged{Kind: doc.Kind, Realm: doc.Realm, ID: doc.ID})
 	return Result{Existed: existed}
 }
 
@@ -55,7 +55,7 @@ func (cmd DeleteDocument) apply(a *applier) Result {
 	old, ok := a.Get(key)
 	if ok {
 		a.Remove(key, old)
-		a.report(DocumentChanged{Kind: cmd.Kind, Realm: cmd.Realm})
+		a.report(DocumentChanged{Kind: cmd.Kind, Realm: cmd.Realm, ID: cmd.ID})
 	}
 	return Result{Existed: ok}
 }
