@@ -26,13 +26,42 @@ type partKey struct {
 	id   string
 }
 
-// definitions holds the stored trees, nodes and scripts of one realm.
-type definitions map[partKey]json.RawMessage
+// definitions is the trees, nodes and scripts of one realm: the stored ones, apart from those in written.
+type definitions struct {
+	history *History
+	written map[partKey]json.RawMessage // nil for a deleted part
+}
+
+// view calls read with a function that returns the body of a part, or nil. The parts that have not been read
+// before come from one snapshot.
+func (d definitions) view(read func(lookup func(partKey) json.RawMessage)) {
+	h := d.history
+	h.noteError(h.store.ViewDocuments(h.ctx, func(get realm.DocumentGetter) error {
+		read(func(key partKey) json.RawMessage {
+			if body, isWritten := d.written[key]; isWritten {
+				return body
+			}
+			if _, isRead := h.parts[key]; !isRead {
+				stored, err := get(key.kind, h.realm, key.id)
+				h.noteError(err)
+				h.parts[key] = stored.Body
+			}
+			return h.parts[key]
+		})
+		return nil
+	}))
+}
+
+func (d definitions) readPart(key partKey) (body json.RawMessage) {
+	d.view(func(lookup func(partKey) json.RawMessage) { body = lookup(key) })
+	return body
+}
 
 // readJourney returns a journey with its nodes and scripts, and a hash of their documents. The revision is
 // empty if there is no such journey. A document that cannot be decoded counts as missing, as in a login.
 func (d definitions) readJourney(name string) (j tree.Journey, revision string) {
-	return assembleJourney(name, func(key partKey) json.RawMessage { return d[key] })
+	d.view(func(lookup func(partKey) json.RawMessage) { j, revision = assembleJourney(name, lookup) })
+	return j, revision
 }
 
 // assembleJourney is like definitions.readJourney. It calls lookup for each part of the journey.
@@ -71,53 +100,65 @@ func assembleJourney(name string, lookup func(partKey) json.RawMessage) (j tree.
 	return j, hex.EncodeToString(hash.Sum(nil)[:16])
 }
 
-// with returns a copy of d after the writes to the realm r, and the parts that they change.
-func (d definitions) with(r realm.Name, writes []realm.DocumentWrite) (after definitions, changed []partKey) {
-	after = maps.Clone(d)
+// with returns the definitions after writes, and the parts that they change.
+func (h *History) with(writes []realm.DocumentWrite) (after definitions, changed []partKey) {
+	after = definitions{history: h, written: map[partKey]json.RawMessage{}}
 	for _, w := range writes {
-		if w.Realm != r || !IsPart(w.Kind) {
+		if w.Realm != h.realm || !IsPart(w.Kind) {
 			continue
 		}
 		key := partKey{w.Kind, w.ID}
-		if after[key] = w.Body; w.Delete {
-			delete(after, key)
+		after.written[key] = w.Body
+		if w.Delete {
+			after.written[key] = nil
 		}
-		if !bytes.Equal(d[key], after[key]) {
+		if !bytes.Equal(h.current.readPart(key), after.written[key]) {
 			changed = append(changed, key)
 		}
 	}
 	return after, changed
 }
 
-// maxSearchedIDs is the number of IDs above which searching for them costs more than decoding every
-// journey.
-const maxSearchedIDs = 100
-
-// findJourneysUsing returns the sorted names of the journeys that may contain one of the parts. It searches
-// the documents for IDs, which are UUIDs, so that a write does not have to decode every journey of the realm.
-func (d definitions) findJourneysUsing(parts []partKey) (names []string) {
-	var ids [][]byte
-	for _, part := range parts {
-		if part.kind == realm.KindTree {
-			names = append(names, part.id)
-		} else {
-			ids = append(ids, []byte(part.id))
-		}
-	}
-	findReferrers := func(kind realm.DocumentKind) (found []string) {
-		for key, body := range d {
-			if key.kind == kind && (len(ids) > maxSearchedIDs || slices.ContainsFunc(ids, func(id []byte) bool { return bytes.Contains(body, id) })) {
-				found = append(found, key.id)
+// listReferences returns the parts to which a tree or node refers.
+func listReferences(d realm.Document) (parts []partKey) {
+	if d.Kind == realm.KindTree {
+		if t, err := tree.DecodeTree(d.ID, d.Body); err == nil {
+			for id := range t.Nodes {
+				parts = append(parts, partKey{realm.KindNode, string(id)})
 			}
 		}
-		return found
+		return parts
+	}
+	config, _ := tree.DecodeNode(d.Body) // an invalid node refers to nothing
+	children, _ := tree.Children(config)
+	for _, child := range children {
+		parts = append(parts, partKey{realm.KindNode, string(child.ID)})
+	}
+	if id := config.ScriptID(); id != "" {
+		parts = append(parts, partKey{realm.KindScript, id})
+	}
+	return parts
+}
+
+// findJourneysUsing returns the sorted names of the trees among parts, and of the stored journeys that contain one
+// of the other parts.
+func (h *History) findJourneysUsing(parts []partKey) []string {
+	findReferrers := func(kind realm.DocumentKind) []string {
+		ids, err := h.index.references.Find(h.ctx, h.store, kind, h.realm, parts...)
+		h.noteError(err)
+		return ids
 	}
 	for range 2 { // from a script to its node, and from a node to its page
 		for _, id := range findReferrers(realm.KindNode) {
-			ids = append(ids, []byte(id))
+			parts = append(parts, partKey{realm.KindNode, id})
 		}
 	}
-	names = append(names, findReferrers(realm.KindTree)...)
+	names := findReferrers(realm.KindTree)
+	for _, part := range parts {
+		if part.kind == realm.KindTree {
+			names = append(names, part.id)
+		}
+	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -10,13 +10,17 @@ package journeyhistory
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
+	"sojourn/internal/docindex"
 	"sojourn/internal/realm"
 )
 
@@ -32,37 +36,67 @@ func Guard(r realm.Name) realm.Document {
 
 // Store reads configuration documents.
 type Store interface {
-	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
+	docindex.Store
+	// ViewDocuments calls read with a getter that sees one snapshot of the store.
+	ViewDocuments(ctx context.Context, read func(get realm.DocumentGetter) error) error
 }
 
-// History holds the journeys of one realm and their versions, as they were read.
+// Index finds the journeys that use a node or script, and the sizes of a realm's versions, so that a write reads
+// only the journeys that it changes. It serves one Store, and is safe for concurrent use.
+type Index struct {
+	references *docindex.Index[partKey]
+	versions   *docindex.Index[versionSummary]
+}
+
+// NewIndex returns an index that fills itself on demand.
+func NewIndex() *Index {
+	return &Index{references: docindex.New(listReferences), versions: docindex.New(summarizeDocument)}
+}
+
+// History gives access to the journeys of one realm and their versions. It reads each document when it first needs it.
 type History struct {
-	realm    realm.Name
-	types    *node.Registry
+	ctx   context.Context // a History lives only during one call of Index.Read
+	store Store
+	index *Index
+	realm realm.Name
+	types *node.Registry
+
+	parts    map[partKey]json.RawMessage // nil for a part that does not exist
 	current  definitions
 	versions map[string][]version // by journey, oldest first
+	readErr  error                // the first failure of the store
 }
 
-// Load reads the history of the realm r. types declares which attributes of nodes are secret.
-func Load(ctx context.Context, store Store, r realm.Name, types *node.Registry) (*History, error) {
-	h := &History{realm: r, types: types, current: definitions{}, versions: map[string][]version{}}
-	for _, kind := range append(partKinds(), Kind) {
-		documents, err := store.Documents(ctx, kind, r)
-		if err != nil {
-			return nil, err
-		}
-		for _, d := range documents {
-			if kind != Kind {
-				h.current[partKey{kind, d.ID}] = d.Body
-			} else if v, ok := decodeVersion(d); ok {
-				h.versions[v.Journey] = append(h.versions[v.Journey], v)
-			}
-		}
+// Read calls use with the history of the realm r. types declares which attributes of nodes are secret. To use, a
+// document that cannot be read looks missing, so it must not act on its results before Read has returned nil.
+func (x *Index) Read(ctx context.Context, store Store, r realm.Name, types *node.Registry, use func(*History) error) error {
+	h := &History{ctx: ctx, store: store, index: x, realm: r, types: types, parts: map[partKey]json.RawMessage{}, versions: map[string][]version{}}
+	h.current = definitions{history: h}
+	err := use(h)
+	return cmp.Or(h.readErr, err)
+}
+
+func (h *History) noteError(err error) {
+	if !errors.Is(err, realm.ErrNoDocument) {
+		h.readErr = cmp.Or(h.readErr, err)
 	}
-	for _, versions := range h.versions {
-		slices.SortFunc(versions, compareNumbers)
+}
+
+// storedVersions returns the stored versions of a journey, oldest first.
+func (h *History) storedVersions(name string) []version {
+	versions, isRead := h.versions[name]
+	if isRead {
+		return versions
 	}
-	return h, nil
+	h.noteError(h.store.ScanDocuments(h.ctx, Kind, h.realm, name+"/", func(d realm.Document) bool {
+		if v, ok := decodeVersion(d); ok && v.Journey == name {
+			versions = append(versions, v)
+		}
+		return strings.HasPrefix(d.ID, name+"/")
+	}))
+	slices.SortFunc(versions, func(a, b version) int { return cmp.Compare(a.Number, b.Number) })
+	h.versions[name] = versions
+	return versions
 }
 
 // Journey returns the stored journey with its nodes, their secrets and its scripts. The revision changes
@@ -74,7 +108,7 @@ func (h *History) Journey(name string) (_ tree.Journey, revision string) {
 // listVersions returns a journey's versions, oldest first, and whether the journey exists. If it does, the
 // last version is the current one, even if no version has been stored for it.
 func (h *History) listVersions(name string) (versions []version, exists bool, err error) {
-	versions = slices.Clone(h.versions[name])
+	versions = slices.Clone(h.storedVersions(name))
 	j, revision := h.Journey(name)
 	if revision == "" {
 		return versions, false, nil
@@ -141,7 +175,7 @@ func (h *History) Restore(name string, number int) (_ tree.Journey, warnings []s
 		return slices.Equal(encodeScript(s), encodeScript(h.Script(id)))
 	})
 	for _, id := range slices.Sorted(maps.Keys(v.Secrets)) {
-		stored, _ := tree.DecodeNode(h.current[partKey{realm.KindNode, string(id)}]) // a missing node has no secrets
+		stored, _ := tree.DecodeNode(h.current.readPart(partKey{realm.KindNode, string(id)})) // a missing node has no secrets
 		restored, _ := h.types.KeepSecrets(j.Nodes[id], stored)
 		_, present := h.types.OmitSecrets(restored)
 		for _, secret := range v.Secrets[id] {
@@ -155,6 +189,6 @@ func (h *History) Restore(name string, number int) (_ tree.Journey, warnings []s
 
 // Script returns the stored script with the given ID, or the zero script.
 func (h *History) Script(id string) tree.Script {
-	s, _ := tree.DecodeScript(h.current[partKey{realm.KindScript, id}]) // the result is zero after an error
+	s, _ := tree.DecodeScript(h.current.readPart(partKey{realm.KindScript, id})) // the result is zero after an error
 	return s
 }

@@ -15,6 +15,7 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
+	"sojourn/internal/docindex"
 	"sojourn/internal/realm"
 )
 
@@ -32,12 +33,15 @@ type memoryStore struct {
 	rev       int
 	now       time.Time
 	origin    changelog.Origin
+	journal   docindex.Journal
+	index     *Index
+	reads     int // of documents
 }
 
 // newStore returns a store with the journey Login, for which no version is recorded. Its page has a child
 // that runs a script.
 func newStore(t *testing.T) *memoryStore {
-	s := &memoryStore{t: t, documents: map[partKey]realm.Document{}, now: time.Unix(1e9, 0), origin: changelog.Origin{Author: "ann", Via: changelog.ViaREST}}
+	s := &memoryStore{t: t, index: NewIndex(), documents: map[partKey]realm.Document{}, now: time.Unix(1e9, 0), origin: changelog.Origin{Author: "ann", Via: changelog.ViaREST}}
 	s.apply(script("one"), child("a"), mailNode("a.example", "s3cret"), treeWrite("Login", tree.Success, 0),
 		write(realm.KindNode, pageID, `{"_type":{"_id":"PageNode"},"nodes":[{"_id":%q,"nodeType":"ScriptedDecisionNode"}]}`, childID))
 	return s
@@ -68,31 +72,44 @@ func (s *memoryStore) Documents(_ context.Context, kind realm.DocumentKind, _ re
 	return slices.DeleteFunc(slices.Collect(maps.Values(s.documents)), func(d realm.Document) bool { return d.Kind != kind }), nil
 }
 
-func (s *memoryStore) ViewDocuments(_ context.Context, read func(realm.DocumentGetter) error) error {
-	return read(func(kind realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
-		if d, ok := s.documents[partKey{kind, id}]; ok {
-			return d, nil
-		}
-		return realm.Document{}, realm.ErrNoDocument
+func (s *memoryStore) Document(_ context.Context, kind realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
+	s.reads++
+	if d, ok := s.documents[partKey{kind, id}]; ok {
+		return d, nil
+	}
+	return realm.Document{}, realm.ErrNoDocument
+}
+
+func (s *memoryStore) ViewDocuments(ctx context.Context, read func(realm.DocumentGetter) error) error {
+	return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
+		return s.Document(ctx, kind, r, id)
 	})
+}
+
+func (s *memoryStore) ChangedDocuments(_ context.Context, since uint64) (docindex.Changes, error) {
+	return s.journal.Since(since), nil
 }
 
 func (s *memoryStore) ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error {
 	all, err := s.Documents(ctx, kind, r)
 	slices.SortFunc(all, func(a, b realm.Document) int { return strings.Compare(a.ID, b.ID) })
 	for _, d := range all {
-		if d.ID >= from && !visit(d) {
+		if d.ID < from {
+			continue
+		}
+		s.reads++
+		if !visit(d) {
 			break
 		}
 	}
 	return err
 }
 
-func TestLookupCurrentVersion(t *testing.T) {
+func TestCurrentVersion(t *testing.T) {
 	s := newStore(t)
 	check := func(name string, want int) {
 		t.Helper()
-		if got, err := LookupCurrentVersion(t.Context(), s, realm.Root, name, nodes.Builtin()); got != want || err != nil {
+		if got, err := s.load().CurrentVersion(name); got != want || err != nil {
 			t.Errorf("%s has version %d, %v; want %d", name, got, err, want)
 		}
 	}
@@ -112,6 +129,7 @@ func TestLookupCurrentVersion(t *testing.T) {
 func (s *memoryStore) apply(writes ...realm.DocumentWrite) {
 	for _, w := range writes {
 		s.rev++
+		s.journal.Add(docindex.Key{Kind: w.Kind, Realm: w.Realm, ID: w.ID})
 		w.Rev = strconv.Itoa(s.rev)
 		if s.documents[partKey{w.Kind, w.ID}] = w.Document; w.Delete {
 			delete(s.documents, partKey{w.Kind, w.ID})
@@ -119,12 +137,15 @@ func (s *memoryStore) apply(writes ...realm.DocumentWrite) {
 	}
 }
 
-func (s *memoryStore) load() *History {
-	h, err := Load(s.t.Context(), s, realm.Root, nodes.Builtin())
-	if err != nil {
+// load returns a History that outlives Read, which is safe because a memoryStore never fails.
+func (s *memoryStore) load() (history *History) {
+	if err := s.index.Read(s.t.Context(), s, realm.Root, nodes.Builtin(), func(h *History) error {
+		history = h
+		return nil
+	}); err != nil {
 		s.t.Fatal(err)
 	}
-	return h
+	return history
 }
 
 // publish applies each write as a request of its own.
@@ -214,10 +235,74 @@ func TestLimits(t *testing.T) {
 	if _, _, err := s.load().Restore("Login", 24); err == nil || !strings.Contains(err.Error(), "too large") {
 		t.Errorf("restoring a large version: %v", err)
 	}
-	third := make([]byte, maxRealmBytes/3)
-	retained := applyLimits(map[string][]version{"a": {{storedAt: 1, content: third}, {content: third}}, "b": {{storedAt: 2, content: third}, {storedAt: 3, content: third}}})
-	if len(retained) != 3 || retained[0].storedAt != 0 || retained[2].storedAt != 2 {
-		t.Errorf("%d versions of a full realm are retained, or not the newest", len(retained))
+}
+
+func TestFullRealmLosesItsOldestVersions(t *testing.T) {
+	s := newStore(t)
+	s.publish(script("two"))
+	for _, name := range []string{"B", "A", "C"} {
+		v := version{Format: versionFormat, Journey: name, content: make([]byte, maxRealmBytes/3)}
+		v.Number = 1
+		s.apply(realm.DocumentWrite{Document: v.document(realm.Root)})
+	}
+	s.publish(script("three"))
+	var retained []string
+	for key := range s.documents {
+		if key.kind == Kind {
+			retained = append(retained, key.id)
+		}
+	}
+	slices.Sort(retained)
+	if want := []string{"A/1", "C/1", "Login/3"}; !slices.Equal(retained, want) {
+		t.Errorf("retained %q, want %q", retained, want)
+	}
+}
+
+func TestWriteReadsOnlyTheJourneysThatItChanges(t *testing.T) {
+	countReads := func(others int) int {
+		s := newStore(t)
+		for i := range others {
+			id := fmt.Sprintf("%08d-0000-4000-8000-000000000009", i)
+			s.publish(write(realm.KindNode, id, `{"_type":{"_id":"UsernameCollectorNode"}}`),
+				write(realm.KindTree, fmt.Sprint("Other", i), `{"entryNodeId":%q,"nodes":{%[1]q:{"nodeType":"UsernameCollectorNode"}}}`, id))
+		}
+		s.publish(script("two"))
+		s.reads = 0
+		s.publish(script("three"), child("b"), treeWrite("Login", tree.Failure, 0))
+		return s.reads
+	}
+	if few, many := countReads(2), countReads(40); few != many {
+		t.Errorf("%d reads next to 2 journeys, and %d next to 40", few, many)
+	}
+}
+
+func TestJourneyFromAnotherWriterIsAffected(t *testing.T) {
+	s := newStore(t)
+	s.publish(script("two"))
+	s.apply(treeWrite("Other", tree.Success, 0))
+	_, result, err := s.load().Plan(Publication{Writes: []realm.DocumentWrite{script("three")}}, s.origin, s.now)
+	if want := []string{"Login", "Other"}; err != nil || !slices.Equal(result.Affected, want) {
+		t.Errorf("affected %q, %v; want %q", result.Affected, err, want)
+	}
+}
+
+type failingStore struct{ *memoryStore }
+
+var errStore = errors.New("the store has failed")
+
+func (failingStore) ViewDocuments(_ context.Context, read func(realm.DocumentGetter) error) error {
+	return read(func(realm.DocumentKind, realm.Name, string) (realm.Document, error) {
+		return realm.Document{}, errStore
+	})
+}
+
+func TestUnreadableJourneyIsNotReportedAsMissing(t *testing.T) {
+	err := NewIndex().Read(t.Context(), failingStore{newStore(t)}, realm.Root, nodes.Builtin(), func(h *History) error {
+		_, err := h.Versions("Login")
+		return err
+	})
+	if !errors.Is(err, errStore) {
+		t.Errorf("got %v, want %v", err, errStore)
 	}
 }
 

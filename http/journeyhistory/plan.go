@@ -3,6 +3,7 @@ package journeyhistory
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -51,7 +52,7 @@ type Result struct {
 // delete old versions beyond the retention limits. It returns realm.ErrConflict if p's precondition
 // does not hold.
 func (h *History) Plan(p Publication, origin changelog.Origin, now time.Time) (writes []realm.DocumentWrite, result Result, err error) {
-	after, changed := h.current.with(h.realm, p.Writes)
+	after, changed := h.with(p.Writes)
 	if p.Journey != "" {
 		_, revision := h.Journey(p.Journey)
 		if !Satisfies(revision, p.Precondition) {
@@ -60,8 +61,8 @@ func (h *History) Plan(p Publication, origin changelog.Origin, now time.Time) (w
 		result.Created = revision == ""
 		_, result.Revision = after.readJourney(p.Journey)
 	}
-	retained := maps.Clone(h.versions)
-	for _, name := range h.current.findJourneysUsing(changed) {
+	retained := map[string][]version{}
+	for _, name := range h.findJourneysUsing(changed) {
 		versions, exists, err := h.listVersions(name)
 		if err != nil {
 			return nil, result, err
@@ -85,7 +86,7 @@ func (h *History) Plan(p Publication, origin changelog.Origin, now time.Time) (w
 			result.Affected = append(result.Affected, name)
 		}
 	}
-	return h.listWrites(applyLimits(retained)), result, nil
+	return h.listWrites(retained), result, nil
 }
 
 // Satisfies reports whether the precondition p holds for a resource with the given revision. The
@@ -127,43 +128,79 @@ func appendVersion(versions []version, v version) []version {
 	return append(versions, v)
 }
 
-// applyLimits returns the journey versions to retain, newest first: the latest ones of each journey, as
-// far as they fit into the realm's size limit.
-func applyLimits(byJourney map[string][]version) (retained []version) {
-	for _, versions := range byJourney {
-		retained = append(retained, versions[max(0, len(versions)-MaxVersions):]...)
-	}
-	const notStored = ^uint64(0)
-	slices.SortFunc(retained, func(a, b version) int {
-		return cmp.Or(cmp.Compare(cmp.Or(b.storedAt, notStored), cmp.Or(a.storedAt, notStored)), cmp.Compare(b.Number, a.Number), cmp.Compare(a.Journey, b.Journey))
-	})
-	total := 0
-	for i, v := range retained {
-		if total += changelog.Cost(len(v.content)); total > maxRealmBytes {
-			return retained[:i]
-		}
-	}
-	return retained
+// versionSummary holds what the limits need to know about a version.
+type versionSummary struct {
+	journey  string
+	number   int
+	cost     int
+	storedAt uint64 // the maximum if the version is not stored yet
 }
 
-// listWrites returns the writes that replace the stored versions with retained.
-func (h *History) listWrites(retained []version) (writes []realm.DocumentWrite) {
-	type key struct {
-		journey string
-		number  int
+func (v version) summarize() versionSummary {
+	return versionSummary{journey: v.Journey, number: v.Number, cost: changelog.Cost(len(v.content)), storedAt: cmp.Or(v.storedAt, math.MaxUint64)}
+}
+
+func summarizeDocument(d realm.Document) []versionSummary {
+	if v, ok := decodeVersion(d); ok {
+		return []versionSummary{v.summarize()}
 	}
-	isRetained := map[key]bool{}
-	for _, v := range slices.Backward(retained) {
-		if isRetained[key{v.Journey, v.Number}] = true; v.storedAt == 0 {
-			writes = append(writes, realm.DocumentWrite{Document: v.document(h.realm)})
-		}
+	return nil
+}
+
+// findExcess returns the oldest of a realm's versions, as many as exceed its size limit. It reorders all.
+func findExcess(all []versionSummary) []versionSummary {
+	total := 0
+	for _, v := range all {
+		total += v.cost
 	}
-	for _, name := range slices.Sorted(maps.Keys(h.versions)) {
-		for _, v := range h.versions[name] {
-			if !isRetained[key{name, v.Number}] {
-				writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: Kind, Realm: h.realm, ID: v.documentID()}, Delete: true})
+	n := 0
+	for ; total > maxRealmBytes; n++ { // a selection sort, because a write rarely displaces more than two versions
+		for i := n + 1; i < len(all); i++ {
+			if all[i].storedAt <= all[n].storedAt && compareAges(all[i], all[n]) < 0 {
+				all[i], all[n] = all[n], all[i]
 			}
 		}
+		total -= all[n].cost
+	}
+	return all[:n]
+}
+
+func compareAges(a, b versionSummary) int {
+	return cmp.Or(cmp.Compare(a.storedAt, b.storedAt), cmp.Compare(a.number, b.number), cmp.Compare(b.journey, a.journey))
+}
+
+// listWrites returns the writes that give some journeys the versions in byJourney, and apply the limits.
+func (h *History) listWrites(byJourney map[string][]version) (writes []realm.DocumentWrite) {
+	if len(byJourney) == 0 {
+		return nil
+	}
+	all, err := h.index.versions.Terms(h.ctx, h.store, Kind, h.realm)
+	h.noteError(err)
+	all = slices.DeleteFunc(all, func(v versionSummary) bool { return byJourney[v.journey] != nil })
+	var added []version
+	isRemoved := map[string]bool{} // by document ID
+	for _, name := range slices.Sorted(maps.Keys(byJourney)) {
+		for i, v := range byJourney[name] {
+			if i < len(byJourney[name])-MaxVersions {
+				isRemoved[versionID(name, v.Number)] = true
+				continue
+			}
+			all = append(all, v.summarize())
+			if v.storedAt == 0 {
+				added = append(added, v)
+			}
+		}
+	}
+	for _, v := range findExcess(all) {
+		isRemoved[versionID(v.journey, v.number)] = true
+	}
+	for _, v := range added {
+		if d := v.document(h.realm); !isRemoved[d.ID] {
+			writes = append(writes, realm.DocumentWrite{Document: d})
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(isRemoved)) {
+		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: Kind, Realm: h.realm, ID: id}, Delete: true})
 	}
 	return writes
 }

@@ -12,14 +12,14 @@ import (
 
 // ListChangedObjects returns the parts of the named journey that writes would change, without secrets.
 func (h *History) ListChangedObjects(name string, writes []realm.DocumentWrite) []changelog.Object {
-	after, _ := h.current.with(h.realm, writes)
+	after, _ := h.with(writes)
 	oldJourney, _ := h.Journey(name)
 	newJourney, _ := after.readJourney(name)
 	if oldJourney.Scripts == nil {
 		oldJourney.Scripts = map[string]tree.Script{}
 	}
 	for id := range newJourney.Scripts { // a stored script that the journey starts to use is not a new script
-		if s, err := tree.DecodeScript(h.current[partKey{realm.KindScript, id}]); err == nil {
+		if s, err := tree.DecodeScript(h.current.readPart(partKey{realm.KindScript, id})); err == nil {
 			s.ID = id
 			oldJourney.Scripts[id] = s
 		}
@@ -29,7 +29,7 @@ func (h *History) ListChangedObjects(name string, writes []realm.DocumentWrite) 
 
 // ListUnusedNodes returns the sorted IDs of the named journey's nodes that no journey uses after writes.
 func (h *History) ListUnusedNodes(name string, writes []realm.DocumentWrite) []tree.NodeID {
-	after, _ := h.current.with(h.realm, writes)
+	after, candidates := h.with(writes) // another journey can start to use a node through a page that changes
 	oldJourney, _ := h.Journey(name)
 	unused := oldJourney.Nodes
 	removeUsed := func(user string) {
@@ -39,11 +39,10 @@ func (h *History) ListUnusedNodes(name string, writes []realm.DocumentWrite) []t
 		}
 	}
 	removeUsed(name)
-	var candidates []partKey
 	for id := range unused {
 		candidates = append(candidates, partKey{realm.KindNode, string(id)})
 	}
-	for _, other := range after.findJourneysUsing(candidates) {
+	for _, other := range h.findJourneysUsing(candidates) {
 		removeUsed(other)
 	}
 	return slices.Sorted(maps.Keys(unused))
@@ -52,7 +51,7 @@ func (h *History) ListUnusedNodes(name string, writes []realm.DocumentWrite) []t
 // SimulateWrites returns the named journeys with their inner journeys, before and after writes. changed names those
 // of them on which logins may run differently, because a tree, node, secret or script differs.
 func (h *History) SimulateWrites(names []string, writes []realm.DocumentWrite) (before, after *tree.Set, changed []string) {
-	written, _ := h.current.with(h.realm, writes)
+	written, _ := h.with(writes)
 	before, after = (&tree.Set{Realm: h.realm}).WithExport(tree.Export{}), (&tree.Set{Realm: h.realm}).WithExport(tree.Export{})
 	for _, name := range names {
 		oldScripts, newScripts := h.current.addWithInner(before, name), written.addWithInner(after, name)

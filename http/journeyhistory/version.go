@@ -87,12 +87,12 @@ func encodeScript(s tree.Script) []byte {
 	return encoded
 }
 
-func (v version) documentID() string { return v.Journey + "/" + strconv.Itoa(v.Number) }
+func versionID(journey string, number int) string { return journey + "/" + strconv.Itoa(number) }
 
 // document returns the document that stores v in the realm r.
 func (v version) document(r realm.Name) realm.Document {
 	header, _ := json.Marshal(v) // cannot fail for these field types
-	return realm.Document{Kind: Kind, Realm: r, ID: v.documentID(), Body: slices.Concat(header, []byte("\n"), v.content)}
+	return realm.Document{Kind: Kind, Realm: r, ID: versionID(v.Journey, v.Number), Body: slices.Concat(header, []byte("\n"), v.content)}
 }
 
 // decodeVersion is the inverse of version.document. It returns false for the guard, and for the format of a

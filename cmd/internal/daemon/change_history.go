@@ -36,8 +36,13 @@ func (d *Daemon) newChangeHistory(catalog *catalog.Catalog) changeHistory {
 
 // versionNumberLookup returns the function that finds the number of a journey's current version.
 func (d *Daemon) versionNumberLookup(types *node.Registry) func(context.Context, realm.Name, string) (int, error) {
-	return func(ctx context.Context, r realm.Name, name string) (int, error) {
-		return journeyhistory.LookupCurrentVersion(ctx, d.store.Configuration, r, name, types)
+	index := journeyhistory.NewIndex() // stays empty, because only writes need it
+	return func(ctx context.Context, r realm.Name, name string) (number int, err error) {
+		err = index.Read(ctx, d.store, r, types, func(h *journeyhistory.History) (err error) {
+			number, err = h.CurrentVersion(name)
+			return err
+		})
+		return number, err
 	}
 }
 

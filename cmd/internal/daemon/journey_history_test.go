@@ -145,3 +145,33 @@ func TestJourneyVersionsOfEveryPath(t *testing.T) {
 		t.Errorf("%d versions outlive their realm: %v", len(left), err)
 	}
 }
+
+// A member finds the journeys that use a script in an index of its own.
+func TestJourneyIndexFollowsOtherMembersAndRestores(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts three members on real sockets")
+	t.Parallel()
+	members := startThreeServers(t)
+	publish := func(member int, name string, idPrefix int, outcome, want string) {
+		t.Helper()
+		s := members[member]
+		var a apiResponse
+		eventually(t, "the member is available", func() bool {
+			a = s.do(http.MethodPut, journeysPath+name, verdictJourney(name, idPrefix, outcome), s.operatorHeader()...)
+			return a.status != http.StatusServiceUnavailable
+		})
+		var got changelog.Publication
+		if err := json.Unmarshal([]byte(a.text), &got); err != nil || a.status > http.StatusCreated || strings.Join(got.AffectedJourneys, " ") != want {
+			t.Errorf("publishing %s on member %d: %d %s; want it to affect %q", name, member, a.status, a.text, want)
+		}
+	}
+	publish(0, "A", 1, "true", "")
+	publish(1, "B", 2, "false", "A")
+	publish(2, "C", 3, "true", "A B")
+	backup := members[0].do(http.MethodGet, "/global-config/sojourn/backup", "", members[0].operatorHeader()...).text
+	members[2].changeAs(http.MethodDelete, journeysPath+"B", "")
+	publish(0, "A", 1, "false", "C")
+	publish(1, "A", 1, "true", "C")
+	members[0].changeAs(http.MethodPost, "/global-config/sojourn/backup", backup, "Content-Type", "application/octet-stream")
+	publish(1, "A", 1, "false", "B C")
+	publish(0, "A", 1, "true", "B C")
+}

@@ -34,11 +34,7 @@ func (c Config) journeyOperations() []api.Operation {
 // withHistory returns an operation that calls run with the realm's history and the journey's name.
 func (c Config) withHistory(run func(r *api.Request, h *journeyhistory.History, name string) error) func(*api.Request) error {
 	return func(r *api.Request) error {
-		h, err := journeyhistory.Load(r.Context(), c.documents, r.Realm, c.NodeTypes)
-		if err != nil {
-			return err
-		}
-		err = run(r, h, journeyName(r))
+		err := c.Service.ReadJourneys(r.Context(), r.Realm, func(h *journeyhistory.History) error { return run(r, h, journeyName(r)) })
 		if unavailable, ok := errors.AsType[*journeyhistory.VersionError](err); ok {
 			return api.Error{Status: http.StatusConflict, Message: "The journey's " + api.ShortenTo(unavailable.Error(), api.MaxDetailBytes)}
 		}

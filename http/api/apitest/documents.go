@@ -3,12 +3,14 @@ package apitest
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"sync"
 
 	"sojourn/cts/record"
 	"sojourn/http/journeyhistory"
+	"sojourn/internal/docindex"
 	"sojourn/internal/realm"
 )
 
@@ -19,6 +21,9 @@ type Documents struct {
 	All  map[DocumentKey]realm.Document
 	revs int
 	Fail error
+
+	journal   docindex.Journal
+	journaled map[DocumentKey]realm.Document // All, as the journal has last seen it
 }
 
 // DocumentKey identifies a document in Documents.All.
@@ -74,6 +79,28 @@ func (m *Documents) ScanDocuments(ctx context.Context, kind realm.DocumentKind, 
 		}
 	}
 	return err
+}
+
+// ViewDocuments implements config.Store.
+func (m *Documents) ViewDocuments(ctx context.Context, read func(realm.DocumentGetter) error) error {
+	return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
+		return m.Document(ctx, kind, r, id)
+	})
+}
+
+// ChangedDocuments implements config.Store. It compares revisions, because tests also change All directly.
+func (m *Documents) ChangedDocuments(_ context.Context, since uint64) (docindex.Changes, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, documents := range []map[DocumentKey]realm.Document{m.All, m.journaled} {
+		for key := range documents {
+			if m.All[key].Rev != m.journaled[key].Rev {
+				m.journal.Add(docindex.Key(key))
+			}
+		}
+	}
+	m.journaled = maps.Clone(m.All)
+	return m.journal.Since(since), m.Fail
 }
 
 // Commit applies the document writes of a transaction, all or none.

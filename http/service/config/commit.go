@@ -26,18 +26,21 @@ func (tx *Tx) addJourneyVersions(ctx context.Context) error {
 		if !slices.ContainsFunc(tx.writes, func(w Write) bool { return w.Realm == guard.Realm && journeyhistory.IsPart(w.Kind) }) {
 			continue
 		}
-		history, err := journeyhistory.Load(ctx, s, guard.Realm, s.NodeTypes)
-		if err != nil {
+		if err := s.ReadJourneys(ctx, guard.Realm, func(h *journeyhistory.History) error {
+			versions, result, err := h.Plan(p, s.Origin(ctx), s.History.Now())
+			tx.versions = append(tx.versions, versions...)
+			tx.result.Journey = result
+			return err
+		}); err != nil {
 			return err
 		}
-		versions, result, err := history.Plan(p, s.Origin(ctx), s.History.Now())
-		if err != nil {
-			return err
-		}
-		tx.versions = append(tx.versions, versions...)
-		tx.result.Journey = result
 	}
 	return nil
+}
+
+// ReadJourneys calls use with the stored journeys of a realm and their versions: see journeyhistory.Index.Read.
+func (s *Service) ReadJourneys(ctx context.Context, r realm.Name, use func(*journeyhistory.History) error) error {
+	return s.History.journeys.Read(ctx, s.History.Store, r, s.NodeTypes, use)
 }
 
 // commit stores the writes of tx with their history, and completes its result.

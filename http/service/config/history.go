@@ -10,6 +10,7 @@ import (
 
 	"sojourn/cts/record"
 	"sojourn/http/changelog"
+	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 )
@@ -17,8 +18,8 @@ import (
 // Store is the replicated store of documents (cts.Store).
 type Store interface {
 	Reader
+	journeyhistory.Store
 	Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error)
-	ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error
 	WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error)
 }
 
@@ -35,11 +36,13 @@ type History struct {
 	// turn is a semaphore that a change holds while it is repeated after a conflict. This member's other changes
 	// wait for it, so that a stream of quick ones cannot starve a slow one.
 	turn chan struct{}
+
+	journeys *journeyhistory.Index
 }
 
 // NewHistory returns the history in store.
 func NewHistory(store Store, now func() time.Time, log *slog.Logger) *History {
-	return &History{Store: store, Now: now, Log: log, turn: make(chan struct{}, 1)}
+	return &History{Store: store, Now: now, Log: log, turn: make(chan struct{}, 1), journeys: journeyhistory.NewIndex()}
 }
 
 func (h *History) takeTurn(ctx context.Context) error {
