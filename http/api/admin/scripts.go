@@ -193,11 +193,11 @@ func decodeScripts(documents []realm.Document) []tree.Script {
 func (c Config) collectScriptWarnings(r *api.Request, log *slog.Logger, scripts ...tree.Script) (warnings []string, err error) {
 	libraries := scripts
 	if slices.ContainsFunc(scripts, func(s tree.Script) bool { return script.MayRequireLibraries(s.Text) }) {
-		stored, err := c.documents.Documents(r.Context(), realm.KindScript, r.Realm)
+		stored, err := c.Service.Libraries(r.Context(), r.Realm)
 		if err != nil {
 			return nil, err
 		}
-		libraries = append(decodeScripts(stored), scripts...)
+		libraries = append(stored, scripts...)
 	}
 	for _, s := range scripts {
 		problems, err := c.CheckScript(r.Context(), s, libraries)

@@ -37,12 +37,19 @@ type History struct {
 	// wait for it, so that a stream of quick ones cannot starve a slow one.
 	turn chan struct{}
 
-	journeys *journeyhistory.Index
+	// The indexes of Store, which all services of a member share.
+	journeys      *journeyhistory.Index
+	owners, users *keySearch
 }
 
 // NewHistory returns the history in store.
 func NewHistory(store Store, now func() time.Time, log *slog.Logger) *History {
-	return &History{Store: store, Now: now, Log: log, turn: make(chan struct{}, 1), journeys: journeyhistory.NewIndex()}
+	return &History{
+		Store: store, Now: now, Log: log, turn: make(chan struct{}, 1),
+		journeys: journeyhistory.NewIndex(),
+		owners:   newKeySearch(func(k Kind) func(realm.Document) []Key { return k.Keys }),
+		users:    newKeySearch(func(k Kind) func(realm.Document) []Key { return k.References }),
+	}
 }
 
 func (h *History) takeTurn(ctx context.Context) error {

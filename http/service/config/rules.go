@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"sojourn/actors/tree"
+	"sojourn/internal/docindex"
 	"sojourn/internal/realm"
 )
 
@@ -32,7 +34,7 @@ func (tx *Tx) checkKeys(ctx context.Context) error {
 			continue
 		}
 		if indexes[w.Realm] == nil {
-			indexes[w.Realm] = &keyIndex{documents: tx, realm: w.Realm}
+			indexes[w.Realm] = &keyIndex{tx: tx, realm: w.Realm, written: map[*keySearch]map[Key][]realm.Document{}}
 		}
 		before := kind.keysOf(w.documentWith(w.Before))
 		after := kind.keysOf(w.documentWith(w.After))
@@ -61,16 +63,25 @@ func without(keys, others []Key) []Key {
 	return slices.DeleteFunc(slices.Clone(keys), func(key Key) bool { return slices.Contains(others, key) })
 }
 
-// keyIndex finds the owners and the users of keys in one realm. It reads the documents when it first needs them.
+// keySearch finds the documents for which one function of their Kind returns a key.
+type keySearch struct {
+	choose func(Kind) func(realm.Document) []Key
+	stored *docindex.Index[Key]
+}
+
+func newKeySearch(choose func(Kind) func(realm.Document) []Key) *keySearch {
+	return &keySearch{choose: choose, stored: docindex.New(func(d realm.Document) []Key { return choose(KindOf(d.Kind))(d) })}
+}
+
+// keyIndex finds the owners and the users of keys in one realm, as they are after the writes of tx.
 type keyIndex struct {
-	documents Reader
-	realm     realm.Name
-	owners    map[Key][]realm.Document
-	users     map[Key][]realm.Document
+	tx      *Tx
+	realm   realm.Name
+	written map[*keySearch]map[Key][]realm.Document
 }
 
 func (x *keyIndex) checkUnique(ctx context.Context, key Key, w Write) error {
-	owners, err := x.findOwners(ctx, key)
+	owners, err := x.find(ctx, x.tx.service.History.owners, key)
 	for _, other := range owners {
 		if other.Kind != w.Kind || other.ID != w.ID {
 			return realm.Taken(key.Field, key.Value, identify(other))
@@ -80,10 +91,10 @@ func (x *keyIndex) checkUnique(ctx context.Context, key Key, w Write) error {
 }
 
 func (x *keyIndex) checkUnused(ctx context.Context, key Key, w Write) error {
-	if owners, err := x.findOwners(ctx, key); err != nil || len(owners) > 0 {
+	if owners, err := x.find(ctx, x.tx.service.History.owners, key); err != nil || len(owners) > 0 {
 		return err
 	}
-	users, err := x.findUsers(ctx, key)
+	users, err := x.find(ctx, x.tx.service.History.users, key)
 	if len(users) == 0 {
 		return err
 	}
@@ -91,39 +102,76 @@ func (x *keyIndex) checkUnused(ctx context.Context, key Key, w Write) error {
 		KindOf(w.Kind).Noun, identify(users[0]), KindOf(users[0].Kind).Noun)}
 }
 
-func (x *keyIndex) findOwners(ctx context.Context, key Key) (_ []realm.Document, err error) {
-	if x.owners == nil {
-		x.owners, err = x.build(ctx, func(k Kind) func(realm.Document) []Key { return k.Keys })
-	}
-	return x.owners[key], err
-}
-
-func (x *keyIndex) findUsers(ctx context.Context, key Key) (_ []realm.Document, err error) {
-	if x.users == nil {
-		x.users, err = x.build(ctx, func(k Kind) func(realm.Document) []Key { return k.References })
-	}
-	return x.users[key], err
-}
-
-// build groups the realm's documents by their keys. choose returns the function that lists them for one kind.
-func (x *keyIndex) build(ctx context.Context, choose func(Kind) func(realm.Document) []Key) (map[Key][]realm.Document, error) {
-	byKey := map[Key][]realm.Document{}
+// find returns the documents that search finds for a key: first the written ones, and then the other stored ones.
+func (x *keyIndex) find(ctx context.Context, search *keySearch, key Key) ([]realm.Document, error) {
+	found := slices.Clone(x.indexWrites(search)[key])
 	for _, kind := range Kinds() {
-		listKeys := choose(kind)
-		if listKeys == nil {
+		if search.choose(kind) == nil {
 			continue
 		}
-		documents, err := x.documents.Documents(ctx, kind.Name, kind.realmOf(x.realm))
+		r := kind.realmOf(x.realm)
+		if err := x.tx.watch(ctx, r); err != nil {
+			return nil, err
+		}
+		history := x.tx.service.History
+		ids, err := search.stored.Find(ctx, history.Store, kind.Name, r, key)
 		if err != nil {
 			return nil, err
 		}
-		for _, d := range documents {
+		for _, id := range ids {
+			if _, isWritten := x.tx.positions[documentKey{kind: kind.Name, realm: r, id: id}]; isWritten {
+				continue
+			}
+			d, err := history.readIfExists(ctx, realm.Document{Kind: kind.Name, Realm: r, ID: id})
+			if err != nil {
+				return nil, err
+			}
+			if d.Body != nil {
+				found = append(found, d)
+			}
+		}
+	}
+	return found, nil
+}
+
+// indexWrites groups the documents that tx stores by the keys that search finds in them.
+func (x *keyIndex) indexWrites(search *keySearch) map[Key][]realm.Document {
+	if x.written[search] != nil {
+		return x.written[search]
+	}
+	byKey := map[Key][]realm.Document{}
+	for _, w := range x.tx.writes {
+		kind := KindOf(w.Kind)
+		if listKeys := search.choose(kind); listKeys != nil && w.After != nil && w.Realm == kind.realmOf(x.realm) {
+			d := w.documentWith(w.After)
 			for _, key := range listKeys(d) {
 				byKey[key] = append(byKey[key], d)
 			}
 		}
 	}
-	return byKey, nil
+	x.written[search] = byKey
+	return byKey
+}
+
+// Libraries returns the stored library scripts of a realm, sorted by ID, without reading its other scripts.
+func (s *Service) Libraries(ctx context.Context, r realm.Name) (libraries []tree.Script, err error) {
+	h := s.History
+	keys, err := h.owners.stored.Terms(ctx, h.Store, realm.KindScript, r)
+	if err != nil {
+		return nil, err
+	}
+	keys = slices.DeleteFunc(keys, func(key Key) bool { return key != libraryKey(key.Value) })
+	ids, err := h.owners.stored.Find(ctx, h.Store, realm.KindScript, r, keys...)
+	for _, id := range ids {
+		d, err := h.readIfExists(ctx, realm.Document{Kind: realm.KindScript, Realm: r, ID: id})
+		if err != nil {
+			return nil, err
+		}
+		if library, err := tree.DecodeScript(d.Body); err == nil {
+			libraries = append(libraries, library)
+		}
+	}
+	return libraries, err
 }
 
 // identify names a document in a message.
