@@ -1,9 +1,8 @@
 package admin
 
 import (
-	"encoding/json"
+	"cmp"
 	"errors"
-	"maps"
 	"net/http"
 	"strconv"
 
@@ -19,37 +18,45 @@ import (
 func (c Config) journeyOperations() []api.Operation {
 	const path = "sojourn/journeys/{name}"
 	return []api.Operation{
-		{Method: "GET", Path: path, Run: c.withHistory(c.getJourney)},
-		{Method: "PUT", Path: path, Run: c.withHistory(c.putJourney)},
-		{Method: "DELETE", Path: path, Run: c.withHistory(c.deleteJourney)},
-		{Method: "POST", Path: path + "/preview", Action: "import", Run: c.withHistory(c.previewJourney)},
-		{Method: "GET", Path: path + "/preview/deletion", Run: c.withHistory(c.previewJourneyDeletion)},
-		{Method: "POST", Path: path, Action: "rollback", Run: c.withHistory(c.rollBackJourney)},
-		{Method: "GET", Path: path + "/versions", Run: c.withHistory(listJourneyVersions)},
-		{Method: "GET", Path: path + "/versions/{version}", Run: c.withHistory(c.getJourneyVersion)},
-		{Method: "GET", Path: path + "/difference", Run: c.withHistory(compareJourneyVersions)},
+		{Method: "GET", Path: path, Run: c.getJourney},
+		{Method: "PUT", Path: path, Run: c.withJourneys(putJourney)},
+		{Method: "DELETE", Path: path, Run: c.withJourneys(deleteJourney)},
+		{Method: "POST", Path: path + "/preview", Action: "import", Run: c.withJourneys(previewJourney)},
+		{Method: "GET", Path: path + "/preview/deletion", Run: c.withJourneys(previewJourneyDeletion)},
+		{Method: "POST", Path: path, Action: "rollback", Run: c.withJourneys(rollBackJourney)},
+		{Method: "GET", Path: path + "/versions", Run: c.listJourneyVersions},
+		{Method: "GET", Path: path + "/versions/{version}", Run: c.getJourneyVersion},
+		{Method: "GET", Path: path + "/difference", Run: c.compareJourneyVersions},
 	}
 }
 
-// withHistory returns an operation that calls run with the realm's history and the journey's name.
-func (c Config) withHistory(run func(r *api.Request, h *journeyhistory.History, name string) error) func(*api.Request) error {
-	return func(r *api.Request) error {
-		err := c.Service.ReadJourneys(r.Context(), r.Realm, func(h *journeyhistory.History) error { return run(r, h, journeyName(r)) })
-		if unavailable, ok := errors.AsType[*journeyhistory.VersionError](err); ok {
-			return api.Error{Status: http.StatusConflict, Message: "The journey's " + api.ShortenTo(unavailable.Error(), api.MaxDetailBytes)}
-		}
+// readHistory returns what read finds in the history of the request's realm.
+func readHistory[T any](c Config, r *api.Request, read func(*journeyhistory.History) (T, error)) (found T, err error) {
+	err = c.Service.ReadJourneys(r.Context(), r.Realm, func(h *journeyhistory.History) (err error) {
+		found, err = read(h)
 		return err
+	})
+	return found, explainVersionError(err)
+}
+
+func explainVersionError(err error) error {
+	if unavailable, ok := errors.AsType[*journeyhistory.VersionError](err); ok {
+		return api.Error{Status: http.StatusConflict, Message: "The journey's " + api.ShortenTo(unavailable.Error(), api.MaxDetailBytes)}
 	}
+	return err
 }
 
 // getJourney responds with a journey, its nodes and its scripts in the format that putJourney accepts, and
 // with their revision as the ETag.
-func (c Config) getJourney(r *api.Request, h *journeyhistory.History, name string) error {
-	j, revision := h.Journey(name)
-	if revision == "" {
-		return realm.ErrNoDocument
+func (c Config) getJourney(r *api.Request) error {
+	var revision string
+	j, err := readHistory(c, r, func(h *journeyhistory.History) (j tree.Journey, _ error) {
+		j, revision = h.Journey(journeyName(r))
+		return j, nil
+	})
+	if err != nil || revision == "" {
+		return cmp.Or(err, realm.ErrNoDocument)
 	}
-	j.Nodes = maps.Clone(j.Nodes)
 	for id, n := range j.Nodes {
 		disclosed, err := c.discloseNode(r, n)
 		if err != nil {
@@ -64,8 +71,8 @@ func (c Config) getJourney(r *api.Request, h *journeyhistory.History, name strin
 	return api.WriteResource(r, body, revision)
 }
 
-func listJourneyVersions(r *api.Request, h *journeyhistory.History, name string) error {
-	versions, err := h.Versions(name)
+func (c Config) listJourneyVersions(r *api.Request) error {
+	versions, err := readHistory(c, r, func(h *journeyhistory.History) ([]changelog.JourneyVersion, error) { return h.Versions(journeyName(r)) })
 	if err != nil {
 		return err
 	}
@@ -79,12 +86,12 @@ func listJourneyVersions(r *api.Request, h *journeyhistory.History, name string)
 }
 
 // getJourneyVersion responds with a retained version of a journey, in the format of getJourney.
-func (c Config) getJourneyVersion(r *api.Request, h *journeyhistory.History, name string) error {
+func (c Config) getJourneyVersion(r *api.Request) error {
 	number, err := strconv.Atoi(r.Path[4])
 	if err != nil || number < 1 {
 		return api.BadRequest("The path must end with a version number, starting at 1")
 	}
-	j, err := h.JourneyAt(name, number)
+	j, err := readHistory(c, r, func(h *journeyhistory.History) (tree.Journey, error) { return h.JourneyAt(journeyName(r), number) })
 	if err != nil {
 		return err
 	}
@@ -95,7 +102,7 @@ func (c Config) getJourneyVersion(r *api.Request, h *journeyhistory.History, nam
 	return r.WriteOK(body)
 }
 
-func compareJourneyVersions(r *api.Request, h *journeyhistory.History, name string) error {
+func (c Config) compareJourneyVersions(r *api.Request) error {
 	from, err := parseVersionParameter(r, "from")
 	if err != nil {
 		return err
@@ -104,7 +111,9 @@ func compareJourneyVersions(r *api.Request, h *journeyhistory.History, name stri
 	if err != nil {
 		return err
 	}
-	difference, err := h.Compare(name, from, to)
+	difference, err := readHistory(c, r, func(h *journeyhistory.History) (changelog.JourneyDifference, error) {
+		return h.Compare(journeyName(r), from, to)
+	})
 	if err != nil {
 		return err
 	}
@@ -121,37 +130,4 @@ func parseVersionParameter(r *api.Request, name string) (int, error) {
 		return 0, api.BadRequest("The parameter " + name + " must be a version number, starting at 1")
 	}
 	return number, nil
-}
-
-// rollBackJourney publishes the content of an earlier version as a new version.
-func (c Config) rollBackJourney(r *api.Request, h *journeyhistory.History, name string) error {
-	body, err := r.Body()
-	if err != nil {
-		return err
-	}
-	var request changelog.RollbackRequest
-	if json.Unmarshal(body, &request) != nil || request.Version < 1 {
-		return api.BadRequest(`The body must specify the version to restore, as in {"version":3}`)
-	}
-	if err := c.Service.Writable(realm.KindTree); err != nil {
-		return err
-	}
-	j, secretWarnings, err := h.Restore(name, request.Version)
-	if err != nil {
-		return err
-	}
-	for id, s := range j.Scripts {
-		setAuthorAttributes(r, &s, h.Script(id))
-		j.Scripts[id] = s
-	}
-	p, err := c.preparePublication(r, h, j, publishOptions{note: request.Note, force: request.Force, keepAccess: request.KeepAccess, dryRun: request.DryRun})
-	if err != nil {
-		return err
-	}
-	p.RestoredFrom, p.warnings = request.Version, append(secretWarnings, p.warnings...)
-	result, err := c.publish(r, p)
-	if err != nil {
-		return err
-	}
-	return api.WriteJSON(r, p.describe(result))
 }

@@ -2,10 +2,8 @@ package admin
 
 import (
 	"encoding/json"
-	"slices"
 
 	"sojourn/actors/script"
-	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
@@ -107,21 +105,4 @@ func (c Config) checkProvider(r *api.Request) error {
 func parseProvider(r *api.Request, name string) (realm.Document, error) {
 	body, err := readProviderBody(r)
 	return realm.Document{Kind: realm.KindIdentityProvider, Realm: r.Realm, ID: name, Body: body}, err
-}
-
-// missingProviders returns the identity providers of an imported journey that the realm does not
-// have yet. Existing providers are never overwritten, so that a journey from a test environment
-// cannot redirect users to a test provider.
-func (c Config) missingProviders(r *api.Request, j tree.Journey) ([]realm.Document, error) {
-	if len(j.Providers) == 0 {
-		return nil, nil
-	}
-	existing, err := c.documents.Documents(r.Context(), realm.KindIdentityProvider, r.Realm)
-	missing := slices.DeleteFunc(j.ProviderDocuments(r.Realm), func(d realm.Document) bool {
-		return slices.ContainsFunc(existing, func(other realm.Document) bool { return other.ID == d.ID })
-	})
-	if err == nil && len(missing) > 0 {
-		err = r.RequireRecentLogin()
-	}
-	return missing, err
 }

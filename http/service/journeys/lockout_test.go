@@ -1,4 +1,4 @@
-package adminlockout_test
+package journeys_test
 
 import (
 	"slices"
@@ -8,11 +8,11 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
-	"sojourn/http/adminlockout"
+	"sojourn/http/service/journeys"
 	"sojourn/internal/realm"
 )
 
-const journeys = `journeys:
+const definitions = `journeys:
   Login:
     nodes:
       Name: {type: UsernameCollectorNode, then: Password}
@@ -31,7 +31,7 @@ const journeys = `journeys:
 
 func parse(t *testing.T) *tree.Set {
 	t.Helper()
-	data, _, err := shortform.Expand([]byte(journeys))
+	data, _, err := shortform.Expand([]byte(definitions))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,10 +50,10 @@ func TestCheck(t *testing.T) {
 	skipFactor := func(s *tree.Set) {
 		s.Trees["Login"].Nodes[tree.DerivedID("Login", "Check")].Connections["true"] = tree.Success
 	}
-	requireMFA := func(r *adminlockout.Rule) { r.Settings.MFA.Role = realm.Administrator }
-	requireLevel := func(r *adminlockout.Rule) { r.Settings.Administrators.Level = 10 }
+	requireMFA := func(r *journeys.LockoutRule) { r.Settings.MFA.Role = realm.Administrator }
+	requireLevel := func(r *journeys.LockoutRule) { r.Settings.Administrators.Level = 10 }
 	for name, c := range map[string]struct {
-		configure func(*adminlockout.Rule)
+		configure func(*journeys.LockoutRule)
 		change    func(*tree.Set)
 		problem   string
 		certain   bool
@@ -76,14 +76,14 @@ func TestCheck(t *testing.T) {
 			s.Nodes[id] = tree.Config{ID: id, Type: "SetStateNode"}
 		}, "level 10", false},
 		"MFA by step-up":      {requireMFA, skipFactor, "", false},
-		"level never reached": {func(r *adminlockout.Rule) { r.Settings.Administrators.Level = 99 }, skipFactor, "", false},
+		"level never reached": {func(r *journeys.LockoutRule) { r.Settings.Administrators.Level = 99 }, skipFactor, "", false},
 
-		"administrators' journey": {func(r *adminlockout.Rule) { r.Settings.Administrators.Journey = "Other" }, disable("Other"), "disabled", true},
-		"default with a fallback": {func(r *adminlockout.Rule) { r.Settings.Administrators.Journey = "Other" }, disable("Login"), "disabled", false},
-		"session with a fallback": {func(r *adminlockout.Rule) { r.SessionJourneys = []string{"Other"} }, disable("Other"), "disabled", false},
-		"session without one":     {func(r *adminlockout.Rule) { r.SessionJourneys, r.Settings.DefaultTree = []string{"Other"}, "Gone" }, disable("Other"), "disabled", true},
+		"administrators' journey": {func(r *journeys.LockoutRule) { r.Settings.Administrators.Journey = "Other" }, disable("Other"), "disabled", true},
+		"default with a fallback": {func(r *journeys.LockoutRule) { r.Settings.Administrators.Journey = "Other" }, disable("Login"), "disabled", false},
+		"session with a fallback": {func(r *journeys.LockoutRule) { r.SessionJourneys = []string{"Other"} }, disable("Other"), "disabled", false},
+		"session without one":     {func(r *journeys.LockoutRule) { r.SessionJourneys, r.Settings.DefaultTree = []string{"Other"}, "Gone" }, disable("Other"), "disabled", true},
 	} {
-		rule := adminlockout.Rule{Settings: new(realm.DefaultSettings()), Types: nodes.Builtin()}
+		rule := journeys.LockoutRule{Settings: new(realm.DefaultSettings()), Types: nodes.Builtin()}
 		if c.configure != nil {
 			c.configure(&rule)
 		}

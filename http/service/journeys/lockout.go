@@ -1,6 +1,4 @@
-// Package adminlockout decides whether a change of journeys locks administrators out. Publishing, rolling
-// back and deleting a journey all use this rule.
-package adminlockout
+package journeys
 
 import (
 	"cmp"
@@ -15,8 +13,8 @@ import (
 	"sojourn/internal/realm"
 )
 
-// Rule checks the changes in one realm that has administrators.
-type Rule struct {
+// LockoutRule checks the changes in one realm that has administrators.
+type LockoutRule struct {
 	Settings *realm.Settings
 	// SessionJourneys names the journeys with which the author of the change has signed in to the realm.
 	SessionJourneys []string
@@ -24,21 +22,21 @@ type Rule struct {
 }
 
 // SignInJourneys returns the sorted names of the journeys with which administrators sign in.
-func (r Rule) SignInJourneys() []string {
+func (r LockoutRule) SignInJourneys() []string {
 	names := append([]string{r.Settings.DefaultTree, r.mainJourney()}, r.SessionJourneys...)
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
 // mainJourney returns the journey on which all administrators depend.
-func (r Rule) mainJourney() string {
+func (r LockoutRule) mainJourney() string {
 	return cmp.Or(r.Settings.Administrators.Journey, r.Settings.DefaultTree)
 }
 
 // Check returns the effect of replacing the journeys in before with those in after. changed names the
 // sign-in journeys that differ. Problems that a journey already has do not count, so that it can be repaired
 // in steps. A problem in another than the main journey is certain only if the main journey has one too.
-func (r Rule) Check(before, after *tree.Set, changed []string) changelog.Lockout {
+func (r LockoutRule) Check(before, after *tree.Set, changed []string) changelog.Lockout {
 	lockout := changelog.Lockout{Journeys: changed}
 	hasFallback := len(r.findProblems(after, r.mainJourney())) == 0
 	for _, name := range changed {
@@ -63,7 +61,7 @@ type problem struct {
 }
 
 // findProblems returns the reasons why administrators cannot sign in with the named journey.
-func (r Rule) findProblems(set *tree.Set, name string) (problems []problem) {
+func (r LockoutRule) findProblems(set *tree.Set, name string) (problems []problem) {
 	add := func(applies bool, text string) {
 		if applies {
 			problems = append(problems, problem{text: fmt.Sprintf("journey %q %s", name, text)})
