@@ -19,7 +19,7 @@ import (
 func (c Config) withJourneys(run func(*api.Request, *journeys.Service) error) func(*api.Request) error {
 	return func(r *api.Request) error {
 		s := &journeys.Service{
-			Config: c.Service, Realm: r.Realm, Settings: r.Settings, Log: r.Logger(), ListUsers: c.Users.Identities,
+			Config: c.Service, Realm: r.Realm, ReadSettings: r.RealmSettings, Log: r.Logger(), ListUsers: c.Users.Identities,
 			CallerIsMember: callerBelongsTo(r, r.Realm), RequireRecentLogin: r.RequireRecentLogin,
 			SetAuthor: func(s *tree.Script, previous tree.Script) { setAuthorAttributes(r, s, previous) },
 			CheckScripts: func(log *slog.Logger, scripts ...tree.Script) ([]string, error) {

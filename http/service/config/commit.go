@@ -43,6 +43,15 @@ func (s *Service) ReadJourneys(ctx context.Context, r realm.Name, use func(*jour
 	return s.History.journeys.Read(ctx, s.History.Store, r, s.NodeTypes, use)
 }
 
+// ReadJourneys is like Service.ReadJourneys, and what use has read still holds at the commit. It does not see the
+// writes of tx.
+func (tx *Tx) ReadJourneys(ctx context.Context, r realm.Name, use func(*journeyhistory.History) error) error {
+	if err := tx.watch(ctx, r); err != nil {
+		return err
+	}
+	return tx.service.ReadJourneys(ctx, r, use)
+}
+
 // commit stores the writes of tx with their history, and completes its result.
 func (tx *Tx) commit(ctx context.Context) error {
 	s := tx.service

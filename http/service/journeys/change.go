@@ -22,11 +22,12 @@ import (
 type change struct {
 	*Service
 
-	name      string
-	options   Options
-	documents config.Reader
-	history   *journeyhistory.History
-	log       *slog.Logger // discards the messages of a dry run
+	name     string
+	options  Options
+	tx       *config.Tx
+	settings *realm.Settings
+	history  *journeyhistory.History
+	log      *slog.Logger // discards the messages of a dry run
 
 	writes       []realm.DocumentWrite
 	restoredFrom int
@@ -52,7 +53,7 @@ func (c *change) publish(ctx context.Context, j tree.Journey) error {
 	if err := c.addWrites(ctx, j); err != nil {
 		return err
 	}
-	if stored, _ := c.history.Journey(c.name); c.Settings.MFA.Mode == realm.MFABuiltIn && stored.Tree != nil && stored.Tree.BuiltIn() && !j.Tree.BuiltIn() {
+	if stored, _ := c.history.Journey(c.name); c.settings.MFA.Mode == realm.MFABuiltIn && stored.Tree != nil && stored.Tree.BuiltIn() && !j.Tree.BuiltIn() {
 		c.warnf("the journey stops being a built-in journey, so it asks users for their second factor only if it has a node for that")
 	}
 	if c.options.Prune {
@@ -103,7 +104,7 @@ func (c *change) addWrites(ctx context.Context, j tree.Journey) error {
 	names := journeyhistory.NodeNames(j)
 	for _, d := range slices.Concat(providers, documents) {
 		if d.Kind == realm.KindNode {
-			stored, err := c.documents.Document(ctx, d.Kind, d.Realm, d.ID)
+			stored, err := c.tx.Document(ctx, d.Kind, d.Realm, d.ID)
 			if err != nil && !errors.Is(err, realm.ErrNoDocument) {
 				return err
 			}
@@ -127,7 +128,7 @@ func (c *change) missingProviders(ctx context.Context, j tree.Journey) ([]realm.
 	if len(j.Providers) == 0 {
 		return nil, nil
 	}
-	existing, err := c.documents.Documents(ctx, realm.KindIdentityProvider, c.Realm)
+	existing, err := c.tx.Documents(ctx, realm.KindIdentityProvider, c.Realm)
 	missing := slices.DeleteFunc(j.ProviderDocuments(c.Realm), func(d realm.Document) bool {
 		return slices.ContainsFunc(existing, func(other realm.Document) bool { return other.ID == d.ID })
 	})
@@ -151,7 +152,7 @@ func (c *change) deleteUnusedNodes() {
 
 // checkLockout adds to the result how the change affects administrators, and applies Options.KeepAccess.
 func (c *change) checkLockout(ctx context.Context) (err error) {
-	rule := LockoutRule{Settings: c.Settings, SessionJourneys: c.SessionJourneys, Types: c.Config.NodeTypes}
+	rule := LockoutRule{Settings: c.settings, SessionJourneys: c.SessionJourneys, Types: c.Config.NodeTypes}
 	before, after, changed := c.history.SimulateWrites(rule.SignInJourneys(), c.writes)
 	if len(changed) == 0 || !c.CallerIsMember && !c.mayHaveAdministrators(ctx) {
 		return nil
@@ -168,7 +169,7 @@ func (c *change) checkLockout(ctx context.Context) (err error) {
 // the role, or if the users are too many or cannot be read.
 func (c *change) mayHaveAdministrators(ctx context.Context) bool {
 	const maxUsers = 1000
-	if len(c.Settings.Roles.Administrators) > 0 {
+	if len(c.settings.Roles.Administrators) > 0 {
 		return true
 	}
 	users, err := c.ListUsers(ctx, c.Realm, "", maxUsers+1)

@@ -16,10 +16,10 @@ import (
 
 // Service changes the journeys of one realm on behalf of one caller.
 type Service struct {
-	Config   *config.Service
-	Realm    realm.Name
-	Settings *realm.Settings
-	Log      *slog.Logger
+	Config       *config.Service
+	Realm        realm.Name
+	Log          *slog.Logger
+	ReadSettings func(realm.Name) (*realm.Settings, error)
 	// ListUsers returns the first users of a realm whose names follow after.
 	ListUsers func(ctx context.Context, r realm.Name, after string, limit int) ([]identity.Identity, error)
 	// CheckScripts logs and returns the errors in scripts, which do not prevent storing them.
@@ -114,15 +114,10 @@ func (s *Service) RollBack(ctx context.Context, name string, version int, o Opti
 // Delete deletes a journey and the nodes that no other journey uses. A dry run only reports how that would affect
 // administrators.
 func (s *Service) Delete(ctx context.Context, name string, o Options) (Result, error) {
-	return s.apply(ctx, name, o, func(c *change) (err error) {
-		_, revision := c.history.Journey(name)
-		switch {
-		case revision == "":
+	return s.apply(ctx, name, o, func(c *change) error {
+		if _, revision := c.history.Journey(name); revision == "" {
 			return realm.ErrNoDocument
-		case !journeyhistory.Satisfies(revision, o.Precondition):
-			return realm.ErrConflict
 		}
-		c.options.Precondition = realm.Precondition{IfMatch: revision}
 		c.remove(realm.KindTree, name)
 		if o.DryRun {
 			return c.checkLockout(ctx)
@@ -132,28 +127,34 @@ func (s *Service) Delete(ctx context.Context, name string, o Options) (Result, e
 	})
 }
 
-// apply commits the writes that prepare adds to a change of the named journey, unless o asks for a dry run.
+// apply commits the writes that prepare adds to a change of the named journey, unless o asks for a dry run. prepare
+// runs inside the transaction, so it runs again if another change of the realm commits first.
 func (s *Service) apply(ctx context.Context, name string, o Options, prepare func(*change) error) (_ Result, err error) {
-	c := &change{Service: s, options: o, name: name, documents: s.Config, log: s.Log}
+	log := s.Log
 	if o.DryRun {
-		c.log = slog.New(slog.DiscardHandler)
+		log = slog.New(slog.DiscardHandler)
 	}
-	if err := s.Config.ReadJourneys(ctx, s.Realm, func(h *journeyhistory.History) error {
-		c.history = h
-		return prepare(c)
-	}); err != nil {
-		return Result{}, err
-	}
+	var c change
 	run := func(tx *config.Tx) error {
+		if err := tx.ReadJourneys(ctx, s.Realm, func(h *journeyhistory.History) error {
+			settings, err := s.ReadSettings(s.Realm)
+			if err != nil {
+				return err
+			}
+			c = change{Service: s, name: name, options: o, tx: tx, history: h, settings: settings, log: log}
+			return prepare(&c)
+		}); err != nil {
+			return err
+		}
 		return tx.Publish(ctx, journeyhistory.Publication{
-			Journey: name, Writes: c.writes, Precondition: c.options.Precondition, Note: o.Note, RestoredFrom: c.restoredFrom, DiscardDraft: o.DiscardDraft,
+			Journey: name, Writes: c.writes, Precondition: o.Precondition, Note: o.Note, RestoredFrom: c.restoredFrom, DiscardDraft: o.DiscardDraft,
 		})
 	}
 	var applied config.Result
 	if o.DryRun {
 		applied, err = s.Config.DryRun(ctx, run)
 	} else {
-		applied, err = s.Config.Apply(ctx, s.Log, run)
+		applied, err = s.Config.Apply(ctx, log, run)
 	}
 	c.result.Created = applied.Journey.Created
 	c.result.Revision = applied.Journey.Revision
