@@ -3232,7 +3232,12 @@ paths:
       tags: [OAuth clients]
       operationId: listClients
       summary: List OAuth clients
-      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      parameters:
+        - {$ref: '#/components/parameters/QueryFilter'}
+        - name: omitDefaults
+          in: query
+          description: Omits the settings that have their default values, which is much faster. The filter does not see them either.
+          schema: {type: boolean}
       responses:
         '200':
           description: The OAuth clients.

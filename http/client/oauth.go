@@ -28,6 +28,14 @@ func (c *Client) OAuthClients(ctx context.Context, realm string) ([]json.RawMess
 	return listAll[json.RawMessage](ctx, c, oauthClientsPath(realm))
 }
 
+// OAuthClientsWithoutDefaults is like OAuthClients, but lets the server omit the settings that have their default
+// values, which is much faster.
+func (c *Client) OAuthClientsWithoutDefaults(ctx context.Context, realm string) ([]json.RawMessage, error) {
+	query := matchAllQuery()
+	query.Set("omitDefaults", "true")
+	return fetchResults[json.RawMessage](ctx, c, request{method: http.MethodGet, path: oauthClientsPath(realm), query: query})
+}
+
 // OAuthClient returns the configuration of an OAuth client in PingAM's JSON format, which wraps
 // each value in an object.
 func (c *Client) OAuthClient(ctx context.Context, realm, id string) (json.RawMessage, error) {

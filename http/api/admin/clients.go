@@ -32,8 +32,12 @@ func (c Config) clientOperations() []api.Operation {
 // clientRenderer returns a function that converts a stored OAuth client to PingAM's JSON format.
 // wrapped selects the format for a single client instead of the format for lists.
 func clientRenderer(wrapped bool) func(*api.Request, realm.Document) (json.RawMessage, error) {
-	return func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
-		rendered, err := settings.RenderClient(d.ID, d.Body, wrapped)
+	return func(r *api.Request, d realm.Document) (rendered json.RawMessage, err error) {
+		if !wrapped && r.Query.Get("omitDefaults") == "true" {
+			rendered, err = settings.RenderClientWithoutDefaults(d.Body)
+		} else {
+			rendered, err = settings.RenderClient(d.ID, d.Body, wrapped)
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -81,7 +81,7 @@ type Client struct {
 
 // decode converts an OAuth client from the REST API's JSON to the form that the
 // "clients" commands print.
-func decode(realmPath string, raw json.RawMessage) (Client, error) {
+func decode(decoder settings.ClientDecoder, realmPath string, raw json.RawMessage) (Client, error) {
 	var named struct {
 		ID       string `json:"_id"`
 		Revision string `json:"_rev"`
@@ -89,7 +89,7 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 	if err := json.Unmarshal(raw, &named); err != nil {
 		return Client{}, err
 	}
-	c, decodeErr := settings.DecodeAPIClient(named.ID, raw)
+	c, ineffective, decodeErr := decoder.DecodeAPI(named.ID, raw)
 	if c == nil {
 		return Client{}, decodeErr
 	}
@@ -104,12 +104,14 @@ func decode(realmPath string, raw json.RawMessage) (Client, error) {
 		app.Role = role.String()
 	}
 	app.GrantTypes, app.Device = list(c.GrantTypes), c.AllowsDeviceFlow()
-	app.Ineffective = append(settings.IneffectiveInClient(raw), invalidSettings(decodeErr)...)
+	app.Ineffective = append(ineffective, invalidSettings(decodeErr)...)
 	for _, setting := range app.Ineffective {
 		app.NoEffect = append(app.NoEffect, setting.Path)
 	}
 	app.NoEffect = slices.Compact(app.NoEffect)
-	app.Audiences, app.ClaimGroups, app.AccessTokenFormat = c.Audiences, c.ClaimGroups, describeTokenFormat(c)
+	app.Audiences = list(c.Audiences)
+	app.ClaimGroups = list(c.ClaimGroups)
+	app.AccessTokenFormat = describeTokenFormat(c)
 	app.BackchannelLogout, app.BackchannelLogoutOnTimeout = c.BackchannelLogout.URI, c.BackchannelLogout.OnTimeout
 	seconds := func(d time.Duration) int64 { return int64(d / time.Second) }
 	app.AccessTokenLifetime, app.RefreshTokenLifetime, app.IDTokenLifetime = seconds(c.AccessTokenLifetime), seconds(c.RefreshTokenLifetime), seconds(c.IDTokenLifetime)
@@ -153,11 +155,12 @@ func HasUsers(grantTypes []string) bool {
 
 // List returns all OAuth clients of a realm.
 func List(ctx context.Context, c *client.Client, realmPath string) ([]Client, error) {
-	bodies, err := c.OAuthClients(ctx, realmPath)
+	bodies, err := c.OAuthClientsWithoutDefaults(ctx, realmPath)
 	all := make([]Client, len(bodies))
+	decoder := settings.NewClientDecoder()
 	for i, raw := range bodies {
 		if err == nil {
-			all[i], err = decode(realmPath, raw)
+			all[i], err = decode(decoder, realmPath, raw)
 		}
 	}
 	if err != nil {
@@ -172,7 +175,7 @@ func Get(ctx context.Context, c *client.Client, realmPath, id string) (Client, e
 	if err != nil {
 		return Client{}, wrapError("read", realmPath, id, err)
 	}
-	app, err := decode(realmPath, raw)
+	app, err := decode(settings.NewClientDecoder(), realmPath, raw)
 	return app, wrapError("read", realmPath, id, err)
 }
 

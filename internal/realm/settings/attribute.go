@@ -53,6 +53,12 @@ func (a attribute) path() string {
 	return a.group + "." + a.name
 }
 
+// hasPath reports whether a.path() equals path, without building that string.
+func (a attribute) hasPath(path string) bool {
+	prefix, ok := strings.CutSuffix(path, a.name)
+	return ok && (a.group == "" && prefix == "" || a.group != "" && prefix == a.group+".")
+}
+
 func (a attribute) withDescription(description string) attribute {
 	a.description = description
 	return a

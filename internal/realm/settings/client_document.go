@@ -26,8 +26,41 @@ func DecodeStoredClient(id string, stored json.RawMessage) (*realm.Client, error
 
 // InspectStoredClient is like DecodeStoredClient, and also returns the client's settings without effect.
 func InspectStoredClient(id string, stored json.RawMessage) (*realm.Client, []Ineffective, error) {
-	b := newClientBuilder(id)
-	err := errors.Join(b.document(stored).decode()...)
+	return NewClientDecoder().DecodeStored(id, stored)
+}
+
+// ClientDecoder decodes many OAuth clients with one table of attributes, because building that takes longer than
+// decoding a client. It is not safe for concurrent use.
+type ClientDecoder struct {
+	builder    *clientBuilder
+	attributes []attribute // of builder
+}
+
+// NewClientDecoder returns a ClientDecoder.
+func NewClientDecoder() ClientDecoder {
+	b := newClientBuilder("")
+	return ClientDecoder{builder: b, attributes: clientAttributes(b)}
+}
+
+// DecodeStored is like InspectStoredClient.
+func (d ClientDecoder) DecodeStored(id string, stored json.RawMessage) (*realm.Client, []Ineffective, error) {
+	groups, _ := splitClientGroups(stored) // decoding reports invalid JSON
+	return d.decode(id, document{id: clientDocument, raw: stored, attributes: d.attributes}, ineffectiveInGroups(groups))
+}
+
+// DecodeAPI is like DecodeAPIClient, and also returns the client's settings without effect.
+func (d ClientDecoder) DecodeAPI(id string, body json.RawMessage) (*realm.Client, []Ineffective, error) {
+	groups, err := splitClientGroups(body)
+	if err != nil {
+		return nil, nil, err
+	}
+	return d.decode(id, documentFromGroups(groups, d.attributes), ineffectiveInGroups(groups))
+}
+
+func (d ClientDecoder) decode(id string, doc document, ineffective []Ineffective) (*realm.Client, []Ineffective, error) {
+	b := d.builder
+	*b = *newClientBuilder(id)
+	err := errors.Join(doc.decode()...)
 	if len(b.shortName) > 0 {
 		b.Name = b.shortName
 	}
@@ -49,12 +82,11 @@ func InspectStoredClient(id string, stored json.RawMessage) (*realm.Client, []In
 		b.Origins[i] = strings.ToLower(strings.TrimSuffix(origin, "/"))
 	}
 	if b.overridesEnabled {
-		b.Overrides = &b.overrides
+		b.Overrides = new(b.overrides)
 	}
-	ineffective := IneffectiveInClient(stored)
 	b.Unenforceable = blockingPaths(ineffective)
 	b.Secret, b.OldSecret, b.OldSecretExpiry = parseStoredSecrets(b.secrets)
-	return &b.Client, ineffective, err
+	return new(b.Client), ineffective, err
 }
 
 // defaultClientAttributes holds the attributes of a client with default settings. They are shared,
@@ -74,7 +106,21 @@ func indexAttributePaths(attributes []attribute) map[string]string {
 }
 
 func (b *clientBuilder) document(raw json.RawMessage) document {
-	return document{clientDocument, "", raw, clientAttributes(b)}
+	return document{id: clientDocument, raw: raw, attributes: clientAttributes(b)}
+}
+
+// documentFromGroups returns the document of a client that parseClientGroups has parsed.
+func documentFromGroups(groups map[string]map[string]json.RawMessage, attributes []attribute) document {
+	c := &parsedDocument{top: map[string]json.RawMessage{}, groups: map[string]map[string]json.RawMessage{}}
+	for name, fields := range groups {
+		if clientAttributePaths[strings.ToLower(name)] == name && name != "" {
+			c.top[name] = nil
+			c.groups[name] = fields
+		} else {
+			c.top[name], _ = amjson.Marshal(fields) // cannot fail, because the fields were decoded from JSON
+		}
+	}
+	return document{id: clientDocument, attributes: attributes, parsed: c}
 }
 
 // parseStoredSecrets parses a client's stored secret hashes. The format is "<hash>", or "<hash>
@@ -161,12 +207,15 @@ func PrepareClientForStorage(id string, body json.RawMessage, w ClientWrite) (js
 // parseClientGroups parses an OAuth client's JSON into its attributes by group, and removes AM's
 // {"inherited", "value"} wrappers.
 func parseClientGroups(body json.RawMessage) (map[string]map[string]json.RawMessage, error) {
-	settingErr := func(attribute string, err error) error {
-		return &realm.SettingError{Document: clientDocument, Attribute: attribute, Detail: err.Error()}
-	}
 	if err := amjson.Check(body, realm.MaxDocumentBytes); err != nil {
-		return nil, settingErr("", err)
+		return nil, document{id: clientDocument}.settingError("", err)
 	}
+	return splitClientGroups(body)
+}
+
+// splitClientGroups is like parseClientGroups for JSON that a server has encoded, which needs no strict check.
+func splitClientGroups(body json.RawMessage) (map[string]map[string]json.RawMessage, error) {
+	settingErr := document{id: clientDocument}.settingError
 	top, err := amjson.Object(body)
 	if err != nil {
 		return nil, settingErr("", err)
@@ -197,7 +246,7 @@ func parseClientGroups(body json.RawMessage) (map[string]map[string]json.RawMess
 // unchanged.
 func unwrapInherited(raw json.RawMessage) json.RawMessage {
 	var wrapped map[string]json.RawMessage
-	if json.Unmarshal(raw, &wrapped) != nil || wrapped["inherited"] == nil {
+	if amjson.DescribeType(raw) != "an object" || json.Unmarshal(raw, &wrapped) != nil || wrapped["inherited"] == nil {
 		return raw
 	}
 	if value := wrapped["value"]; value != nil {
@@ -271,15 +320,34 @@ func EqualExceptSecret(a, b json.RawMessage) bool {
 // DecodeAPIClient decodes an OAuth client from a response of the configuration API, with wrapped or
 // plain values.
 func DecodeAPIClient(id string, body json.RawMessage) (*realm.Client, error) {
-	groups, err := parseClientGroups(body)
+	c, _, err := NewClientDecoder().DecodeAPI(id, body)
+	return c, err
+}
+
+// encodedClientDefaults holds the JSON of each of defaultClientAttributes.
+var encodedClientDefaults = encodeValues(defaultClientAttributes) //nolint:gochecknoglobals // read-only
+
+func encodeValues(attributes []attribute) [][]byte {
+	values := make([][]byte, len(attributes))
+	for i, a := range attributes {
+		values[i], _ = amjson.Marshal(a.encode()) // a setting's value can always be encoded
+	}
+	return values
+}
+
+// RenderClientWithoutDefaults returns the attributes of a stored OAuth client, except for its secrets and those that
+// have their default values.
+func RenderClientWithoutDefaults(stored json.RawMessage) (json.RawMessage, error) {
+	groups, err := splitClientGroups(stored)
 	if err != nil {
 		return nil, err
 	}
-	plain, err := amjson.Marshal(groups)
-	if err != nil {
-		return nil, err
+	for i, a := range defaultClientAttributes {
+		if a.secret || bytes.Equal(groups[a.group][a.name], encodedClientDefaults[i]) {
+			delete(groups[a.group], a.name)
+		}
 	}
-	return DecodeStoredClient(id, plain)
+	return amjson.Marshal(groups)
 }
 
 // RenderClient returns a stored OAuth client as the configuration API shows it: with every

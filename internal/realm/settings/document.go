@@ -17,6 +17,8 @@ type document struct {
 	wrapperKey string // JSON key under which the attributes are nested, or empty if they are top-level
 	raw        json.RawMessage
 	attributes []attribute
+	// parsed, if set, is used instead of raw.
+	parsed *parsedDocument
 }
 
 func (d document) settingError(attribute string, err error) error {
@@ -33,6 +35,9 @@ type parsedDocument struct {
 // parse splits the document's JSON into top-level attributes and groups, without decoding their
 // values.
 func (d document) parse() (parsedDocument, error) {
+	if d.parsed != nil {
+		return *d.parsed, nil
+	}
 	c := parsedDocument{groups: map[string]map[string]json.RawMessage{}}
 	if len(d.raw) == 0 {
 		return c, nil
@@ -133,24 +138,28 @@ func (d document) unknownAttributes() []string {
 	if err != nil {
 		return nil
 	}
-	known := map[string]bool{"_id": true, "_rev": true, "_type": true}
-	for _, a := range d.attributes {
-		known[a.path()] = true
+	isKnown := func(path string) bool {
+		for i := range d.attributes {
+			if d.attributes[i].hasPath(path) {
+				return true
+			}
+		}
+		return path == "_id" || path == "_rev" || path == "_type"
 	}
 	var names []string
 	for _, a := range d.attributes {
-		if value := c.value(a); a.unknownKeys != nil && value != nil {
-			for _, inner := range a.unknownKeys(value) {
+		if a.unknownKeys != nil && c.value(a) != nil {
+			for _, inner := range a.unknownKeys(c.value(a)) {
 				names = append(names, d.id+": "+a.path()+"."+inner)
 			}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.top)) {
-		if _, group := c.groups[name]; !group && !known[name] {
+		if _, group := c.groups[name]; !group && !isKnown(name) {
 			names = append(names, d.id+": "+name)
 		}
 		for _, inner := range slices.Sorted(maps.Keys(c.groups[name])) {
-			if path := name + "." + inner; !known[path] {
+			if path := name + "." + inner; !isKnown(path) {
 				names = append(names, d.id+": "+path)
 			}
 		}

@@ -46,11 +46,12 @@ func IneffectiveInClient(body json.RawMessage) []Ineffective {
 	if err != nil {
 		return nil // decoding the client reports this error
 	}
-	plain, err := amjson.Marshal(groups)
-	if err != nil {
-		return nil
-	}
-	found := document{clientDocument, "", plain, defaultClientAttributes}.ineffective()
+	return ineffectiveInGroups(groups)
+}
+
+// ineffectiveInGroups is IneffectiveInClient for the result of parseClientGroups.
+func ineffectiveInGroups(groups map[string]map[string]json.RawMessage) []Ineffective {
+	found := documentFromGroups(groups, defaultClientAttributes).ineffective()
 	grantTypes, _ := amjson.Strings(groups[groupClientAdvanced]["grantTypes"]) // an invalid list counts as absent
 	for _, grantType := range grantTypes {
 		if !slices.Contains([]string{"", "authorization_code", "refresh_token", "client_credentials", realm.GrantTypeDeviceCode}, grantType) {
@@ -97,7 +98,7 @@ func (d document) ineffective() (found []Ineffective) {
 		return nil // decode reports this error
 	}
 	for _, a := range d.attributes {
-		if !a.ignored && a.path() != realm.SettingRequirePAR || a.secret || c.value(a) == nil {
+		if !a.ignored && !a.hasPath(realm.SettingRequirePAR) || a.secret || c.value(a) == nil {
 			continue
 		}
 		value := canonicalValue(c.value(a))

@@ -174,7 +174,7 @@ func renderDocument(b *builder, specs []documentSpec, id string, stored map[stri
 
 // bind returns the stored document for spec, with its attributes bound to the fields of b.
 func (spec documentSpec) bind(b *builder, stored map[string]json.RawMessage) document {
-	return document{spec.id, spec.wrapperKey, stored[spec.id], spec.attributes(b)}
+	return document{id: spec.id, wrapperKey: spec.wrapperKey, raw: stored[spec.id], attributes: spec.attributes(b)}
 }
 
 // builder collects a realm's settings during decoding, including the AM attributes that only affect
