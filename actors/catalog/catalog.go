@@ -60,6 +60,9 @@ type Catalog struct {
 	aliases          *cached[realm.Aliases]
 	realmsGeneration atomic.Uint64
 
+	clientDecoderMu sync.Mutex
+	clientDecoder   settings.ClientDecoder
+
 	versionsStored atomic.Int64  // number of journey versions that this member has stored
 	gcWakeup       chan struct{} // wakes RunVersionGC early
 }
@@ -68,6 +71,7 @@ type Catalog struct {
 // configuration, which apply where no stored setting overrides them.
 func New(documents DocumentStore, types *node.Registry, deployment realm.Deployment, logger *slog.Logger, now func() time.Time) *Catalog {
 	c := &Catalog{documents: documents, deployment: deployment, types: types, logger: logger, now: now, gcWakeup: make(chan struct{}, 1)}
+	c.clientDecoder = settings.NewClientDecoder()
 	c.aliases = newCached[realm.Aliases](&c.realmsGeneration)
 	return c
 }

@@ -6,29 +6,33 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"sojourn/actors/journey"
 	"sojourn/internal/realm"
-	"sojourn/internal/realm/settings"
 )
 
-// clientSet holds all OAuth clients of a realm. They are loaded together, so that requests with
-// unknown client IDs cause no reads. After a change, only the clients with a new revision are
-// decoded again.
+// clientSet holds all OAuth clients of a realm. They are read together, so that requests with unknown client IDs
+// cause no reads. Each is decoded when it is first needed, and again only if it has a new revision.
 type clientSet struct {
-	byID             map[string]cachedClient
+	byID    map[string]cachedClient
+	summary func() clientSummary // decodes all clients
+}
+
+type cachedClient struct {
+	rev string
+	get func() *realm.Client
+}
+
+// clientSummary holds what is derived from all OAuth clients of a realm.
+type clientSummary struct {
 	origins          map[string]bool // CORS origins of the active clients
 	maxTokenLifetime time.Duration   // longest token lifetime that any client overrides
 
 	maxAccessTokenLifetime time.Duration // likewise, but only of access tokens
 
 	withLogoutURI map[string]*realm.Client // active clients with a back-channel logout URI, by ID
-}
-
-type cachedClient struct {
-	rev string
-	*realm.Client
 }
 
 // Client returns a realm's OAuth client, or realm.ErrNoClient if the client does not exist or is
@@ -46,10 +50,10 @@ func (c *Catalog) Client(ctx context.Context, r realm.Name, id string) (*realm.C
 	switch {
 	case !ok:
 		return nil, realm.ErrNoClient
-	case found.Disabled:
+	case found.get().Disabled:
 		return nil, realm.ErrInactiveClient
 	}
-	return found.Client, nil
+	return found.get(), nil
 }
 
 // ActiveClients returns a new slice with a realm's active OAuth clients, sorted by ID. The clients
@@ -65,7 +69,7 @@ func (c *Catalog) ActiveClients(ctx context.Context, r realm.Name) ([]*realm.Cli
 	}
 	var active []*realm.Client
 	for _, id := range slices.Sorted(maps.Keys(set.byID)) {
-		if client := set.byID[id].Client; !client.Disabled {
+		if client := set.byID[id].get(); !client.Disabled {
 			active = append(active, client)
 		}
 	}
@@ -85,7 +89,7 @@ func (c *Catalog) AllClients(ctx context.Context, r realm.Name) ([]*realm.Client
 	}
 	all := make([]*realm.Client, 0, len(set.byID))
 	for _, client := range set.byID {
-		all = append(all, client.Client)
+		all = append(all, client.get())
 	}
 	return all, nil
 }
@@ -98,7 +102,7 @@ func (c *Catalog) AllowsClientOrigin(ctx context.Context, r realm.Name, origin s
 		return false, err
 	}
 	set, err := c.loadClients(ctx, cache, r)
-	return err == nil && set.origins[origin], err
+	return err == nil && set.summary().origins[origin], err
 }
 
 // LogoutClients returns a realm's active OAuth clients that have a back-channel logout URI, by ID. It
@@ -119,7 +123,7 @@ func (c *Catalog) LogoutClients(ctx context.Context, r realm.Name) (map[string]*
 	if err != nil {
 		return nil, err
 	}
-	return set.withLogoutURI, nil
+	return set.summary().withLogoutURI, nil
 }
 
 // MaxTokenLifetime returns the longest lifetime of an access or refresh token for any client of the
@@ -133,7 +137,7 @@ func (c *Catalog) MaxTokenLifetime(ctx context.Context, r realm.Name) (time.Dura
 	if err != nil {
 		return 0, err
 	}
-	return max(realmSettings.Provider.RefreshTokenLifetime, realmSettings.Provider.AccessTokenLifetime, clients.maxTokenLifetime), nil
+	return max(realmSettings.Provider.RefreshTokenLifetime, realmSettings.Provider.AccessTokenLifetime, clients.summary().maxTokenLifetime), nil
 }
 
 // MaxAccessTokenLifetime returns the longest lifetime of an access token for any client of the
@@ -147,7 +151,7 @@ func (c *Catalog) MaxAccessTokenLifetime(ctx context.Context, r realm.Name) (tim
 	if err != nil {
 		return 0, err
 	}
-	return max(realmSettings.Provider.AccessTokenLifetime, clients.maxAccessTokenLifetime), nil
+	return max(realmSettings.Provider.AccessTokenLifetime, clients.summary().maxAccessTokenLifetime), nil
 }
 
 // loadClients returns the realm's OAuth clients, and first reloads them from the store if one has
@@ -158,39 +162,49 @@ func (c *Catalog) loadClients(ctx context.Context, cache *realmCache, r realm.Na
 		if err != nil {
 			return nil, fmt.Errorf("read the clients of %s: %w", r, err)
 		}
-		set := &clientSet{byID: map[string]cachedClient{}, origins: map[string]bool{}, withLogoutURI: map[string]*realm.Client{}}
+		set := &clientSet{byID: make(map[string]cachedClient, len(documents))}
+		set.summary = sync.OnceValue(set.summarize)
 		for _, d := range documents {
 			var client cachedClient
 			if old != nil {
 				client = old.byID[d.ID]
 			}
-			if client.Client == nil || client.rev != d.Rev {
-				var ineffective []settings.Ineffective
-				if client.Client, ineffective, err = settings.InspectStoredClient(d.ID, d.Body); err != nil {
-					c.logger.Error("ignoring invalid settings of a stored OAuth client: correct them", "realm", r, "client", d.ID, "err", err)
-				}
-				c.logIneffective(r, "client "+d.ID, ineffective)
-				client.rev = d.Rev
+			if client.get == nil || client.rev != d.Rev {
+				client = cachedClient{rev: d.Rev, get: sync.OnceValue(func() *realm.Client { return c.decodeClient(r, d) })}
 			}
-			set.add(client)
+			set.byID[d.ID] = client
 		}
 		return set, nil
 	})
 }
 
-// add puts an OAuth client in the set, and updates the set's longest token lifetime and allowed
-// CORS origins. A disabled client adds no origins.
-func (c *clientSet) add(client cachedClient) {
-	c.byID[client.ID] = client
-	c.maxTokenLifetime = max(c.maxTokenLifetime, client.RefreshTokenLifetime, client.AccessTokenLifetime)
-	c.maxAccessTokenLifetime = max(c.maxAccessTokenLifetime, client.AccessTokenLifetime)
-	if client.Disabled {
-		return
+// decodeClient decodes a stored OAuth client, and logs its settings that are invalid or have no effect.
+func (c *Catalog) decodeClient(r realm.Name, d realm.Document) *realm.Client {
+	c.clientDecoderMu.Lock()
+	client, ineffective, err := c.clientDecoder.DecodeStored(d.ID, d.Body)
+	c.clientDecoderMu.Unlock()
+	if err != nil {
+		c.logger.Error("ignoring invalid settings of a stored OAuth client: correct them", "realm", r, "client", d.ID, "err", err)
 	}
-	if client.BackchannelLogout.URI != "" {
-		c.withLogoutURI[client.ID] = client.Client
+	c.logIneffective(r, "client "+d.ID, ineffective)
+	return client
+}
+
+func (c *clientSet) summarize() clientSummary {
+	s := clientSummary{origins: map[string]bool{}, withLogoutURI: map[string]*realm.Client{}}
+	for _, cached := range c.byID {
+		client := cached.get()
+		s.maxTokenLifetime = max(s.maxTokenLifetime, client.RefreshTokenLifetime, client.AccessTokenLifetime)
+		s.maxAccessTokenLifetime = max(s.maxAccessTokenLifetime, client.AccessTokenLifetime)
+		if client.Disabled {
+			continue
+		}
+		if client.BackchannelLogout.URI != "" {
+			s.withLogoutURI[client.ID] = client
+		}
+		for _, origin := range client.Origins {
+			s.origins[origin] = true
+		}
 	}
-	for _, origin := range client.Origins {
-		c.origins[origin] = true
-	}
+	return s
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -85,5 +86,21 @@ func TestAllClients(t *testing.T) {
 	docs.read = 0
 	if _, err := catalog.Client(t.Context(), realm.Root, "out of thin air"); !errors.Is(err, realm.ErrNoClient) || docs.read != 0 {
 		t.Errorf("unknown client: got %v after %d document reads, want ErrNoClient without any", err, docs.read)
+	}
+}
+
+// Decoding a client logs its settings without effect, which shows when it happens.
+func TestClientLookupDecodesOnlyThatClient(t *testing.T) {
+	var log strings.Builder
+	docs := &catalogtest.Store{}
+	catalog := New(docs, nodes.Builtin(), realm.DefaultDeployment(), slog.New(slog.NewTextHandler(&log, nil)), time.Now)
+	for _, id := range []string{"wanted", "other"} {
+		docs.Put(realm.KindClient, id, `{"advancedOAuth2ClientConfig":{"subjectType":"pairwise"}}`)
+	}
+	if _, err := catalog.Client(t.Context(), realm.Root, "wanted"); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(log.String(), "client wanted") || strings.Contains(log.String(), "client other") {
+		t.Errorf("logged %s", log.String())
 	}
 }
