@@ -29,7 +29,7 @@ func (s *Store) observe(effects []record.Effect) {
 				s.notifySessionEnded(record.SessionDeleted{Session: sess, Reason: e.Reason, At: e.At, Index: e.Index})
 			}
 		case record.DocumentChanged:
-			s.Configuration.journal.Add(docindex.Key(e))
+			s.journal.Add(docindex.Key(e))
 			s.config.OnDocument(e.Kind, e.Realm)
 		case record.JobStored:
 			s.config.OnJob(e.Token)
@@ -40,7 +40,7 @@ func (s *Store) observe(effects []record.Effect) {
 		case record.RestoreStarted:
 			s.gate.Set(coherence.Restoring, membership.RestoreIncomplete)
 		case record.RestoreCompleted:
-			s.Configuration.journal.Reset()
+			s.journal.Reset()
 			if !s.installingSnapshot {
 				s.reloadRevocations()
 				reloaded = true

@@ -55,7 +55,7 @@ func (cmd DeleteDocument) apply(a *applier) Result {
 	old, ok := a.Get(key)
 	if ok {
 		a.Remove(key, old)
-		a.report(DocumentChanged{Kind: cmd.Kind, Realm: cmd.Realm, ID: cmd.ID})
+		a.report(DocumentChanged(cmd))
 	}
 	return Result{Existed: ok}
 }
