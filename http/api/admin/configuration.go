@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"slices"
 
@@ -123,17 +122,26 @@ func (c Config) completeApply(r *api.Request, tx *config.Tx, isDryRun bool, diff
 			return err
 		}
 	}
-	for _, w := range writes {
+	return c.warnOfScriptErrors(r, tx, difference)
+}
+
+func (c Config) warnOfScriptErrors(r *api.Request, tx *config.Tx, difference *config.Difference) error {
+	libraries := map[realm.Name][]tree.Script{}
+	for _, w := range tx.Writes() {
 		if w.Kind != realm.KindScript || w.After == nil {
 			continue
 		}
-		s, _ := tree.DecodeScript(w.After) // the service has accepted it
-		warnings, err := c.checkScripts(r.Context(), w.Realm, slog.New(slog.DiscardHandler), s)
-		if err != nil {
-			return err
+		if libraries[w.Realm] == nil {
+			all, err := tx.Documents(r.Context(), w.Kind, w.Realm)
+			if err != nil {
+				return err
+			}
+			libraries[w.Realm] = decodeScripts(all)
 		}
-		for _, text := range warnings {
-			difference.Warnings = append(difference.Warnings, config.Problem{Address: w.Address(), Err: errors.New(text)})
+		s, _ := tree.DecodeScript(w.After)                               // the service has accepted it
+		problems, _ := c.CheckScript(r.Context(), s, libraries[w.Realm]) // a script is stored even if it cannot be checked
+		for _, problem := range problems {
+			difference.Warnings = append(difference.Warnings, config.Problem{Address: w.Address(), Err: problem})
 		}
 	}
 	return nil

@@ -94,14 +94,10 @@ func (c Config) prepareScript(r *api.Request, d config.Draft) (json.RawMessage, 
 	}
 	previous, _ := tree.DecodeScript(d.Stored) // a new script has no name or author
 	if s.Name != previous.Name {
-		others, err := c.documents.Documents(r.Context(), d.Kind, d.Realm)
-		if err != nil {
+		if isTaken, err := c.Service.HasScriptNamed(r.Context(), d.Realm, s.Name); err != nil {
 			return nil, err
-		}
-		for _, other := range others {
-			if name, _ := wire.Member(other.Body, "name"); name == s.Name { // read only the name, to avoid decoding each script's source
-				return nil, api.Error{Status: http.StatusConflict, Message: "Script with name " + api.Shorten(s.Name) + " already exist in the realm"}
-			}
+		} else if isTaken {
+			return nil, api.Error{Status: http.StatusConflict, Message: "Script with name " + api.Shorten(s.Name) + " already exist in the realm"}
 		}
 	}
 	setAuthorAttributes(r, &s, previous)
@@ -185,11 +181,11 @@ func decodeScripts(documents []realm.Document) []tree.Script {
 func (c Config) checkScripts(ctx context.Context, in realm.Name, log *slog.Logger, scripts ...tree.Script) (warnings []string, err error) {
 	libraries := scripts
 	if slices.ContainsFunc(scripts, func(s tree.Script) bool { return script.MayRequireLibraries(s.Text) }) {
-		stored, err := c.documents.Documents(ctx, realm.KindScript, in)
+		stored, err := c.Service.Libraries(ctx, in)
 		if err != nil {
 			return nil, err
 		}
-		libraries = append(decodeScripts(stored), scripts...)
+		libraries = append(stored, scripts...)
 	}
 	for _, s := range scripts {
 		problems, err := c.CheckScript(ctx, s, libraries)

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/google/uuid"
 
@@ -61,13 +62,15 @@ func prepareNode(d Draft) (json.RawMessage, error) {
 	return body, err
 }
 
+var builtinNodes = sync.OnceValue(nodes.Builtin) //nolint:gochecknoglobals // read-only
+
 func minimizeNode(d realm.Document, _ Bodies) json.RawMessage {
 	fields := DecodeObject(d.Body)
 	maps.DeleteFunc(fields, func(name string, value any) bool { return value == nil || name == "_outcomes" })
 	if typ, isObject := fields["_type"].(Object); isObject {
 		selectFields(typ, "_id", "version")
 	}
-	properties, _ := nodes.Builtin().Schema(readNodeType(d.Body)) // an unknown type has no defaults
+	properties, _ := builtinNodes().Schema(readNodeType(d.Body)) // an unknown type has no defaults
 	for _, p := range properties {
 		value := string(EncodeValue(fields[p.Name]))
 		if value == string(EncodeValue(p.Default)) || p.Default == nil && !p.Secret && slices.Contains([]string{"false", `""`, "[]", "{}"}, value) {

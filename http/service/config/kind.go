@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"sojourn/actors/node"
-	"sojourn/actors/nodes"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -93,7 +92,7 @@ type Environment struct {
 // NewEnvironment returns that of a server which has no values for placeholders, and may call any webhook.
 func NewEnvironment(process realm.Deployment) Environment {
 	return Environment{
-		Kinds: Kinds(), NodeTypes: nodes.Builtin(), Process: process,
+		Kinds: Kinds(), NodeTypes: builtinNodes(), Process: process,
 		LookupPlaceholder: func(string) (string, bool) { return "", false },
 		CheckWebhook:      func(realm.Webhook) error { return nil },
 	}

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/cts/record"
 	"sojourn/http/changelog"
+	"sojourn/internal/docindex"
 	"sojourn/internal/realm"
 )
 
@@ -31,6 +32,16 @@ func (emptyStore) Documents(context.Context, realm.DocumentKind, realm.Name) ([]
 
 func (emptyStore) ScanDocuments(context.Context, realm.DocumentKind, realm.Name, string, func(realm.Document) bool) error {
 	return nil
+}
+
+func (s emptyStore) ViewDocuments(ctx context.Context, read func(realm.DocumentGetter) error) error {
+	return read(func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
+		return s.Document(ctx, kind, r, id)
+	})
+}
+
+func (emptyStore) ChangedDocuments(context.Context, uint64) (docindex.Changes, error) {
+	return docindex.Changes{}, nil
 }
 
 func (emptyStore) Commit(context.Context, record.Transaction) (record.OperationResult, error) {

@@ -39,7 +39,7 @@ func (tx *Tx) check(ctx context.Context) (refusals Refusals, err error) {
 	indexes := map[realm.Name]*keyIndex{}
 	for _, w := range tx.writes {
 		if indexes[w.Realm] == nil {
-			indexes[w.Realm] = &keyIndex{kinds: tx.service.Kinds, documents: tx, realm: w.Realm}
+			indexes[w.Realm] = &keyIndex{tx: tx, realm: w.Realm, written: map[*keySearch]map[Key][]realm.Document{}}
 		}
 		err := indexes[w.Realm].check(ctx, w)
 		if _, isInUse := errors.AsType[*ConflictError](err); err != nil && !isInUse && !errors.Is(err, realm.ErrTaken) {
@@ -53,7 +53,7 @@ func (tx *Tx) check(ctx context.Context) (refusals Refusals, err error) {
 // check refuses a write that gives a key a second owner, or removes a key that is still in use. It looks only at the
 // keys that the write adds or removes, so a violation in the stored data blocks nothing else.
 func (x *keyIndex) check(ctx context.Context, w Write) error {
-	kind := x.kinds.Of(w.Kind)
+	kind := x.tx.service.Kinds.Of(w.Kind)
 	before := kind.keysOf(w.documentWith(w.Before))
 	after := kind.keysOf(w.documentWith(w.After))
 	for _, key := range without(after, before) {
@@ -80,69 +80,83 @@ func without(keys, others []Key) []Key {
 	return slices.DeleteFunc(slices.Clone(keys), func(key Key) bool { return slices.Contains(others, key) })
 }
 
-// keyIndex finds the owners and the users of keys in one realm. It reads the documents when it first needs them.
+// keyIndex finds the owners and the users of keys in one realm, as they are after the writes of tx.
 type keyIndex struct {
-	kinds     Table
-	documents Reader
-	realm     realm.Name
-	owners    map[Key][]realm.Document
-	users     map[Key][]realm.Document
+	tx      *Tx
+	realm   realm.Name
+	written map[*keySearch]map[Key][]realm.Document
 }
 
 func (x *keyIndex) checkUnique(ctx context.Context, key Key, w Write) error {
-	owners, err := x.findOwners(ctx, key)
+	owners, err := x.find(ctx, x.tx.service.indexes().owners, key)
 	for _, other := range owners {
 		if other.Kind != w.Kind || other.ID != w.ID {
-			return realm.Taken(key.Field, key.Value, x.kinds.Identify(other))
+			return realm.Taken(key.Field, key.Value, x.tx.service.Kinds.Identify(other))
 		}
 	}
 	return err
 }
 
 func (x *keyIndex) checkUnused(ctx context.Context, key Key, w Write) error {
-	if owners, err := x.findOwners(ctx, key); err != nil || len(owners) > 0 {
+	if owners, err := x.find(ctx, x.tx.service.indexes().owners, key); err != nil || len(owners) > 0 {
 		return err
 	}
-	users, err := x.findUsers(ctx, key)
+	users, err := x.find(ctx, x.tx.service.indexes().users, key)
 	if len(users) == 0 {
 		return err
 	}
-	return &ConflictError{Reason: fmt.Sprintf("The %s is used by %s: remove that use first", x.kinds.Of(w.Kind).Noun, x.kinds.Identify(users[0]))}
+	return &ConflictError{Reason: fmt.Sprintf("The %s is used by %s: remove that use first", x.tx.service.Kinds.Of(w.Kind).Noun, x.tx.service.Kinds.Identify(users[0]))}
 }
 
-func (x *keyIndex) findOwners(ctx context.Context, key Key) (_ []realm.Document, err error) {
-	if x.owners == nil {
-		x.owners, err = x.build(ctx, func(k Kind) func(realm.Document) []Key { return k.Keys })
-	}
-	return x.owners[key], err
-}
-
-func (x *keyIndex) findUsers(ctx context.Context, key Key) (_ []realm.Document, err error) {
-	if x.users == nil {
-		x.users, err = x.build(ctx, func(k Kind) func(realm.Document) []Key { return k.References })
-	}
-	return x.users[key], err
-}
-
-// build groups the realm's documents by their keys. choose returns the function that lists them for one kind.
-func (x *keyIndex) build(ctx context.Context, choose func(Kind) func(realm.Document) []Key) (map[Key][]realm.Document, error) {
-	byKey := map[Key][]realm.Document{}
-	for _, kind := range x.kinds {
-		listKeys := choose(kind)
-		if listKeys == nil {
+// find returns the documents that search finds for a key: first the written ones, and then the other stored ones.
+func (x *keyIndex) find(ctx context.Context, search *keySearch, key Key) ([]realm.Document, error) {
+	found := slices.Clone(x.indexWrites(search)[key])
+	for _, kind := range x.tx.service.Kinds {
+		if search.choose(kind) == nil {
 			continue
 		}
-		documents, err := x.documents.Documents(ctx, kind.Name, kind.realmOf(x.realm))
+		r := kind.realmOf(x.realm)
+		if err := x.tx.watch(ctx, r); err != nil {
+			return nil, err
+		}
+		history := x.tx.service.History
+		ids, err := search.stored.Find(ctx, history.Store, kind.Name, r, key)
 		if err != nil {
 			return nil, err
 		}
-		for _, d := range documents {
+		for _, id := range ids {
+			if _, isWritten := x.tx.positions[Address{Kind: kind.Name, Realm: r, ID: id}]; isWritten {
+				continue
+			}
+			d, err := history.readIfExists(ctx, realm.Document{Kind: kind.Name, Realm: r, ID: id})
+			if err != nil {
+				return nil, err
+			}
+			if d.Body != nil {
+				found = append(found, d)
+			}
+		}
+	}
+	return found, nil
+}
+
+// indexWrites groups the documents that tx stores by the keys that search finds in them.
+func (x *keyIndex) indexWrites(search *keySearch) map[Key][]realm.Document {
+	if x.written[search] != nil {
+		return x.written[search]
+	}
+	byKey := map[Key][]realm.Document{}
+	for _, w := range x.tx.writes {
+		kind := x.tx.service.Kinds.Of(w.Kind)
+		if listKeys := search.choose(kind); listKeys != nil && w.After != nil && w.Realm == kind.realmOf(x.realm) {
+			d := w.documentWith(w.After)
 			for _, key := range listKeys(d) {
 				byKey[key] = append(byKey[key], d)
 			}
 		}
 	}
-	return byKey, nil
+	x.written[search] = byKey
+	return byKey
 }
 
 // Identify names a document in a message.
