@@ -13,12 +13,12 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/groups"
 	"sojourn/actors/tree"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/http/changelog"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )

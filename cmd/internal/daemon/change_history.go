@@ -8,7 +8,6 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/catalog"
-	"sojourn/actors/groups"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/cmd/internal/daemon/audit"
@@ -17,6 +16,7 @@ import (
 	"sojourn/http/journeyhistory"
 	"sojourn/http/server"
 	"sojourn/http/service/config"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )

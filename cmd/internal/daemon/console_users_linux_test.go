@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/groups"
 	"sojourn/http/api"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"sojourn/actors/account"
-	"sojourn/actors/groups"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cts/job"
 	"sojourn/cts/record"
 	"sojourn/http/api"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"sojourn/actors/groups"
 	groupsapi "sojourn/http/api/groups"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 	"sojourn/internal/users/identity"

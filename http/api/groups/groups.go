@@ -7,8 +7,8 @@ import (
 	"errors"
 	"net/http"
 
-	"sojourn/actors/groups"
 	"sojourn/http/api"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -52,7 +52,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 	}, nil
 }
 
-// mapError converts the errors of package actors/groups to HTTP errors.
+// mapError converts the errors of package http/service/groups to HTTP errors.
 func mapError(err error) (api.Error, bool) {
 	if state, ok := errors.AsType[*groups.StateError](err); ok {
 		return api.Error{Status: http.StatusConflict, Message: state.Reason}, true

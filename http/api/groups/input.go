@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/actors/groups"
 	"sojourn/http/api"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 )
 

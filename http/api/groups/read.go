@@ -3,8 +3,8 @@ package groups
 import (
 	"strings"
 
-	"sojourn/actors/groups"
 	"sojourn/http/api"
+	"sojourn/http/service/groups"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/filter"

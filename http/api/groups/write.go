@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"strings"
 
-	"sojourn/actors/groups"
 	"sojourn/http/api"
+	"sojourn/http/service/groups"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"

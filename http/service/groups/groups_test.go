@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"sojourn/actors/account"
-	"sojourn/actors/groups"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )

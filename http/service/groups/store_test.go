@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"sojourn/actors/groups"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
