@@ -4287,6 +4287,10 @@ components:
         detail:
           type: object
           description: Depends on the error. Examples are `errorCode`, `failureUrl`, `role`, `freshLogin` and `validAttributes`.
+          properties:
+            code: {description: 'Why the request was refused: `invalid`, `taken` or `unknownRealm`. Later releases may add codes. In a failed login, the journey defines this key.'}
+            field: {description: 'The name of the refused value, such as `username` or `journeys.replicas`.'}
+            problem: {description: 'What is wrong with that value, without its name.'}
     ErrorV1:
       type: object
       description: An error from version 1 of `authenticate`.

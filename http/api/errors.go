@@ -6,12 +6,14 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
 	"sojourn/actors/callback"
 	"sojourn/actors/journey"
 	"sojourn/cts/session"
+	"sojourn/http/service"
 	"sojourn/http/wire"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
@@ -25,11 +27,19 @@ type Error struct {
 	Message string
 	// Detail holds the fields of the response's "detail" object, which is omitted if Detail is nil.
 	Detail []callback.Entry
+	// Cause is added to Detail, except by the authenticate endpoint, whose errors are exactly PingAM's.
+	Cause wire.Cause
 	// RetryAfter, if not zero, is sent in the Retry-After header.
 	RetryAfter time.Duration
 }
 
 func (e Error) Error() string { return e.Message }
+
+// withCause returns e with an error code and the field that it concerns, which may be empty.
+func (e Error) withCause(code wire.ErrorCode, field string) Error {
+	e.Cause = wire.Cause{Code: code, Field: field}
+	return e
+}
 
 // Errors that several endpoints return.
 var (
@@ -57,20 +67,15 @@ func NotFound(name string) Error {
 }
 
 // InvalidRealm returns the 400 error for an unknown or malformed realm name.
-func InvalidRealm(name string) Error { return BadRequest("Invalid realm, " + Shorten(name)) }
+func InvalidRealm(name string) Error {
+	return BadRequest("Invalid realm, "+Shorten(name)).withCause(wire.CodeUnknownRealm, "")
+}
 
-// InvalidError wraps an error caused by invalid input, such as a value that is too large for the
-// store. The client receives its message with status 400.
-type InvalidError struct{ Err error }
-
-func (e *InvalidError) Error() string { return e.Err.Error() }
-func (e *InvalidError) Unwrap() error { return e.Err }
-
-// ConflictError rejects an operation that conflicts with the current state, such as removing a
-// member that the quorum needs. The client receives Reason with status 409.
-type ConflictError struct{ Reason string }
-
-func (e *ConflictError) Error() string { return e.Reason }
+// The errors of services, which every endpoint may return.
+type (
+	InvalidError  = service.InvalidError  // status 400
+	ConflictError = service.ConflictError // status 409
+)
 
 // DefaultRetryAfter is the Retry-After delay for 503 responses whose cause specifies no longer
 // delay.
@@ -107,9 +112,9 @@ func (r *Request) ToAPIError(err error) (Error, bool) {
 		errors.Is(err, context.Canceled):
 		return Error{Status: http.StatusServiceUnavailable, RetryAfter: DefaultRetryAfter}, true
 	case errors.As(err, &invalid):
-		return BadRequest(invalid.Error()), true
+		return BadRequest(invalid.Error()).withCause(wire.CodeInvalid, invalid.Field), true
 	case errors.As(err, &conflict):
-		return Error{Status: http.StatusConflict, Message: conflict.Reason}, true
+		return Error{Status: http.StatusConflict, Message: conflict.Reason, Cause: conflict.Cause}, true
 	}
 	for _, mapError := range r.handler.errorMappers {
 		if apiErr, known := mapError(err); known {
@@ -144,7 +149,10 @@ func (r *Request) WriteError(err error) {
 		return
 	}
 	body := wire.Failure{Code: apiErr.Status, Reason: reason, Message: apiErr.Message, Detail: apiErr.Detail}
-	if r.endpoint != nil && r.endpoint.Style == LoginStyle && r.Major == 1 {
+	if !r.isLogin {
+		body.Detail = apiErr.Cause.AppendTo(slices.Clip(body.Detail))
+	}
+	if r.isLogin && r.Major == 1 {
 		r.Buf = wire.AppendFailureV1(r.Buf[:0], body)
 	} else {
 		r.Buf = wire.AppendFailure(r.Buf[:0], body)

@@ -58,6 +58,7 @@ type Request struct {
 	handler       *Handler
 	endpoint      *endpoint
 	service       *Service // the authorized caller, if that is a service client
+	isLogin       bool     // the path names an endpoint of LoginStyle, even if the realm does not exist
 	realmPrefix   string   // the path segments that name the realm; empty if the path does not name it
 	versionHeader []string // value of the Content-API-Version response header
 	status        int      // HTTP status of the response; zero until it is written

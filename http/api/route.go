@@ -35,6 +35,8 @@ func (h *Handler) route(r *Request, group *routeGroup) (*endpoint, error) {
 		}
 	}
 	parsed, name, tail := group.splitPath(path)
+	e := group.endpoints[name]
+	r.isLogin = e != nil && e.Style == LoginStyle
 	if escaped && parsed.realm != realm.Root {
 		decoded := unescapePath(string(parsed.realm))
 		if strings.Count(decoded, "/") != strings.Count(string(parsed.realm), "/") {
@@ -42,7 +44,6 @@ func (h *Handler) route(r *Request, group *routeGroup) (*endpoint, error) {
 		}
 		parsed.realm = realm.Name(decoded)
 	}
-	e := group.endpoints[name]
 	if e == nil {
 		return nil, NotFound(name)
 	}

@@ -28,16 +28,22 @@ func MapStoreError(err error) (Error, bool) {
 	case errors.Is(err, realm.ErrGone):
 		return Error{Status: http.StatusNotFound, Message: "The realm does not exist, or is being deleted"}, true
 	case errors.Is(err, realm.ErrTaken):
-		return Error{Status: http.StatusConflict, Message: capitalize(err.Error())}, true
+		return Error{Status: http.StatusConflict, Message: capitalize(err.Error())}.withCause(wire.CodeTaken, ""), true
 	case errors.Is(err, identity.ErrEmailTaken):
-		return Error{Status: http.StatusConflict, Message: err.Error() + "; use another address, or turn off the realm setting account.uniqueEmail"}, true
+		message := err.Error() + "; use another address, or turn off the realm setting account.uniqueEmail"
+		return Error{Status: http.StatusConflict, Message: message}.withCause(wire.CodeTaken, identity.AttributeEmail), true
 	case errors.Is(err, identity.ErrReadOnly):
 		return Error{Status: http.StatusForbidden, Message: "The identity store is read only"}, true
-	case errors.Is(err, identity.ErrName), errors.Is(err, identity.ErrPassword),
-		errors.Is(err, password.ErrHash), errors.Is(err, password.ErrCost):
-		return BadRequest(err.Error()), true
+	case errors.Is(err, identity.ErrName):
+		return BadRequest(err.Error()).withCause(wire.CodeInvalid, wire.FieldUsername), true
+	case errors.Is(err, identity.ErrPassword):
+		return BadRequest(err.Error()).withCause(wire.CodeInvalid, wire.FieldPassword), true
+	case errors.Is(err, identity.ErrGroupName):
+		return BadRequest(err.Error()).withCause(wire.CodeInvalid, wire.FieldGroupName), true
+	case errors.Is(err, password.ErrHash), errors.Is(err, password.ErrCost):
+		return BadRequest(err.Error()).withCause(wire.CodeInvalid, "_hash"), true
 	case errors.As(err, &attribute):
-		return BadRequest(attribute.Error()), true
+		return BadRequest(attribute.Error()).withCause(wire.CodeInvalid, attribute.Name), true
 	case errors.As(err, &template):
 		return InvalidAttribute(template.Field, template.Detail), true
 	case errors.As(err, &setting):
@@ -53,11 +59,12 @@ const MaxDetailBytes = 500
 // InvalidAttribute returns PingAM's 400 error for an invalid attribute value, with the attribute
 // name capitalized as in PingAM. A non-empty detail is appended to the message.
 func InvalidAttribute(attribute, detail string) Error {
-	message := "Data validation failed for the attribute, " + capitalize(attribute)
+	e := BadRequest("Data validation failed for the attribute, "+capitalize(attribute)).withCause(wire.CodeInvalid, attribute)
 	if detail != "" {
-		message += ": " + strings.ToValidUTF8(detail[:min(len(detail), MaxDetailBytes)], "")
+		e.Cause.Problem = strings.ToValidUTF8(detail[:min(len(detail), MaxDetailBytes)], "")
+		e.Message += ": " + e.Cause.Problem
 	}
-	return BadRequest(message)
+	return e
 }
 
 // capitalize returns text with an initial ASCII letter in upper case.

@@ -123,7 +123,7 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 type Error struct {
 	// Status is the HTTP status code of the error response. The embedded Failure holds the response
 	// body, parsed as PingAM's JSON error object. If the body has another format, Failure.Message
-	// holds its first part.
+	// holds its first part. To tell errors apart, use Status and the method Cause, never the message.
 	Status int
 	wire.Failure
 	// RetryAfter is the value of the Retry-After header, or zero if the response had none.

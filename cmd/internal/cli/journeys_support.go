@@ -129,7 +129,7 @@ func addAdvice(j tree.Journey, report tree.Report, unselected []string) tree.Rep
 		case p.Kind != tree.KindMissingInner:
 		case slices.Contains(unselected, inner):
 			report[i].Text += " among those that were named, but the file has it: name it too"
-		case inner != "" && !strings.HasSuffix(p.Text, "without them"):
+		case inner != "":
 			report[i].Text += ": import that journey as well"
 		}
 	}

@@ -13,10 +13,10 @@ import (
 	"sojourn/cts/record"
 	"sojourn/http/api"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service"
 	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
-	"sojourn/internal/users/identity"
 )
 
 // groupRemovalKind is the job that finishes the deletion or rename of the group that is its subject.
@@ -88,11 +88,7 @@ func (d *Daemon) commitWithGroups(ctx context.Context, tx record.Transaction, e 
 	accountEntries := tx.Attached
 	for ctx.Err() == nil {
 		c, err := d.groups.PlanGroupsOf(ctx, e.After, e.Actor)
-		if state, isInRemoval := errors.AsType[*groups.StateError](err); isInRemoval {
-			return &api.ConflictError{Reason: state.Reason}
-		} else if errors.Is(err, groups.ErrInvalid) || errors.Is(err, identity.ErrGroupName) {
-			return api.BadRequest(err.Error())
-		} else if err != nil {
+		if err != nil {
 			return err
 		}
 		tx.Documents = c.Groups
@@ -118,7 +114,7 @@ func (d *Daemon) auditGroupEvents(c groups.Change) {
 
 func (d *Daemon) finishGroupRemoval(ctx context.Context, j job.Job) error {
 	err := d.groups.FinishRemoval(ctx, j.Realm, string(j.Payload))
-	if _, isCanceled := errors.AsType[*groups.StateError](err); isCanceled {
+	if _, isCanceled := errors.AsType[*service.ConflictError](err); isCanceled {
 		return job.Permanent(err)
 	}
 	return err

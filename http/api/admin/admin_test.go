@@ -44,7 +44,7 @@ func TestTrees(t *testing.T) {
 		{Name: "create again", Method: "POST", Path: alphaTrees + "trees?_action=create", Body: strings.Replace(apitest.Tree, "{", `{"_id":"b",`, 1), Status: 409, Want: `{"code":409,"reason":"Conflict","message":"Unable to save config: Service already exists"}`},
 		{Name: "an unknown attribute", Method: "PUT", Path: path, Body: strings.Replace(apitest.Tree, "{", `{"foo":1,`, 1), Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Invalid attribute specified.","detail":{"validAttributes":["description","enabled","entryNodeId","identityResource","innerTreeOnly","maximumIdleTime","maximumSessionTime","mustRun","noSession","nodes","staticNodes","transactionalOnly","treeTimeout","uiConfig"]}}`},
 		{Name: "no entry", Method: "PUT", Path: path, Body: `{"nodes":{}}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Node with ID entryNodeId must exist in the tree."}`},
-		{Name: "nodes that are none", Method: "PUT", Path: path, Body: `{"nodes":[]}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Nodes"}`},
+		{Name: "nodes that are none", Method: "PUT", Path: path, Body: `{"nodes":[]}`, Status: 400, Want: apitest.InvalidAttributeBody("nodes", "")},
 		{Name: "no JSON", Method: "PUT", Path: path, Body: `{`, Status: 400},
 		{Name: "an escaped slash", Method: "GET", Path: alphaTrees + "trees/a%2Fb", Status: 404, Want: apitest.NotFound},
 		{Name: "delete", Method: "DELETE", Path: path, Status: 200, Want: shown("3", "true")},
@@ -145,7 +145,7 @@ func TestScripts(t *testing.T) {
 	)
 	apitest.New(t).RunSteps(t, []apitest.Step{
 		{Name: "none", Method: "GET", Path: path, Status: 404, Want: apitest.NotFound},
-		{Name: "no text", Method: "PUT", Path: path, Body: `{"name":"N"}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Script"}`},
+		{Name: "no text", Method: "PUT", Path: path, Body: `{"name":"N"}`, Status: 400, Want: apitest.InvalidAttributeBody("script", "")},
 		{Name: "create", Method: "PUT", Path: path, Body: body, Status: 201, Want: shown, Location: "/am/json" + path},
 		{Name: "by name", Method: "GET", Path: "/realms/root/realms/alpha/scripts?_queryFilter=name+eq+%22N%22", Status: 200, Want: `{"result":[` + shown + `],"resultCount":1` + apitest.PageEnd},
 		{Name: "by another name", Method: "GET", Path: "/realms/root/realms/alpha/scripts?_queryFilter=name+eq+%22M%22", Status: 200, Want: `{"result":[],"resultCount":0` + apitest.PageEnd},
@@ -187,7 +187,7 @@ func TestScriptWithErrorsIsStoredAndReported(t *testing.T) {
 	r.RunSteps(t, []apitest.Step{
 		{Name: "right", Method: "POST", Path: path + "?_action=validate", Body: `{"script":"b3V0Y29tZQ==","language":"JAVASCRIPT"}`, Status: 200, Want: `{"success":true}`},
 		{Name: "wrong", Method: "POST", Path: path + "?_action=validate", Body: `{"script":["wrong"]}`, Status: 200, Want: `{"success":false,"errors":[{"line":2,"column":7,"message":"no"}]}`},
-		{Name: "nothing", Method: "POST", Path: path + "?_action=validate", Body: `{}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Script"}`},
+		{Name: "nothing", Method: "POST", Path: path + "?_action=validate", Body: `{}`, Status: 400, Want: apitest.InvalidAttributeBody("script", "")},
 		{Name: "no JSON", Method: "POST", Path: path + "?_action=validate", Body: `{`, Status: 400},
 		{Name: "stored all the same", Method: "PUT", Path: path + "/" + nodeB, Body: `{"name":"N","script":["wrong"]}`, Status: 201, Location: "/am/json" + path + "/" + nodeB},
 		{Name: "through another", Method: "POST", Path: path + "?_action=validate", Body: `{"script":["loads"]}`, Status: 200, Want: `{"success":false,"errors":[{"line":1,"column":1,"message":"script \"N\", line 3: no"}]}`},
@@ -210,7 +210,7 @@ func TestSettings(t *testing.T) {
 		{Name: "session, old revision", Method: "PUT", Path: path + "services/session", Body: `{}`, Header: map[string]string{"If-Match": "0"}, Status: 412},
 		{
 			Name: "sojourn, even replicas", Method: "PUT", Path: path + "services/sojourn", Body: `{"journeys":{"replicas":4}}`, Status: 400,
-			Want: `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Journeys.replicas: 4 is not one of 1, 3, 5"}`,
+			Want: apitest.InvalidAttributeBody("journeys.replicas", "4 is not one of 1, 3, 5"),
 		},
 		{Name: "sojourn", Method: "PUT", Path: path + "services/sojourn", Body: `{"journeys":{"replicas":5}}`, Status: 200},
 		{Name: "authentication", Method: "PUT", Path: path + "authentication", Body: `{"core":{"orgConfig":"Mine"}}`, Status: 200},

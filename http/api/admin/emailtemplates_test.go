@@ -23,11 +23,11 @@ func TestEmailTemplates(t *testing.T) {
 		`{"result":[`+shown+`],"resultCount":1,"pagedResultsCookie":null,"totalPagedResultsPolicy":"NONE","totalPagedResults":-1,"remainingPagedResults":-1}`)
 	r.Expect("write again what was read", ask(http.MethodPut, "/welcome", shown), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
 	r.Expect("what no mail can be made of", ask(http.MethodPut, "/x", `{"subject":{"en":"x"},"message":{"en":"{{#if a}}"}}`), 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Message.en: {{#if}} is not closed"}`)
+		apitest.InvalidAttributeBody("message.en", "{{#if}} is not closed"))
 	r.Expect("a sender with a header", ask(http.MethodPut, "/x", `{"from":"a@b.example\nBcc: c@d.example","subject":{"en":"x"},"message":{"en":"x"}}`), 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, From: the address contains a control character"}`)
+		apitest.InvalidAttributeBody("from", "the address contains a control character"))
 	r.Expect("a name that cannot be kept", ask(http.MethodPut, "/a%5Cb", body), 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, _id: the name must have 1 to 128 bytes and no slashes or control characters"}`)
+		apitest.InvalidAttributeBody("_id", "the name must have 1 to 128 bytes and no slashes or control characters"))
 	r.Expect("remove", ask(http.MethodDelete, "/welcome", ""), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
 	r.Expect("gone", ask(http.MethodDelete, "/welcome", ""), 404, apitest.NotFound)
 }

@@ -107,8 +107,7 @@ func TestGlobalSettingsAreValidatedForEveryRealm(t *testing.T) {
 	store(realm.KindSettings, "/alpha", realm.DocumentAuthentication, `{"trees":{"suspendedAuthenticationTimeout":4}}`)
 	const path = "/global-config/authentication"
 	r.Expect("too short for /alpha", apitest.Request{Method: http.MethodPut, Path: path, Body: `{"defaults":{"trees":{"authenticationSessionsMaxDuration":3}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Trees.suspendedAuthenticationTimeout: `+
-			`it must not exceed the maximum duration of a journey, which is 3m0s (trees.authenticationSessionsMaxDuration) (settings of realm /alpha)"}`)
+		apitest.InvalidAttributeBody("trees.suspendedAuthenticationTimeout", "it must not exceed the maximum duration of a journey, which is 3m0s (trees.authenticationSessionsMaxDuration) (settings of realm /alpha)"))
 	store(realm.KindSettings, "/alpha", realm.DocumentAuthentication, `{"trees":{"authenticationSessionsStateManagement":"elsewhere"}}`)
 	if w := r.Do(apitest.Request{Method: http.MethodPut, Path: path, Body: `{"defaults":{"core":{"orgConfig":"Main"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)
@@ -119,9 +118,8 @@ func TestGlobalSettingsAreValidatedForEveryRealm(t *testing.T) {
 func TestInMemorySessionsAreRefused(t *testing.T) {
 	r := apitest.New(t)
 	r.Expect("for all realms", apitest.Request{Method: http.MethodPut, Path: "/global-config/authentication", Body: `{"defaults":{"general":{"sessionStateManagement":"In-Memory"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, General.sessionStateManagement: `+
-			`in-memory storage is not supported for authenticated sessions: they are stored in the token store (CTS) or client-side `+
-			`(general.statelessSessionsEnabled); only journeys can be stored in memory (trees.authenticationSessionsStateManagement)"}`)
+		apitest.InvalidAttributeBody("general.sessionStateManagement", "in-memory storage is not supported for authenticated sessions: they are stored in the token store (CTS) or client-side "+
+			"(general.statelessSessionsEnabled); only journeys can be stored in memory (trees.authenticationSessionsStateManagement)"))
 }
 
 func TestEffectiveSettings(t *testing.T) {

@@ -22,9 +22,9 @@ func TestBackup(t *testing.T) {
 		t.Errorf("restored %q", r.BackupData)
 	}
 	r.Expect("too large", apitest.Request{Path: "/global-config/sojourn/backup", Body: "large", Header: apitest.Bearer(apitest.OperatorToken)}, 400,
-		`{"code":400,"reason":"Bad Request","message":"a thing of 2 bytes is larger than the store takes: at most 1"}`)
+		`{"code":400,"reason":"Bad Request","message":"a thing of 2 bytes is larger than the store takes: at most 1","detail":{"code":"invalid"}}`)
 	r.Expect("no backup", apitest.Request{Path: "/global-config/sojourn/backup", Body: "cut", Header: apitest.Bearer(apitest.OperatorToken)}, 400,
-		`{"code":400,"reason":"Bad Request","message":"not a whole backup"}`)
+		`{"code":400,"reason":"Bad Request","message":"not a whole backup","detail":{"code":"invalid"}}`)
 	r.HealthErr = errors.New("no room")
 	if w := r.Do(apitest.Request{Method: "GET", Path: "/global-config/sojourn/backup", Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 500 || strings.Contains(w.Body.String(), "room") {
 		t.Errorf("%d %s", w.Code, w.Body)

@@ -32,11 +32,11 @@ func TestWebhooks(t *testing.T) {
 		`{"result":[`+shown+`],"resultCount":1,"pagedResultsCookie":null,"totalPagedResultsPolicy":"NONE","totalPagedResults":-1,"remainingPagedResults":-1}`)
 	r.Expect("write again what was read", ask(http.MethodPut, "/End%20of%20it", shown), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
 	r.Expect("a URL that is none", ask(http.MethodPut, "/w", `{"url":"${x}"}`), 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Url: the scheme must be http or https"}`)
+		apitest.InvalidAttributeBody("url", "the scheme must be http or https"))
 	r.Expect("one that is not called", ask(http.MethodPut, "/w", `{"url":"http://h/"}`), 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Url: this host needs TLS"}`)
+		apitest.InvalidAttributeBody("url", "this host needs TLS"))
 	r.Expect("a name that cannot be kept", ask(http.MethodPut, "/a%7Cb", body), 400,
-		`{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, _id: the name must have 1 to 128 bytes and must not contain \"|\" or \"/\""}`)
+		apitest.InvalidAttributeBody("_id", "the name must have 1 to 128 bytes and must not contain \"|\" or \"/\""))
 	r.Expect("remove", ask(http.MethodDelete, "/End%20of%20it", ""), 200, strings.Replace(shown, `"1"`, `"2"`, 1))
 	r.Expect("gone", ask(http.MethodDelete, "/End%20of%20it", ""), 404, `{"code":404,"reason":"Not Found","message":"Not Found"}`)
 }

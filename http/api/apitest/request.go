@@ -3,6 +3,7 @@ package apitest
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -101,6 +102,17 @@ func (f *Fixture) RunSteps(t *testing.T, steps []Step) {
 			}
 		})
 	}
+}
+
+// InvalidAttributeBody returns the body of the 400 response for an invalid attribute. problem may be empty.
+func InvalidAttributeBody(field, problem string) string {
+	message := "Data validation failed for the attribute, " + strings.ToUpper(field[:1]) + field[1:]
+	detail := fmt.Sprintf(`"code":"invalid","field":%q`, field)
+	if problem != "" {
+		message += ": " + problem
+		detail += fmt.Sprintf(`,"problem":%q`, problem)
+	}
+	return fmt.Sprintf(`{"code":400,"reason":"Bad Request","message":%q,"detail":{%s}}`, message, detail)
 }
 
 // MissingRoleBody returns the expected body of the 403 response for a missing role. where is a

@@ -54,14 +54,8 @@ func (c Config) Mount() (api.RouteTable, error) {
 
 // mapError converts the errors of package http/service/groups to HTTP errors.
 func mapError(err error) (api.Error, bool) {
-	if state, ok := errors.AsType[*groups.StateError](err); ok {
-		return api.Error{Status: http.StatusConflict, Message: state.Reason}, true
-	}
-	switch {
-	case errors.Is(err, groups.ErrNotFound):
+	if errors.Is(err, groups.ErrNotFound) {
 		return api.Error{Status: http.StatusNotFound, Message: err.Error()}, true
-	case errors.Is(err, groups.ErrInvalid), errors.Is(err, identity.ErrGroupName):
-		return api.BadRequest(err.Error()), true
 	}
 	return api.MapStoreError(err)
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"sojourn/http/api"
+	"sojourn/http/service"
 	"sojourn/http/service/groups"
+	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -20,7 +22,7 @@ func (c Config) createGroup(r *api.Request) error {
 		return err
 	}
 	if _, err = c.saveGroup(r, in, realm.Precondition{IfNoneMatch: true}); errors.Is(err, realm.ErrConflict) {
-		return api.Error{Status: http.StatusConflict, Message: "Group " + api.Shorten(in.name) + " already exists"}
+		return service.Taken(wire.FieldGroupName, "Group "+api.Shorten(in.name)+" already exists")
 	} else if err != nil {
 		return err
 	}

@@ -94,7 +94,7 @@ func TestSessionCalls(t *testing.T) {
 		{"properties of a dead one of one's own", path + "getSessionProperties", "3.1", "", dead, nil, 401, apitest.AccessDenied},
 		{"update", path + "updateSessionProperties", "3.1", `{"LoginLocation":"40.7,-74"}`, second, nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"40.7,-74","am.x":""}`},
 		{"update with a number", path + "updateSessionProperties", "3.1", `{"am.x":5,"tokenId":null}`, second, nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"40.7,-74","am.x":"5"}`},
-		{"update with an object", path + "updateSessionProperties", "3.1", `{"am.x":{}}`, second, nil, 400, `{"code":400,"reason":"Bad Request","message":"\"am.x\" must be a string, a number, a boolean or a list of these"}`},
+		{"update with an object", path + "updateSessionProperties", "3.1", `{"am.x":{}}`, second, nil, 400, `{"code":400,"reason":"Bad Request","message":"\"am.x\" must be a string, a number, a boolean or a list of these","detail":{"code":"invalid","field":"am.x"}}`},
 		{"update with nothing", path + "updateSessionProperties", "3.1", `{"am.x":null}`, second, nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"40.7,-74","am.x":""}`},
 		{"update by token in the body", path + "updateSessionProperties", "3.1", `{"am.x":"1","tokenId":"` + string(second) + `"}`, "", nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"40.7,-74","am.x":"1"}`},
 		{"update away", path + "updateSessionProperties", "3.1", `{"LoginLocation":""}`, second, nil, 200, `{"AMCtxId":"ctx-bjensen","LoginLocation":"","am.x":"1"}`},

@@ -102,7 +102,7 @@ func TestChangeOwnProfile(t *testing.T) {
 		{"the password", "PUT", `{"userpassword":"Correct-Horse-7"}`, nil, 403, refused("Use _action=changePassword to change your own password")},
 		{"a hash", "PUT", `{"_hash":"x"}`, nil, 403, refused("Use _action=changePassword to change your own password")},
 		{"by what one logs in", "PUT", `{"kbaInfo":"x"}`, nil, 403, refused("Only an administrator can change kbaInfo")},
-		{"too much", "PUT", `{"sn":"` + strings.Repeat("x", 4001) + `"}`, nil, 400, `{"code":400,"reason":"Bad Request","message":"Data validation failed for the attribute, Sn: at most 20 values of 4000 characters are allowed"}`},
+		{"too much", "PUT", `{"sn":"` + strings.Repeat("x", 4001) + `"}`, nil, 400, apitest.InvalidAttributeBody("sn", "at most 20 values of 4000 characters are allowed")},
 		{"an old revision", "PUT", `{"sn":"X"}`, map[string]string{"If-Match": "1"}, 412, `{"code":412,"reason":"Precondition Failed","message":"Precondition Failed"}`},
 		{
 			"a patch", "PATCH", `[{"operation":"replace","field":"/sn","value":"J."},{"op":"remove","path":"/givenName"},{"operation":"add","field":"telephoneNumber","value":["1","2"]}]`, nil, 200,

@@ -5,6 +5,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/http/api"
+	"sojourn/http/service"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -44,7 +45,7 @@ func (c Config) renameUser(r *api.Request) error {
 	}
 	renamed, err := c.applyEdit(r, stored.Name, edit)
 	if errors.Is(err, identity.ErrNameTaken) {
-		return &api.ConflictError{Reason: "Identity " + name + " already exists: choose another name"}
+		return service.Taken(wire.FieldUsername, "Identity "+name+" already exists: choose another name")
 	}
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/service"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -135,7 +136,7 @@ func (c Config) commitCreation(r *api.Request, w account.Write, requestedName st
 	w.CreateGroups = r.Query.Get("createGroups") == "true"
 	_, err := c.Store.Commit(r.Context(), w)
 	if errors.Is(err, identity.ErrNameTaken) {
-		return api.Error{Status: http.StatusConflict, Message: "Identity " + requestedName + " already exists"}
+		return service.Taken(wire.FieldUsername, "Identity "+requestedName+" already exists")
 	}
 	return err
 }

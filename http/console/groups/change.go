@@ -23,7 +23,7 @@ func blameField(r *ui.Request, err error) error {
 	problem := r.Explain(err)
 	switch {
 	case problem.Status != http.StatusBadRequest && problem.Status != http.StatusConflict:
-	case strings.Contains(problem.Message, "the description must"):
+	case problem.Cause.Field == "description":
 		problem.Field = "description"
 	default:
 		problem.Field = "name"

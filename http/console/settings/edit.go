@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
-	"strings"
 
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
@@ -175,8 +174,8 @@ func (e editor) renderRefusal(err error) error {
 	}
 	switch problem.Status {
 	case http.StatusBadRequest:
-		if _, detail, ok := strings.Cut(problem.Message, e.setting.Path[1:]+": "); ok { // the API capitalizes the path
-			problem = *e.r.Explain(ui.Invalid(valueField, detail))
+		if cause := problem.Cause; cause.Field == e.setting.Path && cause.Problem != "" {
+			problem = *e.r.Explain(ui.Invalid(valueField, cause.Problem))
 		}
 	case http.StatusPreconditionFailed:
 		problem.Message = "Someone else changed these settings after you opened the page, so your change was not saved. " +

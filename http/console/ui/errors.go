@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"sojourn/http/client"
+	"sojourn/http/wire"
 )
 
 // Error is a failure as the console shows it: as a page if a route returns it, or in a form if it
@@ -20,6 +21,8 @@ type Error struct {
 	Message string
 	// Field is the name of the form field that Message is about, if any.
 	Field string
+	// Cause is what the API has reported, if anything. Its Field is not the name of a form field.
+	Cause wire.Cause
 }
 
 func (e *Error) Error() string { return e.Message }
@@ -47,8 +50,11 @@ func (r *Request) Explain(err error) *Error {
 	}
 	var status int
 	var message string
+	var cause wire.Cause
 	if response, ok := errors.AsType[*client.Error](err); ok {
-		status, message = response.Status, response.Message
+		status = response.Status
+		message = response.Message
+		cause = response.Cause()
 		if response.NeedsNewLogin() {
 			r.needsNewLogin = true
 			return &Error{Status: status, Title: "Confirm that it is you", Message: "This action requires a recent sign-in."}
@@ -57,9 +63,11 @@ func (r *Request) Explain(err error) *Error {
 		status = http.StatusServiceUnavailable
 	} else {
 		apiErr := r.Raw.PrepareError(err)
-		status, message = apiErr.Status, apiErr.Message
+		status = apiErr.Status
+		message = apiErr.Message
+		cause = apiErr.Cause
 	}
-	return &Error{Status: status, Title: errorTitle(status), Message: r.errorMessage(status, message)}
+	return &Error{Status: status, Title: errorTitle(status), Message: r.errorMessage(status, message), Cause: cause}
 }
 
 // errorMessage returns the message that the viewer sees for an API error with the given status and

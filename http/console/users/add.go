@@ -56,23 +56,19 @@ func blameField(r *ui.Request, err error) error {
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, identity.ErrGroupName) {
-		return ui.Invalid("otherGroups", err.Error())
-	}
 	problem := r.Explain(err)
-	mentions := func(cause error) bool { return strings.Contains(strings.ToLower(problem.Message), cause.Error()) }
-	switch {
-	case problem.Field != "":
-	case mentions(identity.ErrEmailTaken):
+	switch problem.Cause.Field {
+	case identity.AttributeEmail:
 		problem.Field = "mail"
-	case mentions(identity.ErrPassword):
+	case wire.FieldPassword:
 		problem.Field = "password"
-	case mentions(identity.ErrGroupName):
+	case wire.FieldGroupName:
 		problem.Field = "otherGroups"
-	case mentions(identity.ErrName):
+	case wire.FieldUsername:
 		problem.Field = "name"
-	case problem.Status == http.StatusConflict && strings.Contains(problem.Message, "already exists"):
-		problem.Field, problem.Message = "name", "A user with this name already exists. Choose another name."
+		if problem.Cause.Code == wire.CodeTaken {
+			problem.Message = "A user with this name already exists. Choose another name."
+		}
 	}
 	return problem
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/google/uuid"
 
 	"sojourn/actors/account"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -23,16 +24,16 @@ import (
 // MaxDescriptionBytes limits the length of a group's description.
 const MaxDescriptionBytes = 1024
 
-// Errors of a Service, which wraps them with the names involved.
-var (
-	ErrNotFound = errors.New("there is no such group")
-	ErrInvalid  = errors.New("invalid group")
-)
+// ErrNotFound is wrapped with the name of the missing group. A Service also returns the errors of package service.
+var ErrNotFound = errors.New("there is no such group")
 
-// StateError means that the current state of a group or its realm forbids a change.
-type StateError struct{ Reason string }
+func invalid(field, format string, args ...any) error {
+	return &service.InvalidError{Err: fmt.Errorf("invalid group: "+format, args...), Field: field}
+}
 
-func (e *StateError) Error() string { return e.Reason }
+func conflict(format string, args ...any) error {
+	return &service.ConflictError{Reason: fmt.Sprintf(format, args...)}
+}
 
 // Group is a group of users. Its JSON encoding is the body of a realm.KindGroup document.
 type Group struct {
@@ -150,13 +151,13 @@ type Fields struct {
 	Members []string
 }
 
-// check returns an error that wraps ErrInvalid if a value is not allowed.
+// check returns a *service.InvalidError if a value is not allowed.
 func (f Fields) check() error {
 	if d := f.Description; d != nil && (len(*d) > MaxDescriptionBytes || !utf8.ValidString(*d) || strings.ContainsFunc(*d, unicode.IsControl)) {
-		return fmt.Errorf("%w: the description must be one line of at most %d bytes", ErrInvalid, MaxDescriptionBytes)
+		return invalid("description", "the description must be one line of at most %d bytes", MaxDescriptionBytes)
 	}
 	if f.ID != "" && (len(f.ID) != len(uuid.Nil.String()) || uuid.Validate(f.ID) != nil) {
-		return fmt.Errorf("%w: the ID must be a UUID", ErrInvalid)
+		return invalid("_stableId", "the ID must be a UUID")
 	}
 	return nil
 }
@@ -221,11 +222,11 @@ func (s *Service) setFields(ctx context.Context, r realm.Name, g Group, f Fields
 	return s.save(ctx, c, g) // the new revision makes a concurrent list of members start again
 }
 
-// checkIDUnused returns a *StateError if a group of the realm has the ID.
+// checkIDUnused returns a *service.ConflictError if a group of the realm has the ID.
 func (s *Service) checkIDUnused(ctx context.Context, r realm.Name, id string) error {
 	stored, err := s.loadAll(ctx, r)
 	if n := slices.IndexFunc(stored, func(g Group) bool { return strings.EqualFold(g.ID, id) }); n >= 0 {
-		return &StateError{fmt.Sprintf("The group %q already has the ID %s: rename that group, or omit the ID", stored[n].Name, id)}
+		return conflict("The group %q already has the ID %s: rename that group, or omit the ID", stored[n].Name, id)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"sojourn/actors/account"
+	"sojourn/http/service"
 	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -65,7 +66,7 @@ func expectGroups(t *testing.T, s *groups.Service, want string) {
 
 func expectRefusal(t *testing.T, err error) {
 	t.Helper()
-	if _, ok := errors.AsType[*groups.StateError](err); !ok {
+	if _, ok := errors.AsType[*service.ConflictError](err); !ok {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }
@@ -114,7 +115,7 @@ func TestLargeGroupIsRenamedInSteps(t *testing.T) {
 		memberships[fmt.Sprint("user", n)] = []string{"staff"}
 	}
 	s, _ := newService(memberships)
-	if err := setMembers(t, s, "staff", "new"); !errors.Is(err, groups.ErrInvalid) {
+	if err := setMembers(t, s, "staff", "new"); !errors.As(err, new(*service.InvalidError)) {
 		t.Errorf("a list may replace the members of a large group: %v", err)
 	}
 	if done, err := remove(t, s, "staff", "team"); done || err != nil {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -40,7 +39,7 @@ func (s *Service) RemoveMember(ctx context.Context, r realm.Name, name, username
 // SetUserGroups replaces a user's groups with existing groups.
 func (s *Service) SetUserGroups(ctx context.Context, r realm.Name, username string, names []string, actor account.Actor) error {
 	if len(names) > MaxListed {
-		return fmt.Errorf("%w: the list has more than %d groups", ErrInvalid, MaxListed)
+		return invalid("", "the list has more than %d groups", MaxListed)
 	}
 	isKept := func(group string) bool {
 		return group == "" || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, group) })
@@ -53,7 +52,7 @@ func (s *Service) SetUserGroups(ctx context.Context, r realm.Name, username stri
 // ChangeUserGroups takes a user out of some groups and into others, which it creates if necessary.
 func (s *Service) ChangeUserGroups(ctx context.Context, r realm.Name, username string, leave, join []string, actor account.Actor) error {
 	if len(leave)+len(join) > MaxListed {
-		return fmt.Errorf("%w: the lists have more than %d groups", ErrInvalid, MaxListed)
+		return invalid("", "the lists have more than %d groups", MaxListed)
 	}
 	get := func(ctx context.Context, r realm.Name, name string) (Group, error) {
 		if slices.Contains(leave, name) {
@@ -69,7 +68,7 @@ func (s *Service) PlanGroupsOf(ctx context.Context, user identity.Identity, acto
 	c := Change{Realm: user.Realm, Actor: actor}
 	names := user.Groups()
 	if len(names) > MaxListed {
-		return c, fmt.Errorf("%w: the user has more than %d groups", ErrInvalid, MaxListed)
+		return c, invalid("", "the user has more than %d groups", MaxListed)
 	}
 	for _, name := range names {
 		if slices.ContainsFunc(c.Groups, func(w realm.ConditionalWrite) bool { return w.ID == realm.GroupKey(name) }) {
@@ -123,7 +122,7 @@ func (s *Service) changeMemberships(
 			g, err := get(ctx, r, name)
 			switch {
 			case ids[key] != "" && (errors.Is(err, ErrNotFound) || err == nil && g.ID != ids[key]):
-				return &StateError{fmt.Sprintf("Nothing was changed, because the group %q was deleted or renamed at the same time", name)}
+				return conflict("Nothing was changed, because the group %q was deleted or renamed at the same time", name)
 			case err != nil:
 				return err
 			case i >= len(leaving):
@@ -152,13 +151,13 @@ func (s *Service) changeMemberships(
 // planMembers adds the writes that make the named users the only members of g to c.
 func (s *Service) planMembers(ctx context.Context, c *Change, g Group, usernames []string) error {
 	if max(len(usernames), g.Members) > MaxListed {
-		return fmt.Errorf("%w: a list of members can replace at most %d members: add and remove members one by one", ErrInvalid, MaxListed)
+		return invalid("uniqueMember", "a list of members can replace at most %d members: add and remove members one by one", MaxListed)
 	}
 	listed := map[string]bool{}
 	for _, username := range usernames {
 		user, err := s.Store.Identity(ctx, c.Realm, username)
 		if errors.Is(err, identity.ErrNotFound) {
-			return fmt.Errorf("%w: the member %.100q is not a user of realm %s", ErrInvalid, username, c.Realm)
+			return invalid("uniqueMember", "the member %.100q is not a user of realm %s", username, c.Realm)
 		}
 		if err == nil && !listed[user.Name] && !user.InGroup(g.Name) {
 			err = s.planMemberships(c, user, nil, []string{g.Name})

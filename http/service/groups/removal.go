@@ -10,6 +10,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"sojourn/actors/account"
+	"sojourn/http/service"
+	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -81,7 +83,7 @@ func (s *Service) FinishRemovals(ctx context.Context, r realm.Name) error {
 	return err
 }
 
-// checkNewName returns a *StateError if newName is taken, or if the realm's settings treat newName
+// checkNewName returns a *service.ConflictError if newName is taken, or if the realm's settings treat newName
 // differently from the group's current name. Settings refer to groups by name, so a rename would
 // silently change roles or lift MFA.
 func (s *Service) checkNewName(ctx context.Context, r realm.Name, settings *realm.Settings, name, newName string) error {
@@ -95,30 +97,30 @@ func (s *Service) checkNewName(ctx context.Context, r realm.Name, settings *real
 	}
 	from, to := []string{name}, []string{newName}
 	if before, after := settings.Roles.HighestRole(from), settings.Roles.HighestRole(to); before != after {
-		return &StateError{fmt.Sprintf("Renaming %q to %q would change its members' role from %s to %s: first give both names the same role in the realm settings roles.*", name, newName, before, after)}
+		return conflict("Renaming %q to %q would change its members' role from %s to %s: first give both names the same role in the realm settings roles.*", name, newName, before, after)
 	}
 	if policy := (realm.MFA{Groups: settings.MFA.Groups}); policy.IsRequired(realm.User, from) && !policy.IsRequired(realm.User, to) {
-		return &StateError{fmt.Sprintf("Renaming %q to %q would exempt its members from the MFA policy: first require MFA for the new name", name, newName)}
+		return conflict("Renaming %q to %q would exempt its members from the MFA policy: first require MFA for the new name", name, newName)
 	}
 	if p := settings.Provider; p != nil && p.DynamicClients.AllowedGroups.Allows(from) != p.DynamicClients.AllowedGroups.Allows(to) {
-		return &StateError{fmt.Sprintf("Renaming %q to %q would change who may use dynamic clients: first list both names or neither in the setting dynamicClientGroups", name, newName)}
+		return conflict("Renaming %q to %q would change who may use dynamic clients: first list both names or neither in the setting dynamicClientGroups", name, newName)
 	}
 	return s.checkClientAccess(ctx, r, name, newName)
 }
 
 func nameTaken(name string) error {
-	return &StateError{fmt.Sprintf("The group %q already exists: choose another name", name)}
+	return service.Taken(wire.FieldGroupName, fmt.Sprintf("The group %q already exists: choose another name", name))
 }
 
-// checkNotInRemoval returns a *StateError if g is being deleted or renamed.
+// checkNotInRemoval returns a *service.ConflictError if g is being deleted or renamed.
 func checkNotInRemoval(g Group) error {
 	switch {
 	case g.Removal == nil:
 		return nil
 	case g.Removal.NewName == "":
-		return &StateError{fmt.Sprintf("The group %q is being deleted: try again when that has finished", g.Name)}
+		return conflict("The group %q is being deleted: try again when that has finished", g.Name)
 	}
-	return &StateError{fmt.Sprintf("The group %q is being renamed to %q: try again when that has finished", g.Name, g.Removal.NewName)}
+	return conflict("The group %q is being renamed to %q: try again when that has finished", g.Name, g.Removal.NewName)
 }
 
 // mark records in a group's document that the group is being renamed to newName, or deleted if newName
@@ -147,7 +149,7 @@ func (s *Service) mark(ctx context.Context, r realm.Name, name, newName string, 
 	return Group{}, realm.ErrConflict
 }
 
-// checkRenameFinished returns a *StateError if a rename is still moving users into the group g. Those
+// checkRenameFinished returns a *service.ConflictError if a rename is still moving users into the group g. Those
 // users would otherwise be added after g is gone.
 func (s *Service) checkRenameFinished(ctx context.Context, r realm.Name, g Group) error {
 	if g.RenamedFrom == "" {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sojourn/http/client"
+	"sojourn/http/wire"
 )
 
 // ExplainError appends advice on how to fix common connection, TLS and HTTP errors. It returns
@@ -62,10 +63,10 @@ func (m *Member) explainHTTPError(ctx context.Context, httpErr *client.Error, er
 		}
 		return fmt.Errorf("%w; the server is temporarily unavailable: try again, or check the cluster with \"sojourn members\"", err)
 	case http.StatusBadRequest:
-		if strings.Contains(httpErr.Message, "HTTP request to an HTTPS server") {
+		if strings.Contains(httpErr.Message, "HTTP request to an HTTPS server") { // from net/http, which sends no code
 			return fmt.Errorf("%w; the server uses HTTPS: pass --server %s", err, m.urlWith("https", ""))
 		}
-		if strings.HasPrefix(httpErr.Message, "Invalid realm") {
+		if httpErr.Cause().Code == wire.CodeUnknownRealm {
 			return fmt.Errorf("%w; list the realms with \"sojourn realms list\", or create one with \"sojourn realms create\"", err)
 		}
 	case http.StatusNotFound:

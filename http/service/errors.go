@@ -1,0 +1,29 @@
+// Package service holds the errors with which the services in its subdirectories refuse a request. The REST API
+// turns each into a status code.
+package service
+
+import "sojourn/http/wire"
+
+// InvalidError wraps an error caused by invalid input, such as a value that is too large for the store. Its message
+// is meant for the caller. Field may name the invalid value.
+type InvalidError struct {
+	Err   error
+	Field string
+}
+
+func (e *InvalidError) Error() string { return e.Err.Error() }
+func (e *InvalidError) Unwrap() error { return e.Err }
+
+// ConflictError refuses an operation that conflicts with the current state, such as removing a member that the
+// quorum needs. Reason is meant for the caller. Cause is optional.
+type ConflictError struct {
+	Reason string
+	Cause  wire.Cause
+}
+
+func (e *ConflictError) Error() string { return e.Reason }
+
+// Taken returns the *ConflictError for a field whose value must be unique and is in use.
+func Taken(field, reason string) error {
+	return &ConflictError{Reason: reason, Cause: wire.Cause{Code: wire.CodeTaken, Field: field}}
+}
