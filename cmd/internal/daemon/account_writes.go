@@ -47,7 +47,7 @@ func (a accountWriter) Commit(ctx context.Context, w account.Write) (identity.Id
 	case len(cutoffs) > 0:
 		result, err = d.sessions.Commit(ctx, tx, cutoffs...)
 	case w.CreateGroups:
-		err = d.commitWithGroups(ctx, tx, w.Event)
+		err = d.groups.CommitWithGroupsOf(ctx, tx, w.After, w.Actor)
 	case len(tx.Users)+len(tx.Attached)+len(tx.Jobs) > 0:
 		result, err = d.store.Commit(ctx, tx)
 	}

@@ -100,6 +100,7 @@ func (m *Documents) Commit(_ context.Context, tx record.Transaction) (result rec
 	for _, w := range append(writes, tx.Attached...) {
 		w.Rev = strconv.Itoa(m.revs)
 		m.All[keyOf(w.Document)] = w.Document
+		result.Document = cmp.Or(result.Document, &w.Document)
 		if w.Delete {
 			delete(m.All, keyOf(w.Document))
 		}

@@ -1,7 +1,6 @@
 package apitest
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -9,6 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"sojourn/actors/account"
+	"sojourn/cts/record"
+	"sojourn/cts/token"
 	groupsapi "sojourn/http/api/groups"
 	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
@@ -21,8 +23,11 @@ func (f *Fixture) groupsConfig() groupsapi.Config {
 	store := groupStore{f.Docs, f.Users}
 	return groupsapi.Config{
 		Groups: &groups.Service{
-			Store: store, Commit: store.commit, Rand: rand.Reader, Now: func() time.Time { return f.Now },
+			Store: store, Rand: rand.Reader, Now: func() time.Time { return f.Now },
 			CheckRealm: func(realm.Name) error { return nil },
+			Describe:   func(context.Context, groups.Change) []realm.DocumentWrite { return nil },
+			PrepareJob: func(realm.Name, string) (token.Put, error) { return token.Put{}, nil },
+			OnChange:   func(groups.Change) {},
 		},
 		User: f.Users.Identity, Clients: store.clients,
 	}
@@ -37,42 +42,15 @@ type groupStore struct {
 	*Users
 }
 
-func (s groupStore) ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error {
-	stored, err := s.Documents(ctx, kind, r)
-	for _, d := range stored {
-		if d.ID >= from && !visit(d) {
-			break
+// Commit applies the documents of tx, and then its users one by one.
+func (s groupStore) Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error) {
+	result, err := s.documents.Commit(ctx, tx)
+	for _, w := range tx.Users {
+		if err == nil {
+			_, err = s.Users.Commit(ctx, account.Write{User: &w})
 		}
 	}
-	return err
-}
-
-// commit applies the writes of c one by one. The fixture records no history of groups.
-func (s groupStore) commit(ctx context.Context, c groups.Change) (rev string, err error) {
-	if c.Check != nil {
-		if err := c.Check(ctx); err != nil {
-			return "", err
-		}
-	}
-	for _, w := range c.Groups {
-		var stored realm.Document
-		switch {
-		case w.Delete:
-			stored, err = s.DeleteDocument(ctx, w.Kind, w.Realm, w.ID, w.Precondition)
-		case !w.CheckOnly:
-			stored, _, err = s.PutDocument(ctx, w.Document, w.Precondition)
-		}
-		if err != nil {
-			return "", err
-		}
-		rev = cmp.Or(rev, stored.Rev)
-	}
-	for _, w := range c.Members {
-		if _, err := s.Users.Commit(ctx, w); err != nil {
-			return "", err
-		}
-	}
-	return rev, nil
+	return result, err
 }
 
 func (s groupStore) GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) ([]identity.Identity, error) {

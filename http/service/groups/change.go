@@ -3,11 +3,15 @@ package groups
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/google/uuid"
 
 	"sojourn/actors/account"
+	"sojourn/cts/record"
+	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -21,14 +25,14 @@ type Change struct {
 	Members []account.Write
 	// Events describes the change for the change history and the audit log.
 	Events []Event
-	// Removing names the group whose deletion or rename the change starts. A job must then call
-	// Service.FinishRemoval, in case the caller does not finish.
-	Removing string
-	// StartsDeletion is true if that removal is not a rename.
-	StartsDeletion bool
-	// Check, if not nil, reads other groups. Service.Commit must call it, and fail with realm.ErrConflict if
-	// another change with a Check commits in between.
-	Check func(context.Context) error
+
+	// removing names the group whose deletion or rename the change starts.
+	removing string
+	// startsDeletion is true if that removal is not a rename.
+	startsDeletion bool
+	// check, if not nil, reads other groups. The change fails with realm.ErrConflict if another change with a
+	// check commits in between.
+	check func(context.Context) error
 }
 
 // Event reports a change of a group. Operation is CREATE, MODIFY or DELETE. For MODIFY, Field names
@@ -112,6 +116,47 @@ func (s *Service) save(ctx context.Context, c Change, g Group) (Group, error) {
 	if err != nil {
 		return g, err
 	}
-	g.Rev, err = s.Commit(ctx, c)
+	g.Rev, err = s.commit(ctx, c, record.Transaction{})
 	return g, err
+}
+
+// commit stores c in one transaction with the writes of tx, and returns the new revision of its first group. It
+// returns realm.ErrConflict if a group or user has changed since it was read.
+func (s *Service) commit(ctx context.Context, c Change, tx record.Transaction) (rev string, err error) {
+	tx.Documents = slices.Concat(c.Groups, tx.Documents)
+	tx.Attached = slices.Concat(tx.Attached, s.Describe(ctx, c))
+	tx.StartsDeletion = c.startsDeletion
+	for _, w := range c.Members {
+		tx.Users = append(tx.Users, *w.User)
+	}
+	if c.check != nil {
+		guard := journeyhistory.Guard(c.Realm)
+		stored, err := s.Store.Document(ctx, guard.Kind, guard.Realm, guard.ID)
+		if err == nil || errors.Is(err, realm.ErrNoDocument) {
+			err = c.check(ctx)
+		}
+		if err != nil {
+			return "", err
+		}
+		tx.Documents = append(tx.Documents, realm.ConditionalWrite{
+			DocumentWrite: realm.DocumentWrite{Document: guard},
+			Precondition:  realm.Precondition{IfMatch: stored.Rev, IfNoneMatch: stored.Rev == ""},
+		})
+	}
+	if c.removing != "" {
+		job, err := s.PrepareJob(c.Realm, c.removing)
+		if err != nil {
+			return "", err
+		}
+		tx.Jobs = append(tx.Jobs, job)
+	}
+	result, err := s.Store.Commit(ctx, tx)
+	if err != nil {
+		return "", err
+	}
+	s.OnChange(c)
+	if result.Document != nil {
+		rev = result.Document.Rev
+	}
+	return rev, nil
 }

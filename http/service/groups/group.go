@@ -16,6 +16,8 @@ import (
 	"github.com/google/uuid"
 
 	"sojourn/actors/account"
+	"sojourn/cts/record"
+	"sojourn/cts/token"
 	"sojourn/http/service"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -71,14 +73,18 @@ type Store interface {
 	GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) ([]identity.Identity, error)
 	GroupSizes(ctx context.Context, r realm.Name) (map[string]int, error)
 	GroupSize(ctx context.Context, r realm.Name, group string) (spelling string, members int, err error)
+	Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error)
 }
 
 // Service reads and changes groups. Every field is required. It is safe for concurrent use.
 type Service struct {
 	Store Store
-	// Commit stores a change in one transaction, and returns the new revision of its first document. It
-	// returns realm.ErrConflict if a group or user has changed since it was read.
-	Commit func(context.Context, Change) (rev string, err error)
+	// Describe returns the history entries of a change.
+	Describe func(context.Context, Change) []realm.DocumentWrite
+	// PrepareJob returns a job that calls FinishRemoval, in case the caller of Delete or Rename does not finish.
+	PrepareJob func(r realm.Name, group string) (token.Put, error)
+	// OnChange is called after each change that was stored.
+	OnChange func(Change)
 	// CheckRealm returns an error if the realm's groups are managed elsewhere, in an LDAP directory.
 	CheckRealm func(realm.Name) error
 	Rand       io.Reader
@@ -204,7 +210,7 @@ func (s *Service) setFields(ctx context.Context, r realm.Name, g Group, f Fields
 	if g.Rev == unstoredRev {
 		event.Operation = "CREATE"
 		if f.ID != "" {
-			c.Check = func(ctx context.Context) error { return s.checkIDUnused(ctx, r, f.ID) }
+			c.check = func(ctx context.Context) error { return s.checkIDUnused(ctx, r, f.ID) }
 		}
 		g.ID = strings.ToLower(f.ID)
 	}

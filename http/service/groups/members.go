@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"sojourn/actors/account"
+	"sojourn/cts/record"
 	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 )
 
@@ -63,8 +65,22 @@ func (s *Service) ChangeUserGroups(ctx context.Context, r realm.Name, username s
 	return s.changeMemberships(ctx, r, username, actor, get, func(identity.Identity) (_, _ []string) { return leave, join })
 }
 
-// PlanGroupsOf returns the change that creates the missing groups of a new user. Commit it with that user.
-func (s *Service) PlanGroupsOf(ctx context.Context, user identity.Identity, actor account.Actor) (Change, error) {
+// CommitWithGroupsOf commits tx, which creates user, together with that user's missing groups.
+func (s *Service) CommitWithGroupsOf(ctx context.Context, tx record.Transaction, user identity.Identity, actor account.Actor) error {
+	for ctx.Err() == nil {
+		c, err := s.planGroupsOf(ctx, user, actor)
+		if err != nil {
+			return err
+		}
+		if _, err := s.commit(ctx, c, tx); !errors.Is(err, realm.ErrConflict) {
+			return err
+		}
+	}
+	return unavailable.FromContextError(ctx.Err())
+}
+
+// planGroupsOf returns the change that creates the missing groups of a new user.
+func (s *Service) planGroupsOf(ctx context.Context, user identity.Identity, actor account.Actor) (Change, error) {
 	c := Change{Realm: user.Realm, Actor: actor}
 	names := user.Groups()
 	if len(names) > MaxListed {
@@ -141,7 +157,7 @@ func (s *Service) changeMemberships(
 		if err := s.planMemberships(&c, user, leave, join); err != nil || len(c.Members) == 0 {
 			return err
 		}
-		if _, err := s.Commit(ctx, c); !errors.Is(err, realm.ErrConflict) {
+		if _, err := s.commit(ctx, c, record.Transaction{}); !errors.Is(err, realm.ErrConflict) {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"sojourn/actors/account"
+	"sojourn/cts/record"
 	"sojourn/http/service"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -142,7 +143,7 @@ func (s *Service) mark(ctx context.Context, r realm.Name, name, newName string, 
 			return g, err
 		}
 		g.Removal = &Removal{NewName: newName, By: actor.Cause.By}
-		if g, err = s.save(ctx, Change{Realm: r, Actor: actor, Removing: g.Name, StartsDeletion: newName == ""}, g); !errors.Is(err, realm.ErrConflict) {
+		if g, err = s.save(ctx, Change{Realm: r, Actor: actor, removing: g.Name, startsDeletion: newName == ""}, g); !errors.Is(err, realm.ErrConflict) {
 			return g, err
 		}
 	}
@@ -205,7 +206,7 @@ func (s *Service) continueRemoval(ctx context.Context, r realm.Name, g Group, li
 		c.Groups = []realm.ConditionalWrite{ifUnchanged(r, g)}
 		c.Groups[0].Delete = true
 		c.Groups[0].MustExist = true
-		_, err = s.Commit(ctx, c)
+		_, err = s.commit(ctx, c, record.Transaction{})
 	}
 	if errors.Is(err, realm.ErrConflict) || errors.Is(err, realm.ErrNoDocument) { // another caller was faster
 		return true, nil
@@ -267,7 +268,7 @@ func (s *Service) rewriteMembers(ctx context.Context, r realm.Name, g Group, lim
 			}
 			found++
 			writes.Go(func() error {
-				if _, err := s.Commit(writeCtx, c); !errors.Is(err, realm.ErrConflict) && !errors.Is(err, identity.ErrNotFound) {
+				if _, err := s.commit(writeCtx, c, record.Transaction{}); !errors.Is(err, realm.ErrConflict) && !errors.Is(err, identity.ErrNotFound) {
 					return err
 				}
 				return nil

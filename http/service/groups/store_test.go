@@ -7,9 +7,12 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
+	"sojourn/cts/record"
+	"sojourn/cts/token"
 	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -20,7 +23,7 @@ var errOutage = errors.New("outage")
 // memoryStore is a groups.Store for one realm. Its users have lowercase names.
 type memoryStore struct {
 	mu        sync.Mutex
-	documents map[string]realm.Document
+	documents map[documentKey]realm.Document
 	users     map[string]identity.Identity
 	writes    int
 	// failFrom, if positive, is the number of the first write that fails. If applyFailed is set,
@@ -31,14 +34,24 @@ type memoryStore struct {
 	beforeEdit func()
 }
 
+type documentKey struct {
+	kind realm.DocumentKind
+	id   string
+}
+
+func keyOf(d realm.Document) documentKey { return documentKey{kind: d.Kind, id: d.ID} }
+
 func newService(memberships map[string][]string) (*groups.Service, *memoryStore) {
-	m := &memoryStore{documents: map[string]realm.Document{}, users: map[string]identity.Identity{}}
+	m := &memoryStore{documents: map[documentKey]realm.Document{}, users: map[string]identity.Identity{}}
 	for name, names := range memberships {
 		m.users[name] = identity.Identity{Realm: realm.Root, Name: name, Attributes: map[string][]string{identity.AttributeMemberOf: names}}
 	}
 	return &groups.Service{
-		Store: m, Commit: m.commit, Rand: rand.Reader, Now: func() time.Time { return time.Time{} },
+		Store: m, Rand: rand.Reader, Now: func() time.Time { return time.Time{} },
 		CheckRealm: func(realm.Name) error { return nil },
+		Describe:   func(context.Context, groups.Change) []realm.DocumentWrite { return nil },
+		PrepareJob: func(realm.Name, string) (token.Put, error) { return token.Put{}, nil },
+		OnChange:   func(groups.Change) {},
 	}, m
 }
 
@@ -55,69 +68,68 @@ func (m *memoryStore) write(apply func()) error {
 	return nil
 }
 
-func (m *memoryStore) commit(ctx context.Context, c groups.Change) (string, error) {
-	if c.Check != nil {
-		if err := c.Check(ctx); err != nil {
-			return "", err
-		}
-	}
+func (m *memoryStore) Commit(_ context.Context, tx record.Transaction) (record.OperationResult, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if hook := m.beforeEdit; hook != nil && len(c.Members) > 0 {
+	if hook := m.beforeEdit; hook != nil && len(tx.Users) > 0 {
 		m.beforeEdit = nil
 		m.mu.Unlock()
 		hook()
 		m.mu.Lock()
 	}
-	for _, w := range c.Groups {
-		if m.documents[w.ID].Rev != w.Precondition.IfMatch {
-			return "", realm.ErrConflict
+	writes := slices.Clone(tx.Attached)
+	for _, w := range tx.Documents {
+		if m.documents[keyOf(w.Document)].Rev != w.Precondition.IfMatch {
+			return record.OperationResult{}, realm.ErrConflict
+		}
+		if !w.CheckOnly {
+			writes = append(writes, w.DocumentWrite)
 		}
 	}
-	for _, w := range c.Members {
-		if change, _ := w.User.Change.(identity.CompareAndSet); !change.Matches(m.users[w.User.Name]) {
-			return "", realm.ErrConflict
+	for _, w := range tx.Users {
+		if change, _ := w.Change.(identity.CompareAndSet); !change.Matches(m.users[w.Name]) {
+			return record.OperationResult{}, realm.ErrConflict
 		}
 	}
 	rev := strconv.Itoa(m.writes + 1)
-	return rev, m.write(func() {
-		for _, w := range c.Groups {
-			if w.Rev = rev; w.Delete {
-				delete(m.documents, w.ID)
-			} else if !w.CheckOnly {
-				m.documents[w.ID] = w.Document
+	return record.OperationResult{Document: &realm.Document{Rev: rev}}, m.write(func() {
+		for _, w := range writes {
+			w.Rev = rev
+			m.documents[keyOf(w.Document)] = w.Document
+			if w.Delete {
+				delete(m.documents, keyOf(w.Document))
 			}
 		}
-		for _, w := range c.Members {
-			m.users[w.User.Name] = identity.Apply(m.users[w.User.Name], w.User.Change)
+		for _, w := range tx.Users {
+			m.users[w.Name] = identity.Apply(m.users[w.Name], w.Change)
 		}
 	})
 }
 
-func (m *memoryStore) Document(_ context.Context, _ realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
+func (m *memoryStore) Document(_ context.Context, kind realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if d, ok := m.documents[id]; ok {
+	if d, ok := m.documents[documentKey{kind: kind, id: id}]; ok {
 		return d, nil
 	}
 	return realm.Document{}, realm.ErrNoDocument
 }
 
-func (m *memoryStore) Documents(context.Context, realm.DocumentKind, realm.Name) ([]realm.Document, error) {
+func (m *memoryStore) Documents(_ context.Context, kind realm.DocumentKind, _ realm.Name) ([]realm.Document, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.Collect(maps.Values(m.documents)), nil
+	all := slices.SortedFunc(maps.Values(m.documents), func(a, b realm.Document) int { return strings.Compare(a.ID, b.ID) })
+	return slices.DeleteFunc(all, func(d realm.Document) bool { return d.Kind != kind }), nil
 }
 
-func (m *memoryStore) ScanDocuments(_ context.Context, _ realm.DocumentKind, _ realm.Name, from string, visit func(realm.Document) bool) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, id := range slices.Sorted(maps.Keys(m.documents)) {
-		if id >= from && !visit(m.documents[id]) {
+func (m *memoryStore) ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error {
+	all, err := m.Documents(ctx, kind, r)
+	for _, d := range all {
+		if d.ID >= from && !visit(d) {
 			break
 		}
 	}
-	return nil
+	return err
 }
 
 func (m *memoryStore) Identity(_ context.Context, _ realm.Name, name string) (identity.Identity, error) {
