@@ -726,7 +726,7 @@ paths:
       tags: [Groups]
       operationId: renameGroup
       summary: Rename a group
-      description: Requires the administrator role.
+      description: Also updates the realm's settings, OAuth clients and identity providers that list the group. Requires the administrator role.
       parameters:
         - {name: _action, in: query, required: true, schema: {type: string, enum: [rename]}}
         - {$ref: '#/components/parameters/IfMatch'}

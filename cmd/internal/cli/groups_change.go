@@ -66,10 +66,10 @@ func newGroupsSetCommand(env Env, member *command.Member) *cobra.Command {
 func newGroupsRenameCommand(env Env, member *command.Member) *cobra.Command {
 	return member.AddRetryFlag(&cobra.Command{
 		Use: "rename NAME NEW-NAME", Short: "Rename a group, which keeps its ID and members", Args: command.RequireArgs("NAME", "NEW-NAME"),
-		Long: `Rename a group, keeping its ID, description and members. Applications receive the new name,
-so update their rules for the old one, and any group mappings of identity providers.
+		Long: `Rename a group, keeping its ID, description and members. Sojourn updates the realm's roles,
+MFA policy, OAuth clients and identity provider mappings. Applications receive the new name,
+so update their own rules, and any journey, script or proxy that checks for the old one.
 
-If the group has a role or must use MFA, first add the new name to those realm settings.
 If the command is interrupted, the server finishes the rename.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {

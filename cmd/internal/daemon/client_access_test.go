@@ -72,9 +72,9 @@ func requestRestrictedApplication(t *testing.T, s *testServer) {
 	get(forwardAuth, http.StatusOK)
 	get("/console", http.StatusOK, `<a href="https://app.example.com/"><bdi>&lt;b&gt;Wiki`, logo)
 
-	change("POST /groups/staff?_action=rename", `{"name":"team"}`, 409)
-	change(patchClient, `{"sojournConfig":{"allowedGroups":["staff","team"]},"advancedOAuth2ClientConfig":{"isConsentImplied":false}}`, 200)
 	change("POST /groups/staff?_action=rename", `{"name":"team"}`, 200)
+	get(authorizeURL(), http.StatusFound)
+	change(patchClient, `{"advancedOAuth2ClientConfig":{"isConsentImplied":false}}`, 200)
 	get(authorizeURL(), http.StatusOK, logo)
 	change("DELETE /groups/team", "", 200)
 	get(authorizeURL(), http.StatusForbidden)

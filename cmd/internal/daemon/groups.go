@@ -6,11 +6,14 @@ import (
 	"errors"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cts/job"
 	"sojourn/cts/token"
 	"sojourn/http/api"
+	"sojourn/http/changelog"
 	"sojourn/http/service"
+	"sojourn/http/service/config"
 	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 )
@@ -26,6 +29,9 @@ func (d *Daemon) newGroups() *groups.Service {
 	return &groups.Service{
 		Store: normalizingStore{d.store}, Rand: rand.Reader, Now: d.clock.Now,
 		Describe: d.changes.groupEntries, PrepareJob: d.prepareGroupRemoval, OnChange: d.auditGroupChange,
+		Config: func(actor account.Actor) *config.Service {
+			return d.changes.newService(func(ctx context.Context) changelog.Origin { return actorOrigin(ctx, actor) }, d.config.RealmsDir)
+		},
 		CheckRealm: func(name realm.Name) error {
 			if directory, isLDAP := d.directories[name.Key()]; isLDAP {
 				return &api.ConflictError{Reason: directory.messagePrefix() +

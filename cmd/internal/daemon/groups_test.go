@@ -61,7 +61,10 @@ func TestGroupsAPI(t *testing.T) {
 		{operator, "DELETE /groups/staff/members/ann", "", 200, ""},
 		{append(m.operatorHeader(), "If-Match", "1"), "DELETE /groups/staff", "", 412, ""},
 		{operator, "POST /groups/staff?_action=rename", `{"name":"/IT/ops"}`, 409, "already exists"},
-		{operator, "POST /groups/staff?_action=rename", `{"name":"team"}`, 200, `["sam"]`},
+		{operator, "PUT /realm-config/services/sojourn", `{"roles":{"readers":["staff"]}}`, 200, ""},
+		{operator, "POST /groups/staff?_action=rename", `{"name":"team"}`, 200, `"_role":"reader"`},
+		{operator, "GET /groups/team", "", 200, `["sam"]`},
+		{operator, "GET /realm-config/services/sojourn", "", 200, `"readers":["team"]`},
 		{operator, "DELETE /groups/team", "", 200, ""},
 	} {
 		method, path, _ := strings.Cut(step.request, " ")

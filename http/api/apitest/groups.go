@@ -12,6 +12,7 @@ import (
 	"sojourn/cts/record"
 	"sojourn/cts/token"
 	groupsapi "sojourn/http/api/groups"
+	"sojourn/http/service/config"
 	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
@@ -25,6 +26,7 @@ func (f *Fixture) groupsConfig() groupsapi.Config {
 		Groups: &groups.Service{
 			Store: store, Rand: rand.Reader, Now: func() time.Time { return f.Now },
 			CheckRealm: func(realm.Name) error { return nil },
+			Config:     func(account.Actor) *config.Service { return f.Service },
 			Describe:   func(context.Context, groups.Change) []realm.DocumentWrite { return nil },
 			PrepareJob: func(realm.Name, string) (token.Put, error) { return token.Put{}, nil },
 			OnChange:   func(groups.Change) {},

@@ -94,12 +94,15 @@ func (c Config) renameGroup(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	g, done, err := c.Groups.Rename(r.Context(), r.Realm, r.Settings, r.Path[0], in.name, precondition, actor)
+	g, done, err := c.Groups.Rename(r.Context(), r.Realm, r.Path[0], in.name, precondition, actor)
 	switch {
 	case err != nil:
 		return err
 	case !done:
 		return writeAccepted(r, g)
+	}
+	if r.Settings, err = r.RealmSettings(r.Realm); err != nil { // the group's role is now under its new name
+		return err
 	}
 	return c.writeGroup(r, in.name, false, "")
 }

@@ -100,20 +100,19 @@ func renameGroup(r *ui.Request, g group) error {
 	return r.Redirect(groupURL(r, newName), ui.Notice{Text: "The group was renamed.", Command: command})
 }
 
-// describeRename lists what refers to a group by its name. The API refuses a rename that would change
-// anyone's access, role or MFA requirement.
+// describeRename lists what refers to a group by its name, and so changes with it.
 func describeRename(g group) (effects []string) {
 	if g.Usage.ApplicationCount > 0 {
-		effects = append(effects, "These applications allow the group by its name: "+g.ApplicationNames()+". First allow the new name in each of them, or the rename is refused.")
+		effects = append(effects, "These applications will allow the group by its new name: "+g.ApplicationNames()+".")
 	}
 	if g.Usage.Role != "" {
-		effects = append(effects, "The group gives the role "+g.Usage.Role+". First add the new name to that role in the realm's settings, or the rename is refused.")
+		effects = append(effects, "The group keeps the role "+g.Usage.Role+".")
 	}
 	if g.Usage.RequiresMFA {
-		effects = append(effects, "The group's members must use MFA. First require MFA for the new name, or the rename is refused.")
+		effects = append(effects, "The group's members must still use MFA.")
 	}
 	if providers := g.Usage.IdentityProviders; len(providers) > 0 {
-		effects = append(effects, "These identity providers map a group to the old name until you change them: "+ui.List(providers)+".")
+		effects = append(effects, "These identity providers will map their groups to the new name: "+ui.List(providers)+".")
 	}
 	if len(effects) == 0 {
 		effects = append(effects, nothingDepends)

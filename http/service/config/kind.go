@@ -31,6 +31,8 @@ type Kind struct {
 	Keys func(d realm.Document) []Key
 	// References returns the keys of the documents that d needs.
 	References func(d realm.Document) []Key
+	// Groups returns the lists of groups in d, which follow the rename of a group.
+	Groups func(d realm.Document) []GroupList
 
 	// DisplayName returns the name that a document has in addition to its ID.
 	DisplayName func(body []byte) string
@@ -66,8 +68,8 @@ type Draft struct {
 func Kinds() []Kind {
 	return []Kind{
 		{Name: realm.KindRealm, Noun: "realm", Shared: true, InFiles: true},
-		{Name: realm.KindGlobal, Noun: "global settings", Shared: true, InFiles: true, References: settingsReferences},
-		{Name: realm.KindSettings, Noun: "settings", InFiles: true, References: settingsReferences},
+		{Name: realm.KindGlobal, Noun: "global settings", Shared: true, InFiles: true, References: settingsReferences, Groups: settingsGroups},
+		{Name: realm.KindSettings, Noun: "settings", InFiles: true, References: settingsReferences, Groups: settingsGroups},
 		{Name: realm.KindTree, Noun: "journey", InFiles: true, GrantsLogin: true},
 		{
 			Name: realm.KindNode, Noun: "node", InFiles: true, GrantsLogin: true,
@@ -84,12 +86,12 @@ func Kinds() []Kind {
 		},
 		{
 			Name: realm.KindClient, Noun: "client", InFiles: true, GrantsLogin: true,
-			Prepare: prepareClient, References: clientReferences, EqualExceptSecret: settings.EqualExceptSecret,
+			Prepare: prepareClient, References: clientReferences, Groups: clientGroups, EqualExceptSecret: settings.EqualExceptSecret,
 			Secrets: fixedSecrets("advancedOAuth2ClientConfig.customProperties", "signEncOAuth2ClientConfig.jwkSet"),
 		},
 		{
 			Name: realm.KindIdentityProvider, Noun: "identity provider", InFiles: true, GrantsLogin: true,
-			Prepare: prepareProvider, References: providerReferences,
+			Prepare: prepareProvider, References: providerReferences, Groups: providerGroups,
 		},
 		{Name: realm.KindGroup, Noun: "group", DisplayName: readName},
 	}

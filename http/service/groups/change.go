@@ -26,6 +26,8 @@ type Change struct {
 	// Events describes the change for the change history and the audit log.
 	Events []Event
 
+	// with holds other writes and conditions of the same transaction.
+	with record.Transaction
 	// removing names the group whose deletion or rename the change starts.
 	removing string
 	// startsDeletion is true if that removal is not a rename.
@@ -116,13 +118,14 @@ func (s *Service) save(ctx context.Context, c Change, g Group) (Group, error) {
 	if err != nil {
 		return g, err
 	}
-	g.Rev, err = s.commit(ctx, c, record.Transaction{})
+	g.Rev, err = s.commit(ctx, c)
 	return g, err
 }
 
-// commit stores c in one transaction with the writes of tx, and returns the new revision of its first group. It
+// commit stores c in one transaction, and returns the new revision of its first group. It
 // returns realm.ErrConflict if a group or user has changed since it was read.
-func (s *Service) commit(ctx context.Context, c Change, tx record.Transaction) (rev string, err error) {
+func (s *Service) commit(ctx context.Context, c Change) (rev string, err error) {
+	tx := c.with
 	tx.Documents = slices.Concat(c.Groups, tx.Documents)
 	tx.Attached = slices.Concat(tx.Attached, s.Describe(ctx, c))
 	tx.StartsDeletion = c.startsDeletion

@@ -11,6 +11,9 @@
 // user has left the group. While the mark exists, the name stays taken and the group accepts no
 // changes, and a job finishes the work if the request does not: see Service.FinishRemoval.
 //
+// Rules in the configuration name groups. They have both names from the first transaction of a rename to its last
+// (config.GroupRename), and keep the name of a deleted group.
+//
 // The package does not authorize callers. Any group may carry a role, so only administrators of the
 // realm may call the methods that make changes.
 package groups

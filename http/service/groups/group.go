@@ -19,6 +19,7 @@ import (
 	"sojourn/cts/record"
 	"sojourn/cts/token"
 	"sojourn/http/service"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -79,6 +80,8 @@ type Store interface {
 // Service reads and changes groups. Every field is required. It is safe for concurrent use.
 type Service struct {
 	Store Store
+	// Config returns the service through which a rename by an actor changes the rules that name the group.
+	Config func(account.Actor) *config.Service
 	// Describe returns the history entries of a change.
 	Describe func(context.Context, Change) []realm.DocumentWrite
 	// PrepareJob returns a job that calls FinishRemoval, in case the caller of Delete or Rename does not finish.

@@ -43,7 +43,7 @@ func remove(t *testing.T, s *groups.Service, name, newName string) (done bool, e
 	if newName == "" {
 		_, done, err = s.Delete(t.Context(), realm.Root, name, always, operator)
 	} else {
-		_, done, err = s.Rename(t.Context(), realm.Root, &realm.Settings{}, name, newName, always, operator)
+		_, done, err = s.Rename(t.Context(), realm.Root, name, newName, always, operator)
 	}
 	return done, err
 }
@@ -171,41 +171,14 @@ func TestSlowDeletionSparesALaterGroup(t *testing.T) {
 	expectGroups(t, s, "staff:1 ")
 }
 
+// Release 0.4.0 marks a group as being renamed before it takes the new name.
 func TestRenameIsCanceledIfTheNameIsTakenMeanwhile(t *testing.T) {
 	s, store := newService(map[string][]string{"ann": {"staff"}})
-	store.failFrom = 2
-	if _, err := remove(t, s, "staff", "team"); !errors.Is(err, errOutage) {
-		t.Fatal(err)
-	}
-	store.failFrom = 0
+	marked := realm.Document{Kind: realm.KindGroup, ID: realm.GroupKey("staff"), Rev: "1", Body: []byte(`{"name":"staff","id":"1","removal":{"newName":"team"}}`)}
+	store.documents[keyOf(marked)] = marked
 	create(t, s, "team")
 	expectRefusal(t, s.FinishRemovals(t.Context(), realm.Root))
 	expectGroups(t, s, "staff:1 team:0 ")
-}
-
-func TestRenameKeepsWhatTheSettingsGrant(t *testing.T) {
-	allowDynamicClients := func(names ...string) realm.Settings {
-		return realm.Settings{Provider: &realm.Provider{DynamicClients: realm.DynamicClientPolicy{AllowedGroups: names}}}
-	}
-	for name, tt := range map[string]struct {
-		settings realm.Settings
-		allowed  bool
-	}{
-		"loses a role": {realm.Settings{Roles: realm.RoleGroups{Support: []string{"staff"}}}, false},
-		"gains a role": {realm.Settings{Roles: realm.RoleGroups{Administrators: []string{"TEAM"}}}, false},
-		"same role":    {realm.Settings{Roles: realm.RoleGroups{Support: []string{"staff", "team"}}}, true},
-		"loses MFA":    {realm.Settings{MFA: realm.MFA{Groups: []string{"staff"}}}, false},
-		"keeps MFA":    {realm.Settings{MFA: realm.MFA{Groups: []string{"staff", "team"}}}, true},
-
-		"loses dynamic clients": {allowDynamicClients("staff"), false},
-		"gains dynamic clients": {allowDynamicClients("team"), false},
-		"keeps dynamic clients": {allowDynamicClients("staff", "team"), true},
-	} {
-		s, _ := newService(map[string][]string{"ann": {"staff"}})
-		if _, _, err := s.Rename(t.Context(), realm.Root, &tt.settings, "staff", "team", always, operator); (err == nil) != tt.allowed {
-			t.Errorf("%s: Rename returned %v", name, err)
-		}
-	}
 }
 
 func TestProviderMembershipGivesARoleOnlyAfterAddMember(t *testing.T) {

@@ -72,7 +72,8 @@ func (s *Service) CommitWithGroupsOf(ctx context.Context, tx record.Transaction,
 		if err != nil {
 			return err
 		}
-		if _, err := s.commit(ctx, c, tx); !errors.Is(err, realm.ErrConflict) {
+		c.with = tx
+		if _, err := s.commit(ctx, c); !errors.Is(err, realm.ErrConflict) {
 			return err
 		}
 	}
@@ -157,7 +158,7 @@ func (s *Service) changeMemberships(
 		if err := s.planMemberships(&c, user, leave, join); err != nil || len(c.Members) == 0 {
 			return err
 		}
-		if _, err := s.commit(ctx, c, record.Transaction{}); !errors.Is(err, realm.ErrConflict) {
+		if _, err := s.commit(ctx, c); !errors.Is(err, realm.ErrConflict) {
 			return err
 		}
 	}

@@ -3,16 +3,13 @@ package groups
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"sojourn/actors/account"
-	"sojourn/cts/record"
-	"sojourn/http/service"
-	"sojourn/http/wire"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -32,27 +29,6 @@ const (
 // the work, even after an error.
 func (s *Service) Delete(ctx context.Context, r realm.Name, name string, p realm.Precondition, actor account.Actor) (g Group, done bool, err error) {
 	if g, err = s.mark(ctx, r, name, "", p, actor); err != nil {
-		return g, false, err
-	}
-	done, err = s.continueRemoval(ctx, r, g, membersPerCall, actor)
-	return g, done, err
-}
-
-// Rename moves a group's ID, description and users to an unused name. Its results are like those of
-// Delete. It refuses a name that would change what the realm's settings or clients grant or require.
-func (s *Service) Rename(ctx context.Context, r realm.Name, settings *realm.Settings, name, newName string, p realm.Precondition, actor account.Actor) (g Group, done bool, err error) {
-	if err := identity.CheckGroupName(newName); err != nil {
-		return g, false, err
-	}
-	if g, err = s.Get(ctx, r, name); err != nil {
-		return g, false, err
-	}
-	if g.Removal == nil {
-		if err := s.checkNewName(ctx, r, settings, g.Name, newName); err != nil {
-			return g, false, err
-		}
-	}
-	if g, err = s.mark(ctx, r, name, newName, p, actor); err != nil {
 		return g, false, err
 	}
 	done, err = s.continueRemoval(ctx, r, g, membersPerCall, actor)
@@ -82,35 +58,6 @@ func (s *Service) FinishRemovals(ctx context.Context, r realm.Name) error {
 		}
 	}
 	return err
-}
-
-// checkNewName returns a *service.ConflictError if newName is taken, or if the realm's settings treat newName
-// differently from the group's current name. Settings refer to groups by name, so a rename would
-// silently change roles or lift MFA.
-func (s *Service) checkNewName(ctx context.Context, r realm.Name, settings *realm.Settings, name, newName string) error {
-	if strings.EqualFold(name, newName) {
-		return nil
-	}
-	if _, err := s.Get(ctx, r, newName); err == nil {
-		return nameTaken(newName)
-	} else if !errors.Is(err, ErrNotFound) {
-		return err
-	}
-	from, to := []string{name}, []string{newName}
-	if before, after := settings.Roles.HighestRole(from), settings.Roles.HighestRole(to); before != after {
-		return conflict("Renaming %q to %q would change its members' role from %s to %s: first give both names the same role in the realm settings roles.*", name, newName, before, after)
-	}
-	if policy := (realm.MFA{Groups: settings.MFA.Groups}); policy.IsRequired(realm.User, from) && !policy.IsRequired(realm.User, to) {
-		return conflict("Renaming %q to %q would exempt its members from the MFA policy: first require MFA for the new name", name, newName)
-	}
-	if p := settings.Provider; p != nil && p.DynamicClients.AllowedGroups.Allows(from) != p.DynamicClients.AllowedGroups.Allows(to) {
-		return conflict("Renaming %q to %q would change who may use dynamic clients: first list both names or neither in the setting dynamicClientGroups", name, newName)
-	}
-	return s.checkClientAccess(ctx, r, name, newName)
-}
-
-func nameTaken(name string) error {
-	return service.Taken(wire.FieldGroupName, fmt.Sprintf("The group %q already exists: choose another name", name))
 }
 
 // checkNotInRemoval returns a *service.ConflictError if g is being deleted or renamed.
@@ -143,27 +90,16 @@ func (s *Service) mark(ctx context.Context, r realm.Name, name, newName string, 
 			return g, err
 		}
 		g.Removal = &Removal{NewName: newName, By: actor.Cause.By}
-		if g, err = s.save(ctx, Change{Realm: r, Actor: actor, removing: g.Name, startsDeletion: newName == ""}, g); !errors.Is(err, realm.ErrConflict) {
+		c := Change{Realm: r, Actor: actor, removing: g.Name, startsDeletion: newName == ""}
+		save := s.save
+		if newName != "" {
+			save = s.startRename
+		}
+		if g, err = save(ctx, c, g); !errors.Is(err, realm.ErrConflict) {
 			return g, err
 		}
 	}
 	return Group{}, realm.ErrConflict
-}
-
-// checkRenameFinished returns a *service.ConflictError if a rename is still moving users into the group g. Those
-// users would otherwise be added after g is gone.
-func (s *Service) checkRenameFinished(ctx context.Context, r realm.Name, g Group) error {
-	if g.RenamedFrom == "" {
-		return nil
-	}
-	source, err := s.load(ctx, r, g.RenamedFrom)
-	if err == nil && source.ID == g.ID {
-		return checkNotInRemoval(source)
-	}
-	if errors.Is(err, ErrNotFound) {
-		return nil
-	}
-	return err
 }
 
 // errFinishedElsewhere means that another caller has already finished the deletion or rename of a
@@ -175,8 +111,7 @@ var errFinishedElsewhere = errors.New("the removal has finished")
 // Several callers may run it at once.
 func (s *Service) continueRemoval(ctx context.Context, r realm.Name, g Group, limit int, actor account.Actor) (bool, error) {
 	newName := g.Removal.NewName
-	respells := strings.EqualFold(g.Name, newName) // the group keeps its document
-	if newName != "" && !respells {
+	if newName != "" && !strings.EqualFold(g.Name, newName) {
 		if err := s.claimNewName(ctx, r, g); err != nil {
 			return false, err
 		}
@@ -193,46 +128,58 @@ func (s *Service) continueRemoval(ctx context.Context, r realm.Name, g Group, li
 			break
 		}
 	}
-	event := Event{Group: g.Name, Operation: "DELETE"}
-	if newName != "" {
-		event.Operation, event.Field, event.Before, event.After = "MODIFY", "name", g.Name, newName
-	}
-	c := Change{Realm: r, Actor: actor, Events: []Event{event}}
-	var err error
-	if respells {
-		g.Name, g.Removal = newName, nil
-		_, err = s.save(ctx, c, g)
-	} else {
-		c.Groups = []realm.ConditionalWrite{ifUnchanged(r, g)}
-		c.Groups[0].Delete = true
-		c.Groups[0].MustExist = true
-		_, err = s.commit(ctx, c, record.Transaction{})
-	}
-	if errors.Is(err, realm.ErrConflict) || errors.Is(err, realm.ErrNoDocument) { // another caller was faster
-		return true, nil
-	}
-	return err == nil, err
-}
-
-// claimNewName stores the document of the group that g is being renamed to, unless it exists. If
-// another group has taken the name, no user has been moved yet, and the rename is canceled.
-func (s *Service) claimNewName(ctx context.Context, r realm.Name, g Group) error {
-	newName := g.Removal.NewName
-	target, err := s.load(ctx, r, newName)
-	if errors.Is(err, ErrNotFound) {
-		target, err = s.save(ctx, Change{Realm: r}, Group{Name: newName, Description: g.Description, ID: g.ID, RenamedFrom: g.Name, Rev: unstoredRev})
-		if errors.Is(err, realm.ErrConflict) {
-			target, err = s.load(ctx, r, newName)
+	for range maxAttempts {
+		err := s.finish(ctx, r, g, actor)
+		if !errors.Is(err, realm.ErrConflict) && !errors.Is(err, realm.ErrNoDocument) {
+			return err == nil, err
+		}
+		if err := s.checkUnfinished(ctx, r, g); errors.Is(err, errFinishedElsewhere) {
+			return true, nil
+		} else if err != nil {
+			return false, err
 		}
 	}
-	if err != nil || target.ID == g.ID {
+	return false, realm.ErrConflict
+}
+
+// checkUnfinished returns errFinishedElsewhere unless the deletion or rename of g is still in progress.
+func (s *Service) checkUnfinished(ctx context.Context, r realm.Name, g Group) error {
+	current, err := s.load(ctx, r, g.Name)
+	if errors.Is(err, ErrNotFound) || err == nil && current.Rev != g.Rev {
+		return errFinishedElsewhere
+	}
+	return err
+}
+
+// finish commits the last transaction of the deletion or rename of g, whose members have all left.
+func (s *Service) finish(ctx context.Context, r realm.Name, g Group, actor account.Actor) error {
+	newName := g.Removal.NewName
+	deletion := ifUnchanged(r, g)
+	deletion.Delete = true
+	deletion.MustExist = true
+	c := Change{Realm: r, Actor: actor, Groups: []realm.ConditionalWrite{deletion}, Events: []Event{{Group: g.Name, Operation: "DELETE"}}}
+	if newName == "" { // rules keep the name, because an empty list of allowed groups admits everyone
+		_, err := s.commit(ctx, c)
 		return err
 	}
-	g.Removal = nil
-	if _, err := s.save(ctx, Change{Realm: r}, g); err != nil && !errors.Is(err, realm.ErrConflict) {
+	plan, err := s.Config(actor).PlanGroupRename(ctx, config.GroupRename{Realm: r, From: g.Name, To: newName, IsLast: true})
+	if err != nil {
 		return err
 	}
-	return nameTaken(newName)
+	c.with = plan.Transaction
+	c.Events = []Event{{Group: g.Name, Operation: "MODIFY", Field: "name", Before: g.Name, After: newName}}
+	if strings.EqualFold(g.Name, newName) { // the group keeps its document
+		c.Groups = nil
+		g.Name = newName
+		g.Removal = nil
+		_, err = s.save(ctx, c, g)
+	} else {
+		_, err = s.commit(ctx, c)
+	}
+	if err == nil {
+		plan.Committed()
+	}
+	return err
 }
 
 // rewriteMembers makes one pass over the users in the group g, which is being deleted or renamed, and
@@ -247,10 +194,8 @@ func (s *Service) rewriteMembers(ctx context.Context, r realm.Name, g Group, lim
 		after = page[len(page)-1].Name
 		// After reading the page, check that the group is still being deleted or renamed, so that the
 		// page holds no user of a later group with this name.
-		if current, err := s.load(ctx, r, g.Name); err != nil && !errors.Is(err, ErrNotFound) {
+		if err := s.checkUnfinished(ctx, r, g); err != nil {
 			return found, err
-		} else if current.Rev != g.Rev {
-			return found, errFinishedElsewhere
 		}
 		writes, writeCtx := errgroup.WithContext(ctx)
 		writes.SetLimit(maxConcurrentWrites)
@@ -268,7 +213,7 @@ func (s *Service) rewriteMembers(ctx context.Context, r realm.Name, g Group, lim
 			}
 			found++
 			writes.Go(func() error {
-				if _, err := s.commit(writeCtx, c, record.Transaction{}); !errors.Is(err, realm.ErrConflict) && !errors.Is(err, identity.ErrNotFound) {
+				if _, err := s.commit(writeCtx, c); !errors.Is(err, realm.ErrConflict) && !errors.Is(err, identity.ErrNotFound) {
 					return err
 				}
 				return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
@@ -11,8 +12,11 @@ import (
 	"sync"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/cts/record"
 	"sojourn/cts/token"
+	"sojourn/http/changelog"
+	"sojourn/http/service/config"
 	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -32,6 +36,11 @@ type memoryStore struct {
 	applyFailed bool
 	// beforeEdit, if set, is called once, before the next edit of a user.
 	beforeEdit func()
+	// beforeRules, if set, is called before each transaction that writes a group and relies on the configuration.
+	beforeRules func()
+	// afterWrite, if set, is called after each stored transaction.
+	afterWrite func()
+	config     *config.Service
 }
 
 type documentKey struct {
@@ -46,8 +55,14 @@ func newService(memberships map[string][]string) (*groups.Service, *memoryStore)
 	for name, names := range memberships {
 		m.users[name] = identity.Identity{Realm: realm.Root, Name: name, Attributes: map[string][]string{identity.AttributeMemberOf: names}}
 	}
+	m.config = &config.Service{
+		History: config.NewHistory(m, time.Now, slog.New(slog.DiscardHandler)),
+		Origin:  func(context.Context) changelog.Origin { return changelog.Origin{} },
+		OnWrite: func(context.Context, config.Write) {},
+	}
 	return &groups.Service{
-		Store: m, Rand: rand.Reader, Now: func() time.Time { return time.Time{} },
+		Config: func(account.Actor) *config.Service { return m.config },
+		Store:  m, Rand: rand.Reader, Now: func() time.Time { return time.Time{} },
 		CheckRealm: func(realm.Name) error { return nil },
 		Describe:   func(context.Context, groups.Change) []realm.DocumentWrite { return nil },
 		PrepareJob: func(realm.Name, string) (token.Put, error) { return token.Put{}, nil },
@@ -69,6 +84,9 @@ func (m *memoryStore) write(apply func()) error {
 }
 
 func (m *memoryStore) Commit(_ context.Context, tx record.Transaction) (record.OperationResult, error) {
+	if m.beforeRules != nil && len(tx.Documents) > 1 && tx.Documents[0].Kind == realm.KindGroup {
+		m.beforeRules()
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if hook := m.beforeEdit; hook != nil && len(tx.Users) > 0 {
@@ -103,7 +121,15 @@ func (m *memoryStore) Commit(_ context.Context, tx record.Transaction) (record.O
 		for _, w := range tx.Users {
 			m.users[w.Name] = identity.Apply(m.users[w.Name], w.Change)
 		}
+		if m.afterWrite != nil {
+			m.afterWrite()
+		}
 	})
+}
+
+func (m *memoryStore) WriteDocuments(ctx context.Context, writes []realm.DocumentWrite) ([]bool, error) {
+	_, err := m.Commit(ctx, record.Transaction{Attached: writes})
+	return nil, err
 }
 
 func (m *memoryStore) Document(_ context.Context, kind realm.DocumentKind, _ realm.Name, id string) (realm.Document, error) {
