@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"sojourn/http/service"
 	"sojourn/http/wire"
 	"sojourn/internal/mail"
 	"sojourn/internal/realm"
@@ -19,6 +20,7 @@ func MapStoreError(err error) (Error, bool) {
 		setting   *realm.SettingError
 		template  *mail.TemplateError
 		attribute *wire.AttributeError
+		forbidden *service.ForbiddenError
 	)
 	switch {
 	case errors.Is(err, realm.ErrNoDocument), errors.Is(err, identity.ErrNotFound):
@@ -34,6 +36,8 @@ func MapStoreError(err error) (Error, bool) {
 		return Error{Status: http.StatusConflict, Message: message}.withCause(wire.CodeTaken, identity.AttributeEmail), true
 	case errors.Is(err, identity.ErrReadOnly):
 		return Error{Status: http.StatusForbidden, Message: "The identity store is read only"}, true
+	case errors.As(err, &forbidden):
+		return Error{Status: http.StatusForbidden, Message: forbidden.Reason}, true
 	case errors.Is(err, identity.ErrName):
 		return BadRequest(err.Error()).withCause(wire.CodeInvalid, wire.FieldUsername), true
 	case errors.Is(err, identity.ErrPassword):

@@ -23,6 +23,11 @@ type ConflictError struct {
 
 func (e *ConflictError) Error() string { return e.Reason }
 
+// ForbiddenError refuses an operation that a limit does not allow. Reason is meant for the caller.
+type ForbiddenError struct{ Reason string }
+
+func (e *ForbiddenError) Error() string { return e.Reason }
+
 // Taken returns the *ConflictError for a field whose value must be unique and is in use.
 func Taken(field, reason string) error {
 	return &ConflictError{Reason: reason, Cause: wire.Cause{Code: wire.CodeTaken, Field: field}}

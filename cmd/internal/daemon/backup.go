@@ -34,9 +34,21 @@ func backupKeys(s secret.Secret) (keys [][]byte) {
 	return keys
 }
 
+// backupStore gives the REST API access to backups.
+type backupStore struct {
+	*cts.Store
+
+	changes changeHistory
+}
+
+// Restore replaces the whole store with a backup, and retains the change history.
+func (a backupStore) Restore(ctx context.Context, backup io.Reader) error {
+	return a.changes.RecordRestore(ctx, requestOrigin(ctx), func() error { return toAPIError(a.Store.Restore(ctx, backup)) })
+}
+
 // OpenBackup opens a backup so that the REST API can read its contents. An invalid backup is
 // reported as an API error.
-func (a auditedStore) OpenBackup(ctx context.Context, src io.Reader) (admin.BackupReader, error) {
+func (a backupStore) OpenBackup(ctx context.Context, src io.Reader) (admin.BackupReader, error) {
 	opened, err := a.Store.OpenBackup(ctx, src)
 	if err != nil {
 		return nil, toAPIError(err)

@@ -131,7 +131,7 @@ func (d *Daemon) journeysConfig(
 			Users: users, Sessions: d.sessions, Suffix: c.UserSuffix, Meter: &d.monitoring.meters, Cookies: d.keys.Codec(),
 			Host: baseURL[strings.Index(baseURL, "://")+3:], UpgradeTemplate: newTemplateUpgrader(),
 			Mail: mailer, Documents: d.store.Configuration, LookupPlaceholder: catalog.LookupPlaceholder, Transactions: transactions, Scripts: scripts, AnswerHasher: d.hashing,
-			Editor: *d.newEditor(users, catalog), Directories: d.nodeDirectories, Providers: providers, Pushes: d.pushes, LoadScript: catalog.LoadScript,
+			Editor: *d.users.Editor, Directories: d.nodeDirectories, Providers: providers, Pushes: d.pushes, LoadScript: catalog.LoadScript,
 			Logger: c.componentLog("journeys"),
 		},
 		Sessions:   d.sessions,

@@ -43,6 +43,7 @@ import (
 	"sojourn/http/outbound"
 	"sojourn/http/server"
 	"sojourn/http/service/groups"
+	userservice "sojourn/http/service/users"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/argon2"
 	"sojourn/internal/users/ldap"
@@ -120,9 +121,11 @@ type Daemon struct {
 
 	groups          *groups.Service
 	changes         changeHistory
-	directories     map[realm.Name]realmDirectory // LDAP directories that hold users, indexed by realm.Name.Key
-	access          *access.Cache                 // shared by forward auth and introspection
-	nodeDirectories *ldap.Directories             // LDAP connections for servers that are configured in journey nodes
+	users           *userservice.Service
+	accounts        *userservice.Writer
+	directories     map[realm.Name]userservice.Directory // LDAP directories that hold users, indexed by realm.Name.Key
+	access          *access.Cache                        // shared by forward auth and introspection
+	nodeDirectories *ldap.Directories                    // LDAP connections for servers that are configured in journey nodes
 
 	cleanups       []func() error // close functions of the open components, in startup order
 	stopBackground func()         // stops the background goroutines
@@ -157,7 +160,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Daemon{config: c, clock: newClockGuard(c), startedAt: time.Now(), rootCAs: rootCAs, sessionFeed: sessions.NewFeed(sessionFeedCapacity), stopBackground: func() {}, removed: make(chan struct{}), directories: map[realm.Name]realmDirectory{}}
+	d := &Daemon{config: c, clock: newClockGuard(c), startedAt: time.Now(), rootCAs: rootCAs, sessionFeed: sessions.NewFeed(sessionFeedCapacity), stopBackground: func() {}, removed: make(chan struct{}), directories: map[realm.Name]userservice.Directory{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, d.Close())
@@ -287,6 +290,8 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err := d.openNotifier(catalog, listener.Addr()); err != nil {
 		return nil, err
 	}
+	d.groups = d.newGroups()
+	d.users, d.accounts = d.newUserService(users, catalog)
 	d.providers = d.openIdentityProviders(listener.Addr())
 	journeys := d.journeysConfig(catalog, users, transactions, mailer, scripts, d.providers, listener.Addr())
 	if d.dryRunner, err = effect.NewDryRunner(journeys.Effects); err != nil {
@@ -308,7 +313,6 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	d.groups = d.newGroups()
 	d.clients = d.newClientRegistry(catalog)
 	api, err := d.newAPIHandler(catalog, users, transactions, clientIP, listener.Addr())
 	if err != nil {

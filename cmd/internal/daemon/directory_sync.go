@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/cts/session"
+	userservice "sojourn/http/service/users"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userstore"
@@ -42,8 +43,8 @@ type directorySync struct {
 	log      *slog.Logger
 }
 
-func (d *Daemon) newDirectorySync(directory realmDirectory) directorySync {
-	return directorySync{realm: directory.realm, users: directory.users, lookup: directory.users.Lookup, records: d.store, sessions: d.sessions, log: d.config.Log}
+func (d *Daemon) newDirectorySync(directory userservice.Directory) directorySync {
+	return directorySync{realm: directory.Realm, users: directory.Overlay, lookup: directory.Overlay.Lookup, records: d.store, sessions: d.sessions, log: d.config.Log}
 }
 
 // run checks the realm periodically while this member is the leader, until ctx is canceled.

@@ -15,6 +15,7 @@ import (
 	"sojourn/http/service"
 	"sojourn/http/service/config"
 	"sojourn/http/service/groups"
+	userservice "sojourn/http/service/users"
 	"sojourn/internal/realm"
 )
 
@@ -27,14 +28,14 @@ const groupRemovalDelay = 5 * time.Second
 // newGroups returns the service that manages groups.
 func (d *Daemon) newGroups() *groups.Service {
 	return &groups.Service{
-		Store: normalizingStore{d.store}, Rand: rand.Reader, Now: d.clock.Now,
+		Store: userservice.Normalize(d.store), Rand: rand.Reader, Now: d.clock.Now,
 		Describe: d.changes.groupEntries, PrepareJob: d.prepareGroupRemoval, OnChange: d.auditGroupChange,
 		Config: func(actor account.Actor) *config.Service {
 			return d.changes.newService(func(ctx context.Context) changelog.Origin { return actorOrigin(ctx, actor) }, d.config.RealmsDir)
 		},
 		CheckRealm: func(name realm.Name) error {
 			if directory, isLDAP := d.directories[name.Key()]; isLDAP {
-				return &api.ConflictError{Reason: directory.messagePrefix() +
+				return &api.ConflictError{Reason: directory.MessagePrefix() +
 					` also holds their groups: view and change groups in the LDAP directory, or see one user's groups with "sojourn users show"`}
 			}
 			return nil

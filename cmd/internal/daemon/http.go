@@ -177,10 +177,8 @@ func (d *Daemon) newAPIHandler(
 	catalog *catalog.Catalog, userStore userstore.ByRealm, transactions *effect.Transactions, clientIP func(*http.Request) string, listenAddr net.Addr,
 ) (*api.Handler, error) {
 	c := d.config
-	stores, shared := auditedStore{apiStore{
-		normalizingStore{d.store}, d.clock.Now, d.hashing, d.userHMACKey(), c.Argon2.KeepImported,
-	}, accountWriter{d}, d.changes, d.audit, c.UserSuffix}, deploymentSettings(c.Config)
-	allUsers := accountStore{stores, d.directories, userStore, d.newEditor(userStore, catalog)}
+	shared := deploymentSettings(c.Config)
+	backups := backupStore{Store: d.store, changes: d.changes}
 	var operatorTokens [2]api.OperatorToken // the second token is set only during a rotation of the cluster secret
 	for i, s := range c.Secret.Accepted() {
 		operatorTokens[i] = api.OperatorToken(s.OperatorToken().Reveal())
@@ -227,15 +225,14 @@ func (d *Daemon) newAPIHandler(
 		},
 		session.Config{
 			Store:       d.sessions,
-			Users:       allUsers,
-			RevokeAll:   allUsers.RevokeAll,
+			Users:       d.users,
+			RevokeAll:   d.users.Editor.RevokeAll,
 			Changes:     d.sessionFeed,
 			Ready:       d.newHealthChecker().ReadyForReads,
 			BeginStream: server.Stream,
 		},
 		users.Config{
-			Store:    allUsers,
-			Editor:   allUsers,
+			Service:  d.users,
 			Sessions: d.sessions,
 			Grants:   d.grants,
 			Client:   d.clients.Client,
@@ -245,13 +242,13 @@ func (d *Daemon) newAPIHandler(
 
 			Invitations: d.invitationsConfig(listenAddr),
 		},
-		groups.Config{Groups: d.groups, User: allUsers.Identity, Clients: catalog.ActiveClients},
+		groups.Config{Groups: d.groups, User: d.users.Identity, Clients: catalog.ActiveClients},
 		admin.Config{
 			Service:            d.changes.newService(requestOrigin, c.RealmsDir),
 			Attachments:        attachmentStore{d.store.Configuration, d.audit},
-			Users:              stores,
+			Users:              d.accounts,
 			Realms:             realmDeleter{d},
-			Archive:            stores,
+			Archive:            backups,
 			Jobs:               d.jobs,
 			Logouts:            logoutReporter{catalog, d.logouts, d.webhooks},
 			Clients:            clientStatuses{catalog, d.newMemberAdmin()},
@@ -273,7 +270,7 @@ func (d *Daemon) newAPIHandler(
 			Members: d.newMemberAdmin(),
 			Standby: standbyAdmin{d},
 			Keys:    d.keys,
-			Backups: recordedBackups{stores, d},
+			Backups: recordedBackups{backups, d},
 			Setup:   setupChecker{d, catalog}.checkSetup,
 			Logins:  d.logins,
 			Traffic: d.newMemberAdmin().countTraffic,

@@ -45,7 +45,7 @@ func (d *Daemon) sampleMetrics() metrics.Sample {
 		s.AuditDropped = &dropped
 	}
 	for _, directory := range d.directories {
-		s.Directories[string(directory.realm)] = directory.Metrics()
+		s.Directories[string(directory.Realm)] = directory.Metrics()
 	}
 	return s
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"sojourn/cmd/internal/config"
+	userservice "sojourn/http/service/users"
 	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 	"sojourn/internal/users/argon2"
@@ -56,7 +57,7 @@ func TestUsernamesIgnoreInvisibleCharacters(t *testing.T) {
 	if a := s.loginToRoot("ab", "Probe-Pass-99"); a.status != http.StatusUnauthorized {
 		t.Errorf("a name from an earlier release, without its invisible character: %d %s, want 401", a.status, a.text)
 	}
-	found, err := normalizingStore{s.store}.SearchIdentity(t.Context(), realm.Root, "mail", "p@exam\u200bple.com")
+	found, err := userservice.Normalize(s.store).SearchIdentity(t.Context(), realm.Root, "mail", "p@exam\u200bple.com")
 	if err != nil || found.Name != "pasted" {
 		t.Errorf("search by email address: %q, %v", found.Name, err)
 	}

@@ -12,8 +12,10 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
+	userservice "sojourn/http/service/users"
 	"sojourn/internal/realm"
 	"sojourn/internal/textfile"
+	"sojourn/internal/users/identity"
 	"sojourn/internal/users/ldap"
 	"sojourn/internal/users/userstore"
 )
@@ -22,8 +24,8 @@ import (
 // and the embedded store for all other realms.
 func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 	embedded, err := userstore.NewEmbedded(userstore.EmbeddedConfig{
-		Users: normalizingStore{d.store}, HashPool: d.hashing, Rand: rand.Reader, Now: d.clock.Now,
-		NameKey: d.userHMACKey(), Rehash: !d.config.Argon2.KeepImported, DigestImportedHash: d.userHMACKey().fingerprint,
+		Users: userservice.Normalize(d.store), HashPool: d.hashing, Rand: rand.Reader, Now: d.clock.Now,
+		NameKey: d.userHMACKey(), Rehash: !d.config.Argon2.KeepImported, DigestImportedHash: d.userHMACKey().Fingerprint,
 	})
 	if err != nil {
 		return userstore.ByRealm{}, fmt.Errorf("open the embedded identity store: %w", err)
@@ -42,21 +44,30 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 		}
 		d.addCleanup(withNilError(opened.Close))
 		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, Log: d.config.Log}
-		d.directories[name.Key()] = realmDirectory{opened, name, c.Servers, users.Realms[name.Key()]}
+		d.directories[name.Key()] = userservice.Directory{Repository: opened, Realm: name, Servers: c.Servers, Overlay: users.Realms[name.Key()]}
 	}
 	d.access = &access.Cache{Lookup: users.Lookup, Revocation: users.Revocation}
 	return users, nil
 }
 
-// newEditor returns the editor through which journeys and the REST API change accounts.
-func (d *Daemon) newEditor(users userstore.ByRealm, catalog *catalog.Catalog) *account.Editor {
-	return &account.Editor{
-		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Store: accountWriter{d}, Now: d.clock.Now,
-		Recipients: catalog.Recipients,
-		OnChange: func(_ context.Context, e account.Event) {
-			auditAccountChange(d.audit, d.config.UserSuffix, e)
+// newUserService returns the service for administering users, and its writer. Journeys use its editor too.
+func (d *Daemon) newUserService(users userstore.ByRealm, catalog *catalog.Catalog) (*userservice.Service, *userservice.Writer) {
+	store := userservice.Normalize(d.store)
+	writer := &userservice.Writer{
+		Store: store, Sessions: d.sessions, Groups: d.groups, Passwords: d.passwords, Describe: d.changes.accountEntries, Notify: d.notifier.Prepare,
+		OnRecordWrite: func(before, after identity.Identity, by account.Actor) {
+			auditRecordWrite(d.audit, d.config.UserSuffix, before, after, requestTrace{By: by.Cause.By, Transaction: by.Transaction})
 		},
 	}
+	editor := &account.Editor{
+		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Store: writer, Now: d.clock.Now,
+		Recipients: catalog.Recipients,
+		OnChange:   func(_ context.Context, e account.Event) { auditAccountChange(d.audit, d.config.UserSuffix, e) },
+	}
+	return &userservice.Service{
+		Store: store, Writer: writer, Editor: editor, Users: users, Directories: d.directories,
+		Hash: d.hashing.Hash, Hashing: d.hashing, KeepImported: d.config.Argon2.KeepImported, Fingerprints: d.userHMACKey(),
+	}, writer
 }
 
 // openDirectory creates the client for an LDAP directory. It uses defaultTLS unless the directory's
@@ -96,6 +107,6 @@ func openDirectory(c config.LDAP, defaultTLS *tls.Config, log *slog.Logger) (*ld
 	return ldap.New(settings)
 }
 
-func (d *Daemon) userHMACKey() fingerprintKey {
+func (d *Daemon) userHMACKey() userservice.FingerprintKey {
 	return d.config.Secret.Original().Derive(secret.UserMark)
 }

@@ -15,6 +15,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/http/api/admin"
 	"sojourn/http/api/apitest"
 	"sojourn/http/journeyhistory"
 	"sojourn/http/service/config"
@@ -25,7 +26,7 @@ import (
 
 // cut wraps the user store. Together with cutDocuments, it allows left more writes and fails all later ones.
 type cut struct {
-	*apitest.Users
+	admin.Users
 
 	mu   sync.Mutex
 	left int
@@ -83,7 +84,7 @@ func newRestoreFixture(t *testing.T, options ...func(*apitest.Config)) *restoreF
 		document(realm.KindKeys, "/", "k", `{}`),
 	}}, cut: &cut{left: 1 << 30}}
 	s.Fixture = apitest.New(t, func(c *apitest.Config) {
-		s.cut.Users, _ = c.Admin.Users.(*apitest.Users)
+		s.cut.Users = c.Admin.Users
 		c.Admin.Users = s.cut
 		c.Admin.Archive = s.backup
 		c.Admin.Service.History.Store = cutDocuments{Store: c.Admin.Service.History.Store, cut: s.cut}

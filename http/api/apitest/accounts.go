@@ -3,50 +3,52 @@ package apitest
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"maps"
 	"time"
 
 	"sojourn/actors/account"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/cts/token"
+	"sojourn/http/service/config"
+	"sojourn/http/service/groups"
+	"sojourn/http/service/users"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userstore"
 )
 
-// Commit implements account.Store. It changes nothing if either fake store is set to fail.
-func (m *Users) Commit(_ context.Context, w account.Write) (identity.Identity, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.sessions.mu.Lock()
-	defer m.sessions.mu.Unlock()
-	for _, other := range w.With {
-		if _, err := m.commit(other); err != nil {
-			return identity.Identity{}, err
-		}
+// newServices returns the real services for users and groups on the fixture's stores. Only passwords are faked.
+func (f *Fixture) newServices() (*users.Service, *users.Writer, *groups.Service) {
+	store := userStore{documents: f.Docs, Users: f.Users}
+	now := func() time.Time { return f.Now }
+	hashing, err := userstore.NewHashPool(userstore.HashPoolConfig{Rand: rand.Reader})
+	if err != nil {
+		f.T.Fatal(err)
 	}
-	return m.commit(w)
-}
-
-// commit applies w alone. The caller must hold the locks of both stores.
-func (m *Users) commit(w account.Write) (identity.Identity, error) {
-	if w.Cutoff != nil && m.sessions.Fail != nil {
-		return identity.Identity{}, m.sessions.Fail
+	embedded, err := userstore.NewEmbedded(userstore.EmbeddedConfig{Users: store, HashPool: hashing, Rand: rand.Reader, Now: now})
+	if err != nil {
+		f.T.Fatal(err)
 	}
-	stored := w.After
-	if w.User != nil {
-		var err error
-		if stored, err = m.write(*w.User); err != nil {
-			return identity.Identity{}, err
-		}
+	groupService := &groups.Service{
+		Store: store, Rand: rand.Reader, Now: now,
+		CheckRealm: func(realm.Name) error { return nil },
+		Config:     func(account.Actor) *config.Service { return f.Service },
+		Describe:   func(context.Context, groups.Change) []realm.DocumentWrite { return nil },
+		PrepareJob: func(realm.Name, string) (token.Put, error) { return token.Put{}, nil },
+		OnChange:   func(groups.Change) {},
 	}
-	if w.OldName != nil {
-		if _, err := m.write(*w.OldName); err != nil {
-			return identity.Identity{}, err
-		}
+	writer := &users.Writer{
+		Store: store, Sessions: sessionCommitter{store: store, sessions: f.Store}, Groups: groupService, Passwords: embedded,
+		Describe:      func(context.Context, account.Event) []realm.DocumentWrite { return nil },
+		Notify:        func(account.Event) ([]token.Put, error) { return nil, nil },
+		OnRecordWrite: func(_, _ identity.Identity, _ account.Actor) {},
 	}
-	if w.Cutoff != nil {
-		m.sessions.cutOff(*w.Cutoff)
-	}
-	return stored, nil
+	return &users.Service{
+		Store: store, Writer: writer, Users: userstore.ByRealm{Default: embedded}, Hash: f.Users.Hash, Hashing: hashing, KeepImported: true,
+		Editor: &account.Editor{Users: f.Users, Hash: f.Users.HashPassword, Store: writer, Now: now},
+	}, writer, groupService
 }
 
 // write applies w and returns the stored user. The caller must hold m.mu.
@@ -57,7 +59,7 @@ func (m *Users) write(w identity.Write) (identity.Identity, error) {
 	case m.Fail != nil:
 		return user, m.Fail
 	case exists && w.IfAbsent:
-		return user, identity.ErrNameTaken
+		return user, record.ErrExists
 	case !exists && (w.Record == nil || w.IfUnchanged != nil):
 		return user, identity.ErrNotFound
 	case !cmp.Or(w.IfUnchanged, &condition).Matches(user):
@@ -87,12 +89,33 @@ func (m *Users) write(w identity.Write) (identity.Identity, error) {
 	return user, nil
 }
 
+// sessionCommitter implements users.Sessions.
+type sessionCommitter struct {
+	store    userStore
+	sessions *Sessions
+}
+
+// Commit changes nothing if the fake session store is set to fail.
+func (s sessionCommitter) Commit(ctx context.Context, tx record.Transaction, cutoffs ...session.Cutoff) (result record.OperationResult, err error) {
+	s.sessions.mu.Lock()
+	defer s.sessions.mu.Unlock()
+	if err = s.sessions.Fail; err == nil {
+		result, err = s.store.Commit(ctx, tx)
+	}
+	for _, cutoff := range cutoffs {
+		if err == nil {
+			s.sessions.cutOff(cutoff)
+		}
+	}
+	return result, err
+}
+
 // AllEndedSince always returns false, because only journeys need it to retry an account change.
-func (*Users) AllEndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
+func (sessionCommitter) AllEndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
 	return false, nil
 }
 
-// SearchIdentity implements admin.Users.
+// SearchIdentity implements users.Store.
 func (m *Users) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
 	return m.Search(ctx, r, attribute, value)
 }

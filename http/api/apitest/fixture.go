@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/actors/account"
 	"sojourn/actors/journey"
 	"sojourn/actors/nodes"
 	"sojourn/actors/script"
@@ -110,14 +109,13 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 		Now:     Noon,
 	}
 	r.Clients = &Clients{Recorder: clientstatus.NewRecorder(Noon), fixture: r}
-	r.Users.sessions = r.Store
 	r.Service = &config.Service{
 		History:   config.NewHistory(r.Docs, func() time.Time { return r.Now }, slog.New(slog.DiscardHandler)),
 		NodeTypes: nodes.Builtin(),
 		Origin:    func(context.Context) changelog.Origin { return changelog.Origin{Via: changelog.ViaREST} },
 		OnWrite:   func(context.Context, config.Write) {},
 	}
-	editor := &account.Editor{Users: r.Users, Hash: r.Users.HashPassword, Store: r.Users, Now: func() time.Time { return r.Now }}
+	userService, writer, groupService := r.newServices()
 	cfg := Config{
 		API: api.Config{
 			Path:            "/am",
@@ -138,11 +136,11 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 			EnsureKeysCurrent: func(context.Context) error { return nil },
 			AdmitLogin:        func(context.Context) bool { return true },
 		},
-		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
-		Users:   users.Config{Store: r.Users, Editor: editor, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
-		Groups:  r.groupsConfig(),
+		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: userService.Editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
+		Users:   users.Config{Service: userService, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
+		Groups:  groups.Config{Groups: groupService, User: userService.Identity, Clients: r.Docs.clients},
 		Admin: admin.Config{
-			Service: r.Service, Attachments: r.Docs, Users: r.Users, Realms: realmDeleter{r}, Archive: &Backup{}, Logouts: noLogouts{}, Jobs: noJobs{}, Changes: r.Changes, Clients: r.Clients,
+			Service: r.Service, Attachments: r.Docs, Users: writer, Realms: realmDeleter{r}, Archive: &Backup{}, Logouts: noLogouts{}, Jobs: noJobs{}, Changes: r.Changes, Clients: r.Clients,
 			ProcessSettings: realm.DefaultDeployment(), NodeTypes: nodes.Builtin(), CheckWebhook: func(realm.Webhook) error { return nil },
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
 			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,

@@ -15,7 +15,6 @@ import (
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
 	"sojourn/http/wire"
-	"sojourn/internal/filter"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -28,8 +27,6 @@ type Users struct {
 	// Exports lists the realm of each user export that was reported to this fake store, for tests
 	// to check.
 	Exports []realm.Name
-
-	sessions *Sessions // where Commit applies cutoffs
 }
 
 func (m *Users) Identity(_ context.Context, r realm.Name, name string) (identity.Identity, error) {
@@ -43,11 +40,6 @@ func (m *Users) Identity(_ context.Context, r realm.Name, name string) (identity
 		return i, identity.ErrNotFound
 	}
 	return i, nil
-}
-
-// CodeLocks implements users.Store. This store checks no one-time codes, so none are locked.
-func (*Users) CodeLocks(context.Context, realm.Name, string, time.Time) (map[identity.Authenticator]time.Time, error) {
-	return map[identity.Authenticator]time.Time{}, nil
 }
 
 // Lookup returns the same user as Identity, because this store has no LDAP directory.
@@ -119,12 +111,6 @@ func (m *Users) Identities(_ context.Context, r realm.Name, after string, limit 
 	return found, nil
 }
 
-// Candidates returns a page of users and ignores the filter, which only an LDAP directory would
-// use.
-func (m *Users) Candidates(ctx context.Context, r realm.Name, _ filter.Filter, after string, limit int) ([]identity.Identity, error) {
-	return m.Identities(ctx, r, after, limit)
-}
-
 // FindIdentities implements users.Store. It reads all users, and sorts them by username.
 func (m *Users) FindIdentities(ctx context.Context, r realm.Name, text, after string, limit int) (page identity.SearchPage, err error) {
 	page.Users, err = m.Identities(ctx, r, after, math.MaxInt)
@@ -167,9 +153,6 @@ func (m *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c i
 	defer m.mu.Unlock()
 	return m.write(identity.Write{Realm: r, Name: name, Change: c})
 }
-
-// HasPasswordHash implements users.Store.
-func (m *Users) HasPasswordHash(user identity.Identity, h identity.Hash) bool { return user.Hash == h }
 
 // Hash validates a password and returns a fake hash: "hash of " followed by the password.
 func (m *Users) Hash(_ context.Context, password identity.Secret) (identity.Hash, error) {

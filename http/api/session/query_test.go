@@ -14,7 +14,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
 	"sojourn/internal/realm"
@@ -148,7 +147,7 @@ func TestQueryOfSessionsUnavailable(t *testing.T) {
 func TestOwnSessionsWithoutTheDirectory(t *testing.T) {
 	var revoked []string
 	r := apitest.New(t, func(c *apitest.Config) {
-		c.Users.Editor.(*account.Editor).SetDirectoryMarker = func(_ context.Context, _ realm.Name, name string, _ identity.Revocation) error {
+		c.Users.Service.Editor.SetDirectoryMarker = func(_ context.Context, _ realm.Name, name string, _ identity.Revocation) error {
 			revoked = append(revoked, name)
 			return nil
 		}

@@ -42,7 +42,7 @@ func (c Config) authorizedApplications(r *api.Request) ([]*application, error) {
 	if err != nil {
 		return nil, err
 	}
-	user, err := c.Store.Identity(r.Context(), r.Realm, name)
+	user, err := c.Service.Identity(r.Context(), r.Realm, name)
 	if err != nil && !errors.Is(err, identity.ErrNotFound) {
 		return nil, err
 	}

@@ -168,7 +168,7 @@ func (c Config) loadDeviceOwner(r *api.Request, required realm.Role) (deviceType
 		delete(d.visibleFields, factor.ProfileMetadata)
 		delete(d.visibleFields, factor.ProfileLocation)
 	}
-	user, err := c.Store.Identity(r.Context(), r.Realm, name)
+	user, err := c.Service.Identity(r.Context(), r.Realm, name)
 	return d, user, err
 }
 

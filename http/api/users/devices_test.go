@@ -13,6 +13,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
@@ -137,7 +138,7 @@ func TestRecoveryCodes(t *testing.T) {
 
 // contendedStore is a store that simulates concurrent writers: it applies the next change from first before each update.
 type contendedStore struct {
-	*apitest.Users
+	*users.Writer
 
 	first []identity.Change
 }
@@ -150,15 +151,15 @@ func (b *contendedStore) Commit(ctx context.Context, w account.Write) (identity.
 			return identity.Identity{}, err
 		}
 	}
-	return b.Users.Commit(ctx, w)
+	return b.Writer.Commit(ctx, w)
 }
 
 // Concurrent changes to a user's devices do not overwrite each other.
 func TestConcurrentDeviceChanges(t *testing.T) {
 	var store contendedStore
 	r := newDevicesFixture(t, func(c *apitest.Config) {
-		store.Users, _ = c.Users.Store.(*apitest.Users)
-		c.Users.Editor.(*account.Editor).Store = &store
+		store.Writer, _ = c.Users.Service.Writer.(*users.Writer)
+		c.Users.Service.Editor.Store = &store
 	})
 	added, err := factor.Device{UUID: "w3"}.StoreChange(r.Users.All["/alpha"]["bjensen"], factor.WebAuthn, r.Now)
 	if err != nil {

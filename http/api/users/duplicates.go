@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
 	"sojourn/internal/realm"
@@ -20,13 +21,13 @@ const (
 
 // listDuplicateEmails responds with the email addresses that several users of the realm share.
 func (c Config) listDuplicateEmails(r *api.Request) error {
-	addresses, err := c.Store.DuplicateEmails(r.Context(), r.Realm, maxDuplicateAddresses+1)
+	addresses, err := c.Service.DuplicateEmails(r.Context(), r.Realm, maxDuplicateAddresses+1)
 	if err != nil {
 		return err
 	}
 	report := wire.DuplicateEmails{Result: []wire.DuplicateEmail{}, Truncated: len(addresses) > maxDuplicateAddresses}
 	for _, address := range addresses[:min(len(addresses), maxDuplicateAddresses)] {
-		users, err := usersWithEmail(r.Context(), c.Store, r.Realm, address)
+		users, err := usersWithEmail(r.Context(), c.Service, r.Realm, address)
 		if err != nil {
 			return err
 		}
@@ -43,7 +44,7 @@ func (c Config) listDuplicateEmails(r *api.Request) error {
 }
 
 // usersWithEmail returns the users who have the address as an email address or as a name.
-func usersWithEmail(ctx context.Context, store Store, r realm.Name, address string) ([]identity.Identity, error) {
+func usersWithEmail(ctx context.Context, store *users.Service, r realm.Name, address string) ([]identity.Identity, error) {
 	users, err := store.Candidates(ctx, r, filter.AnyOf{
 		&filter.Comparison{Attribute: identity.AttributeEmail, Op: "eq", Value: address},
 		&filter.Comparison{Attribute: "username", Op: "eq", Value: address},

@@ -36,7 +36,7 @@ func (c Config) exportUsers(r *api.Request) error {
 		}
 	}
 	matchAll := filter.Constant(true)
-	page, err := c.Store.Candidates(r.Context(), r.Realm, matchAll, "", minExportPageSize)
+	page, err := c.Service.Candidates(r.Context(), r.Realm, matchAll, "", minExportPageSize)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (c Config) exportUsers(r *api.Request) error {
 			return nil
 		}
 		size = min(max(minExportPageSize, exportPageBytes*len(page)/len(lines)), maxExportPageSize)
-		if page, err = c.Store.Candidates(ctx, r.Realm, matchAll, page[len(page)-1].Name, size); err != nil {
+		if page, err = c.Service.Candidates(ctx, r.Realm, matchAll, page[len(page)-1].Name, size); err != nil {
 			return abortExport(r, err)
 		}
 	}

@@ -13,7 +13,7 @@ func (c Config) listGroups(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	user, err := c.Store.Identity(r.Context(), r.Realm, name)
+	user, err := c.Service.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}

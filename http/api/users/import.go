@@ -180,7 +180,7 @@ func (im *importer) storeLine(ctx context.Context, line []byte) (created bool, e
 		return false, err
 	}
 	for range maxWriteAttempts {
-		stored, err := im.Store.Identity(ctx, im.r.Realm, u.Name)
+		stored, err := im.Service.Identity(ctx, im.r.Realm, u.Name)
 		switch {
 		case errors.Is(err, identity.ErrNotFound):
 			user, err := im.newIdentity(ctx, im.r, withID(u, cmp.Or(id, u.StableID)))

@@ -64,7 +64,7 @@ func (im *importer) replaceUser(ctx context.Context, old identity.Identity, u wi
 	if err := actor.Authorize(old, account.Changes{Password: true}); err != nil { // the old account loses every credential
 		return err
 	}
-	_, err = im.Store.Commit(ctx, account.Replacement(old, next, actor, im.r.Now))
+	_, err = im.Service.Commit(ctx, account.Replacement(old, next, actor, im.r.Now))
 	return err
 }
 
@@ -77,7 +77,7 @@ func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity,
 	if err != nil {
 		return err
 	}
-	if edit.Hash != "" && im.Store.HasPasswordHash(stored, edit.Hash) {
+	if edit.Hash != "" && im.Service.HasPasswordHash(stored, edit.Hash) {
 		edit.Hash = ""
 	}
 	if edit.Status == cmp.Or(stored.Status, identity.Active) && !stored.LockedOut(im.r.Settings.Lockout) {
@@ -95,7 +95,7 @@ func (im *importer) overwriteUser(ctx context.Context, stored identity.Identity,
 	if isDemotion {
 		actor.Session = session.ID{}
 	}
-	_, err = im.Editor.Apply(ctx, stored.Realm, stored.Name, account.Edit{Change: edit.IfUnchanged(stored, im.r.Now), Revoke: isDemotion}, actor)
+	_, err = im.Service.Apply(ctx, stored.Realm, stored.Name, account.Edit{Change: edit.IfUnchanged(stored, im.r.Now), Revoke: isDemotion}, actor)
 	return err
 }
 

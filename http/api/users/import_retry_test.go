@@ -12,17 +12,16 @@ import (
 )
 
 // unconfirmedWrites stores users but reports an outage, as when the leader dies before it responds.
-type unconfirmedWrites struct{ *apitest.Users }
+type unconfirmedWrites struct{ account.Store }
 
 func (s unconfirmedWrites) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
-	_, _ = s.Users.Commit(ctx, w)
+	_, _ = s.Store.Commit(ctx, w)
 	return identity.Identity{}, &unavailable.Error{Reason: "no leader"}
 }
 
 func TestInterruptedImportListsNewLines(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) {
-		store, _ := c.Users.Store.(*apitest.Users)
-		c.Users.Store = unconfirmedWrites{store}
+		c.Users.Service.Writer = unconfirmedWrites{c.Users.Service.Writer}
 	})
 	r.Users.All["/"] = map[string]identity.Identity{"old": {Realm: "/", Name: "old"}}
 	w := r.Do(apitest.Request{Path: "/users?_action=import", Body: `{"username":"old"}` + "\n" + `{"username":"new"}`, Header: apitest.Bearer(apitest.OperatorToken)})
@@ -33,9 +32,7 @@ func TestInterruptedImportListsNewLines(t *testing.T) {
 
 func TestRepeatedImportEndsSessions(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) {
-		store, _ := c.Users.Store.(*apitest.Users)
-		editor, _ := c.Users.Editor.(*account.Editor)
-		editor.Store = unconfirmedWrites{store}
+		c.Users.Service.Editor.Store = unconfirmedWrites{c.Users.Service.Writer}
 	})
 	r.Users.All["/"] = map[string]identity.Identity{"ann": {Realm: "/", Name: "ann"}}
 	r.Login("/", "ann")

@@ -189,7 +189,7 @@ func (c Config) readInvitee(r *api.Request) (identity.Identity, realm.Role, erro
 	case role == realm.User:
 		return identity.Identity{}, role, api.SupportNotAllowed(r.Realm)
 	}
-	user, err := c.Store.Identity(r.Context(), r.Realm, name)
+	user, err := c.Service.Identity(r.Context(), r.Realm, name)
 	return user, role, err
 }
 

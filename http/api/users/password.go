@@ -48,7 +48,7 @@ func (c Config) changePassword(r *api.Request) error {
 	case oldPassword == "" || newPassword == "":
 		return api.BadRequest("currentpassword and userpassword are required")
 	}
-	if name, err = api.FindAccountName(r.Context(), c.Store, r.Realm, name); err != nil { // the name decides whether the account is the caller's own
+	if name, err = api.FindAccountName(r.Context(), c.Service, r.Realm, name); err != nil { // the name decides whether the account is the caller's own
 		return redactConflict(err, role)
 	}
 	if err := identity.CheckNewPassword(identity.Secret(newPassword), name, r.Settings.Passwords); err != nil {
@@ -117,7 +117,7 @@ func (c Config) logoutOthers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if name, err = api.ResolveUsername(r.Context(), c.Store, r.Realm, name); err != nil {
+	if name, err = api.ResolveUsername(r.Context(), c.Service, r.Realm, name); err != nil {
 		return err
 	}
 	callerSess, err := callerSession(r)
@@ -128,7 +128,7 @@ func (c Config) logoutOthers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := c.Editor.RevokeAll(r.AuditContext(r.Context()), r.Realm, name, actor); err != nil {
+	if err := c.Service.Editor.RevokeAll(r.AuditContext(r.Context()), r.Realm, name, actor); err != nil {
 		return err
 	}
 	token, err := c.renewSession(r, callerSess, name)

@@ -36,7 +36,7 @@ func (c Config) patchUser(r *api.Request) error {
 		return c.updateOwnProfile(r, func(current identity.Identity) (wire.User, error) { return patchToUpdate(operations, current) })
 	}
 	for range maxUpdateAttempts {
-		stored, err := c.Store.Identity(r.Context(), r.Realm, name)
+		stored, err := c.Service.Identity(r.Context(), r.Realm, name)
 		if err != nil {
 			return err
 		}

@@ -28,7 +28,7 @@ func (c Config) editAttributes(r *api.Request, required realm.Role, change func(
 		return err
 	}
 	for range maxUpdateAttempts {
-		user, err := c.Store.Identity(r.Context(), r.Realm, name)
+		user, err := c.Service.Identity(r.Context(), r.Realm, name)
 		if err != nil {
 			return err
 		}
@@ -57,13 +57,13 @@ func (c Config) readUser(r *api.Request) error {
 		return err
 	}
 	if role > realm.User {
-		stored, err := c.Store.Identity(r.Context(), r.Realm, name)
+		stored, err := c.Service.Identity(r.Context(), r.Realm, name)
 		if err != nil {
 			return err
 		}
 		return c.writeUserWithLocks(r, stored, role)
 	}
-	stored, err := c.Store.Identity(r.Context(), r.Realm, name)
+	stored, err := c.Service.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}

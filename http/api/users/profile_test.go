@@ -9,7 +9,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
-	"sojourn/http/api/users"
+	"sojourn/http/service/users"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -53,7 +53,7 @@ func TestOwnProfile(t *testing.T) {
 		t.Errorf("by an administrator: %d", w.Code)
 	}
 	r = apitest.New(t, func(c *apitest.Config) {
-		c.Users.Store = directory{entries: map[string]identity.Identity{
+		c.Users.Service.Store = directory{entries: map[string]identity.Identity{
 			"bjensen": {Name: "bjensen", InDirectory: true, Attributes: map[string][]string{"cn": {"B"}, "userPassword": {"secret"}}},
 			"dora":    {Name: "dora"},
 		}}

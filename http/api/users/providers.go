@@ -16,7 +16,7 @@ func (c Config) listProviders(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	user, err := c.Store.Identity(r.Context(), r.Realm, name)
+	user, err := c.Service.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}

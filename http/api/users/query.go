@@ -68,7 +68,7 @@ func describeAccount(r *api.Request, user identity.Identity) *wire.AccountState 
 // writeUserWithLocks responds with a user and the lockouts of the user's one-time codes. These
 // lockouts are stored separately from the user and are not part of the revision.
 func (c Config) writeUserWithLocks(r *api.Request, user identity.Identity, role realm.Role) error {
-	locks, err := c.Store.CodeLocks(r.Context(), r.Realm, user.Name, r.Now)
+	locks, err := c.Service.Users.CodeLocks(r.Context(), r.Realm, user.Name, r.Now)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (c Config) queryUsers(r *api.Request) error {
 	var found []identity.Identity
 	after, cookie := string(last), ""
 	for len(found) < size {
-		candidates, err := c.Store.Candidates(r.Context(), r.Realm, queryFilter, after, size)
+		candidates, err := c.Service.Candidates(r.Context(), r.Realm, queryFilter, after, size)
 		if err != nil {
 			return err
 		}
@@ -135,7 +135,7 @@ func writeUserPage(r *api.Request, users []identity.Identity, role realm.Role, c
 func (c Config) normalizeUsernames(r *api.Request, f filter.Filter) (err error) {
 	filter.Walk(f, func(part filter.Filter) {
 		if eq, ok := part.(*filter.Comparison); ok && err == nil && eq.Op == "eq" && filter.IsUsernameField(eq.Attribute) {
-			eq.Value, err = api.ResolveUsername(r.Context(), c.Store, r.Realm, eq.Value)
+			eq.Value, err = api.ResolveUsername(r.Context(), c.Service, r.Realm, eq.Value)
 			if key := identity.Key(eq.Value); identity.SameAddress(key, eq.Value) {
 				eq.Value = key
 			}

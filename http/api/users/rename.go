@@ -30,7 +30,7 @@ func (c Config) renameUser(r *api.Request) error {
 	if err := identity.CheckName(name); err != nil {
 		return err
 	}
-	stored, err := c.Store.Identity(r.Context(), r.Realm, r.Path[0])
+	stored, err := c.Service.Identity(r.Context(), r.Realm, r.Path[0])
 	switch {
 	case err != nil:
 		return err

@@ -69,7 +69,7 @@ func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precon
 		}
 	}
 	for range maxUpdateAttempts {
-		stored, err := c.Store.Identity(r.Context(), r.Realm, name)
+		stored, err := c.Service.Identity(r.Context(), r.Realm, name)
 		if err != nil {
 			return err
 		}

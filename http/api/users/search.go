@@ -33,7 +33,7 @@ func (c Config) searchUsers(r *api.Request) error {
 	}
 	var page identity.SearchPage
 	if identity.SearchKey(text) != "" { // mere punctuation would be the start of every name
-		page, err = c.Store.FindIdentities(r.Context(), r.Realm, text, string(after), size)
+		page, err = c.Service.FindIdentities(r.Context(), r.Realm, text, string(after), size)
 	}
 	if errors.Is(err, identity.ErrSearchUnsupported) {
 		return api.Error{Status: http.StatusConflict, Message: `There are too many users to search by name with this member's memory: use _queryFilter with "username sw" or "mail eq"`}

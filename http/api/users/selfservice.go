@@ -21,7 +21,7 @@ func (c Config) applyEdit(r *api.Request, name string, edit account.Edit) (ident
 			return r.RequireLogin(user, account.Requirement{Enrolled: r.ChangeRequirement(user).Strongest})
 		}
 	}
-	return c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, actor)
+	return c.Service.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, actor)
 }
 
 // requireStrongestLogin authorizes a sensitive action on the user in the request path, such as
@@ -33,7 +33,7 @@ func (c Config) requireStrongestLogin(r *api.Request, required realm.Role) error
 	if err != nil || role > realm.User {
 		return err
 	}
-	user, err := c.Store.Identity(r.Context(), r.Realm, name)
+	user, err := c.Service.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}

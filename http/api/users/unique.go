@@ -9,6 +9,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
 	"sojourn/internal/realm"
@@ -43,7 +44,7 @@ var errIDChange = api.InvalidAttribute(identity.AttributeID, "a user's ID cannot
 // same check atomically, but does not know the users of an LDAP directory or computed IDs. It is safe
 // for concurrent use.
 type uniquenessChecker struct {
-	store Store
+	store *users.Service
 	realm realm.Name
 	// derivedIDs returns a map from user ID to username for the users whose ID is computed instead
 	// of stored, so that no other user is assigned such an ID. The result is cached, so that a
@@ -55,14 +56,14 @@ type uniquenessChecker struct {
 // from having the same ID or the same link to an identity provider.
 func (c Config) newUniquenessChecker(r *api.Request) *uniquenessChecker {
 	return &uniquenessChecker{
-		store: c.Store, realm: r.Realm,
-		derivedIDs: sync.OnceValues(func() (map[string]string, error) { return readDerivedIDs(r.Context(), c.Store, r.Realm) }),
+		store: c.Service, realm: r.Realm,
+		derivedIDs: sync.OnceValues(func() (map[string]string, error) { return readDerivedIDs(r.Context(), c.Service, r.Realm) }),
 	}
 }
 
 // readDerivedIDs scans the realm for users who have no stored ID, such as those created by release
 // 0.1.0. It returns a map from the ID that is computed for each of them to the username.
-func readDerivedIDs(ctx context.Context, store Store, r realm.Name) (map[string]string, error) {
+func readDerivedIDs(ctx context.Context, store *users.Service, r realm.Name) (map[string]string, error) {
 	names := map[string]string{}
 	for after := ""; ; {
 		page, err := store.Candidates(ctx, r, filter.Constant(true), after, maxExportPageSize)
@@ -98,7 +99,7 @@ func (uc *uniquenessChecker) checkNew(ctx context.Context, user identity.Identit
 func (uc *uniquenessChecker) check(ctx context.Context, before, after identity.Identity) error {
 	for _, claim := range identity.NewClaims(before, after, 0) {
 		err := claim.Check(before.Name, func(attribute, value string) (identity.Identity, error) {
-			return uc.store.Search(ctx, uc.realm, attribute, value)
+			return uc.store.Users.Search(ctx, uc.realm, attribute, value)
 		})
 		if err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/http/api/apitest"
+	"sojourn/http/service/users"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -71,19 +72,19 @@ func TestImportGivesAValueToOneUser(t *testing.T) {
 }
 
 // racingStore stores a rival with the same ID just before each new user, as a concurrent request may.
-type racingStore struct{ *apitest.Users }
+type racingStore struct{ *users.Writer }
 
 func (s racingStore) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
 	rival := w.After
 	rival.Name = "rival"
-	if _, err := s.PutIdentity(ctx, rival, true); err != nil {
+	if err := s.PutIdentity(ctx, rival, true); err != nil {
 		return rival, err
 	}
-	return s.Users.Commit(ctx, w)
+	return s.Writer.Commit(ctx, w)
 }
 
 func TestConcurrentImportsDoNotShareAnID(t *testing.T) {
-	r := newFixtureWithIDs(t, func(c *apitest.Config) { c.Users.Store = racingStore{c.Users.Store.(*apitest.Users)} })
+	r := newFixtureWithIDs(t, func(c *apitest.Config) { c.Users.Service.Writer = racingStore{c.Users.Service.Writer.(*users.Writer)} })
 	got := importLines(r, `{"username":"eve","entryUUID":"same"}`)
 	if _, stored := r.Users.All[realm.Root]["eve"]; stored || !strings.Contains(got, `"failed":1`) {
 		t.Errorf("%s; eve is stored: %t", got, stored)

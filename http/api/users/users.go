@@ -6,15 +6,12 @@ import (
 	"errors"
 	"io"
 	"net/url"
-	"time"
 
-	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
-	"sojourn/internal/filter"
 	"sojourn/internal/realm"
-	"sojourn/internal/users/identity"
 )
 
 // Limits on user requests.
@@ -23,45 +20,6 @@ const (
 	maxUserPageSize    = 500       // users per page of query results
 	maxAttributes      = 200
 )
-
-// Store gives access to the users of all realms, whether they are stored locally or in an LDAP
-// directory. Names are compared by identity.Key. Methods return identity.ErrNotFound only if the
-// user definitely does not exist.
-type Store interface {
-	api.Users
-	// Candidates returns a page of up to limit users who may match the filter f, sorted by
-	// normalized name. The argument after is the last name of the previous page, or empty for the
-	// first page. No matching user is skipped, but users who do not match may be included.
-	Candidates(ctx context.Context, r realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error)
-	// FindIdentities returns a page of up to limit users who have a name or an email address that starts
-	// with text. The argument after is the previous page's Next. The error may be
-	// identity.ErrSearchUnsupported.
-	FindIdentities(ctx context.Context, r realm.Name, text, after string, limit int) (identity.SearchPage, error)
-	// Search returns the only user whose attribute has the given value, or identity.ErrAmbiguous if
-	// there are several.
-	Search(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error)
-	// DuplicateEmails returns up to limit email addresses that several users have, as an address or as
-	// a name.
-	DuplicateEmails(ctx context.Context, r realm.Name, limit int) ([]string, error)
-	// Commit creates, replaces or deletes a user: see account.Store. It gives a new user without an ID
-	// a random one.
-	Commit(ctx context.Context, w account.Write) (identity.Identity, error)
-	// CodeLocks returns the user's second factors, such as TOTP, that are locked at the time now
-	// after too many wrong one-time codes. Each maps to the end of its lockout.
-	CodeLocks(ctx context.Context, r realm.Name, name string, now time.Time) (map[identity.Authenticator]time.Time, error)
-	// HasPasswordHash reports whether h is the user's current password hash or the hash that the
-	// user was imported with. This keeps a repeated import from undoing later password changes.
-	HasPasswordHash(user identity.Identity, h identity.Hash) bool
-	// Hash hashes a password. It returns identity.ErrOverloaded, without doing any work, if the
-	// server is too busy.
-	Hash(ctx context.Context, password identity.Secret) (identity.Hash, error)
-}
-
-// Editor changes existing users: see account.Editor.
-type Editor interface {
-	Apply(ctx context.Context, r realm.Name, name string, edit account.Edit, by account.Actor) (identity.Identity, error)
-	RevokeAll(ctx context.Context, r realm.Name, name string, by account.Actor) error
-}
 
 // Sessions renews client-side sessions.
 type Sessions interface {
@@ -73,8 +31,7 @@ type Sessions interface {
 
 // Config holds the dependencies of the users API module. Every field is required.
 type Config struct {
-	Store    Store
-	Editor   Editor
+	Service  *users.Service
 	Sessions Sessions
 	Grants   Grants
 	// Client looks up an OAuth client. It returns realm.ErrNoClient if the client is inactive or
@@ -98,7 +55,7 @@ type Config struct {
 // Mount returns the operations of the PingAM-compatible users endpoint, or an error if a Config
 // field is missing.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Store == nil || c.Editor == nil || c.Sessions == nil || c.Grants == nil || c.Client == nil || c.Rand == nil || c.Stream == nil || c.Exported == nil {
+	if c.Service == nil || c.Sessions == nil || c.Grants == nil || c.Client == nil || c.Rand == nil || c.Stream == nil || c.Exported == nil {
 		return api.RouteTable{}, errors.New("users: every field is required")
 	}
 	return api.RouteTable{

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sojourn/http/api/apitest"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
@@ -279,10 +280,10 @@ func TestDeleteEndsSessions(t *testing.T) {
 }
 
 // editedWhileRead is a store in which a user changes the profile after each read.
-type editedWhileRead struct{ *apitest.Users }
+type editedWhileRead struct{ users.Store }
 
 func (s editedWhileRead) Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	user, err := s.Users.Identity(ctx, r, name)
+	user, err := s.Store.Identity(ctx, r, name)
 	if err == nil {
 		_, err = s.UpdateIdentity(ctx, r, name, identity.SetAttributes{Attributes: map[string][]string{"sn": append(user.Values("sn"), "x")}})
 	}
@@ -291,8 +292,7 @@ func (s editedWhileRead) Identity(ctx context.Context, r realm.Name, name string
 
 func TestEditsCannotPreventADemotionOrDeletion(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) {
-		store, _ := c.Users.Store.(*apitest.Users)
-		c.Users.Store = editedWhileRead{Users: store}
+		c.Users.Service.Store = editedWhileRead{Store: c.Users.Service.Store}
 	})
 	if _, err := r.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "bob", Admin: true}, true); err != nil {
 		t.Fatal(err)

@@ -75,13 +75,13 @@ func (c Config) passwordHash(ctx context.Context, r *api.Request, name string, u
 	if err := identity.CheckNewPassword(identity.Secret(u.Password), name, r.Settings.Passwords); err != nil {
 		return "", err
 	}
-	return c.Store.Hash(ctx, identity.Secret(u.Password))
+	return c.Service.Hash(ctx, identity.Secret(u.Password))
 }
 
 // newIdentity validates a submitted user and builds the identity to store, with its password
 // hashed. A role or a chosen ID requires a recent login.
 func (c Config) newIdentity(ctx context.Context, r *api.Request, u wire.User) (identity.Identity, error) {
-	name, err := api.ResolveUsername(ctx, c.Store, r.Realm, u.Name)
+	name, err := api.ResolveUsername(ctx, c.Service, r.Realm, u.Name)
 	if err != nil {
 		return identity.Identity{}, err
 	}
@@ -134,7 +134,7 @@ func (c Config) commitCreation(r *api.Request, w account.Write, requestedName st
 		return err
 	}
 	w.CreateGroups = r.Query.Get("createGroups") == "true"
-	_, err := c.Store.Commit(r.Context(), w)
+	_, err := c.Service.Commit(r.Context(), w)
 	if errors.Is(err, identity.ErrNameTaken) {
 		return service.Taken(wire.FieldUsername, "Identity "+requestedName+" already exists")
 	}
@@ -144,7 +144,7 @@ func (c Config) commitCreation(r *api.Request, w account.Write, requestedName st
 // writeCreatedUser responds with a new user as read back from the store, which includes its
 // generated ID.
 func (c Config) writeCreatedUser(r *api.Request, name, location string) error {
-	stored, err := c.Store.Identity(r.Context(), r.Realm, name)
+	stored, err := c.Service.Identity(r.Context(), r.Realm, name)
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (c Config) putUser(r *api.Request) error {
 	case role == realm.Support:
 		return c.updateAsSupport(r, name, u, precondition)
 	}
-	stored, err := c.Store.Identity(r.Context(), r.Realm, api.ResourceName(r))
+	stored, err := c.Service.Identity(r.Context(), r.Realm, api.ResourceName(r))
 	switch {
 	case errors.Is(err, identity.ErrNotFound) && precondition.IfMatch == "":
 		u.Name = api.ResourceName(r)
@@ -231,7 +231,7 @@ func (c Config) updateUser(r *api.Request, stored identity.Identity, u wire.User
 		return stored, nil
 	}
 	name := stored.Name
-	if stored, err = c.Editor.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, actor); err != nil {
+	if stored, err = c.Service.Apply(r.AuditContext(r.Context()), r.Realm, name, edit, actor); err != nil {
 		return stored, err
 	}
 	if (edit.Password != "" || edit.Change.Hash != "") && !actor.KeepSessions && !demoted && stored.Status != identity.Inactive && stored.Name == name {
@@ -293,10 +293,10 @@ func (c Config) deleteUser(r *api.Request) error {
 // one, the deletion is unconditional, so that users cannot prevent it by editing their profile.
 func (c Config) deleteAccount(r *api.Request, name string) (identity.Identity, error) {
 	ctx, actor := r.AuditContext(r.Context()), r.PlainActor()
-	stored, err := c.Store.Identity(ctx, r.Realm, name)
+	stored, err := c.Service.Identity(ctx, r.Realm, name)
 	if errors.Is(err, identity.ErrNotFound) { // an interrupted deletion by release 0.4.0 may have left sessions
 		cutoff := account.Deletion(identity.Identity{Realm: r.Realm, Name: name}, actor, r.Now).Cutoff
-		_, cutoffErr := c.Store.Commit(ctx, account.Write{Cutoff: cutoff})
+		_, cutoffErr := c.Service.Commit(ctx, account.Write{Cutoff: cutoff})
 		return stored, cmp.Or(cutoffErr, err)
 	}
 	precondition, preconditionErr := api.ParsePrecondition(r)
@@ -310,6 +310,6 @@ func (c Config) deleteAccount(r *api.Request, name string) (identity.Identity, e
 	if precondition.IfMatch == "" || precondition.IfMatch == "*" {
 		deletion.User.IfUnchanged = nil
 	}
-	_, err = c.Store.Commit(ctx, deletion)
+	_, err = c.Service.Commit(ctx, deletion)
 	return stored, err
 }

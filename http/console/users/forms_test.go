@@ -18,6 +18,7 @@ import (
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/ui"
 	"sojourn/http/console/users"
+	userservice "sojourn/http/service/users"
 	"sojourn/internal/mail"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
@@ -51,7 +52,7 @@ func TestListAndSearch(t *testing.T) {
 
 // limitedStore is a user store whose search fails.
 type limitedStore struct {
-	*apitest.Users
+	userservice.Store
 
 	err *error
 }
@@ -62,7 +63,7 @@ func (s limitedStore) FindIdentities(context.Context, realm.Name, string, string
 
 func TestSearchWithoutIndex(t *testing.T) {
 	err := identity.ErrSearchUnsupported
-	reader := newServerWith(t, func(c *apitest.Config) { c.Users.Store = limitedStore{c.Users.Store.(*apitest.Users), &err} }).SignIn("/", "wall")
+	reader := newServerWith(t, func(c *apitest.Config) { c.Users.Service.Store = limitedStore{c.Users.Service.Store, &err} }).SignIn("/", "wall")
 	reader.Get("/users?search=chi").Expect(http.StatusOK, "found only user names", "Chief Lee")
 	err = identity.ErrUnavailable
 	reader.Get("/users?search=chi").Expect(http.StatusServiceUnavailable, "not available")

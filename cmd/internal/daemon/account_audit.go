@@ -1,41 +1,12 @@
 package daemon
 
 import (
-	"context"
-	"io"
 	"slices"
 
 	"sojourn/actors/account"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/internal/users/identity"
 )
-
-// auditedStore wraps apiStore, and writes the creation, replacement and deletion of users to the audit
-// log. userSuffix is the suffix of users' universal IDs.
-type auditedStore struct {
-	apiStore
-
-	accounts   account.Store
-	changes    changeHistory
-	trail      *audit.Trail
-	userSuffix string
-}
-
-// Restore replaces the whole store with a backup, and retains the change history.
-func (a auditedStore) Restore(ctx context.Context, backup io.Reader) error {
-	return a.changes.RecordRestore(ctx, requestOrigin(ctx), func() error { return a.apiStore.Restore(ctx, backup) })
-}
-
-// Commit creates, replaces or deletes a user exactly as w says.
-func (a auditedStore) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
-	stored, err := a.accounts.Commit(ctx, w)
-	for _, part := range w.All() {
-		if err == nil && part.User != nil {
-			auditRecordWrite(a.trail, a.userSuffix, part.Before, part.After, requestTrace{By: w.Actor.Cause.By, Transaction: w.Actor.Transaction})
-		}
-	}
-	return stored, toAPIError(err)
-}
 
 // auditRecordWrite writes the audit events for the write of a whole user. before is zero for a creation,
 // and after for a deletion. A replacement by another account is a deletion and a creation.
