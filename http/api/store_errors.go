@@ -20,6 +20,7 @@ func MapStoreError(err error) (Error, bool) {
 		setting   *realm.SettingError
 		template  *mail.TemplateError
 		attribute *wire.AttributeError
+		field     *service.FieldError
 		forbidden *service.ForbiddenError
 	)
 	switch {
@@ -48,6 +49,8 @@ func MapStoreError(err error) (Error, bool) {
 		return BadRequest(err.Error()).withCause(wire.CodeInvalid, "_hash"), true
 	case errors.As(err, &attribute):
 		return BadRequest(attribute.Error()).withCause(wire.CodeInvalid, attribute.Name), true
+	case errors.As(err, &field):
+		return InvalidAttribute(field.Field, field.Problem), true
 	case errors.As(err, &template):
 		return InvalidAttribute(template.Field, template.Detail), true
 	case errors.As(err, &setting):

@@ -28,18 +28,3 @@ func FindAccountName(ctx context.Context, users Users, realmName realm.Name, nam
 	}
 	return found.Name, nil
 }
-
-// ResolveUsername returns the username without invisible characters, which users may paste by
-// accident. If an existing user's name does contain those characters, that name is returned
-// instead. The result need not belong to an existing user.
-func ResolveUsername(ctx context.Context, users Users, realmName realm.Name, name string) (string, error) {
-	cleaned := identity.StripInvisible(name)
-	if cleaned == name {
-		return cleaned, nil
-	}
-	found, err := users.Identity(ctx, realmName, name)
-	if errors.Is(err, identity.ErrNotFound) {
-		return cleaned, nil
-	}
-	return found.Name, err
-}

@@ -2,7 +2,11 @@
 // turns each into a status code.
 package service
 
-import "sojourn/http/wire"
+import (
+	"fmt"
+
+	"sojourn/http/wire"
+)
 
 // InvalidError wraps an error caused by invalid input, such as a value that is too large for the store. Its message
 // is meant for the caller. Field may name the invalid value.
@@ -13,6 +17,16 @@ type InvalidError struct {
 
 func (e *InvalidError) Error() string { return e.Err.Error() }
 func (e *InvalidError) Unwrap() error { return e.Err }
+
+// Invalid returns an *InvalidError with a formatted message.
+func Invalid(field, format string, args ...any) error {
+	return &InvalidError{Err: fmt.Errorf(format, args...), Field: field}
+}
+
+// FieldError refuses the value of one field. Problem says why, without naming the field.
+type FieldError struct{ Field, Problem string }
+
+func (e *FieldError) Error() string { return e.Field + ": " + e.Problem }
 
 // ConflictError refuses an operation that conflicts with the current state, such as removing a member that the
 // quorum needs. Reason is meant for the caller. Cause is optional.

@@ -45,10 +45,32 @@ func (f *Fixture) newServices() (*users.Service, *users.Writer, *groups.Service)
 		Notify:        func(account.Event) ([]token.Put, error) { return nil, nil },
 		OnRecordWrite: func(_, _ identity.Identity, _ account.Actor) {},
 	}
+	byRealm := userstore.ByRealm{Default: embedded}
 	return &users.Service{
-		Store: store, Writer: writer, Users: userstore.ByRealm{Default: embedded}, Hash: f.Users.Hash, Hashing: hashing, KeepImported: true,
-		Editor: &account.Editor{Users: f.Users, Hash: f.Users.HashPassword, Store: writer, Now: now},
+		Store: store, Writer: writer, Users: byRealm, Hash: f.Users.Hash, Hashing: hashing, KeepImported: true,
+		Editor: &account.Editor{Users: fakePasswords{ByRealm: byRealm, users: f.Users}, Hash: f.Users.HashPassword, Store: writer, Now: now},
 	}, writer, groupService
+}
+
+type fakePasswords struct {
+	userstore.ByRealm
+
+	users *Users
+}
+
+// Authenticate checks a password against the user's fake hash. It does not count failures or lock
+// accounts.
+func (m fakePasswords) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
+	i, err := m.Lookup(ctx, r, name)
+	switch given, _ := m.users.Hash(ctx, password); {
+	case err != nil:
+		return identity.Unknown, i, err
+	case i.Status == identity.Inactive:
+		return identity.Locked, i, nil
+	case i.Hash != given:
+		return identity.Mismatch, i, nil
+	}
+	return identity.Match, i, nil
 }
 
 // write applies w and returns the stored user. The caller must hold m.mu.
@@ -113,11 +135,6 @@ func (s sessionCommitter) Commit(ctx context.Context, tx record.Transaction, cut
 // AllEndedSince always returns false, because only journeys need it to retry an account change.
 func (sessionCommitter) AllEndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
 	return false, nil
-}
-
-// SearchIdentity implements users.Store.
-func (m *Users) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
-	return m.Search(ctx, r, attribute, value)
 }
 
 // cutOff deletes the sessions that c covers, and notes a closed account in m.ClosedAccounts. The

@@ -47,9 +47,9 @@ func (m *Users) Lookup(ctx context.Context, r realm.Name, name string) (identity
 	return m.Identity(ctx, r, name)
 }
 
-// Search returns the realm's only user whose attribute has the given value, ignoring case. It
+// SearchIdentity returns the realm's only user whose attribute has the given value, ignoring case. It
 // returns identity.ErrNotFound if there is none, and identity.ErrAmbiguous if there are several.
-func (m *Users) Search(_ context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
+func (m *Users) SearchIdentity(_ context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.search(r, attribute, value)
@@ -66,26 +66,6 @@ func (m *Users) search(r realm.Name, attribute, value string) (identity.Identity
 		}
 	}
 	return found, cmp.Or(m.Fail, err)
-}
-
-// Update applies a change to a user by calling UpdateIdentity.
-func (m *Users) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	return m.UpdateIdentity(ctx, r, name, c)
-}
-
-// Authenticate checks a password against the user's fake hash. It does not count failures or lock
-// accounts.
-func (m *Users) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
-	i, err := m.Identity(ctx, r, name)
-	switch given, _ := m.Hash(ctx, password); {
-	case err != nil:
-		return identity.Unknown, i, err
-	case i.Status == identity.Inactive:
-		return identity.Locked, i, nil
-	case i.Hash != given:
-		return identity.Mismatch, i, nil
-	}
-	return identity.Match, i, nil
 }
 
 // HashPassword adapts Hash to the signature that account.Editor needs.

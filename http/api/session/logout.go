@@ -9,6 +9,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
@@ -197,7 +198,7 @@ func (h *handler) logoutByUser(r *api.Request) error {
 	if username == "" {
 		return api.BadRequest("The username is missing")
 	}
-	if username, err = api.ResolveUsername(r.Context(), h.Users, r.Realm, username); err != nil {
+	if username, err = users.ResolveName(r.Context(), h.Users.Identity, r.Realm, username); err != nil {
 		return err
 	}
 	user := session.Principal{Realm: r.Realm, Username: username}

@@ -5,6 +5,7 @@ import (
 
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
 	"sojourn/internal/realm"
@@ -94,7 +95,7 @@ func (h *handler) parseSessionFilter(r *api.Request) (sessionFilter, error) {
 		case term.Value == "":
 			return criteria, api.BadRequest("The " + term.Attribute + " in the query filter must not be empty")
 		case term.Attribute == "username":
-			if criteria.user.Username, err = api.ResolveUsername(r.Context(), h.Users, r.Realm, term.Value); err != nil {
+			if criteria.user.Username, err = users.ResolveName(r.Context(), h.Users.Identity, r.Realm, term.Value); err != nil {
 				return criteria, err
 			}
 		case term.Attribute == "sessionHandle":

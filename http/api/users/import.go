@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -16,11 +15,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"sojourn/actors/account"
 	"sojourn/actors/callback"
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
-	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 )
@@ -34,18 +32,14 @@ const (
 // importUsers creates users from a request body of JSON lines, one wire.User per line. An invalid
 // line is counted and skipped. A store outage aborts the import, which is safe to repeat.
 //
-// Existing users are left unchanged unless the request has overwrite=true. See importer.updateExisting.
+// Existing users are left unchanged unless the request has overwrite=true.
 func (c Config) importUsers(r *api.Request) error {
-	im := &importer{
-		Config:              c,
-		r:                   r,
-		unique:              c.newUniquenessChecker(r),
-		overwrite:           r.Query.Get("overwrite") == "true",
-		allowDifferentID:    r.Query.Get("allowDifferentId") == "true",
-		allowAdministrators: r.Query.Get("allowAdministrators") == "true",
-	}
-	im.actor = r.PlainActor()
-	im.actor.Bulk = true
+	im := &importer{r: r, Import: users.Import{
+		Request:             c.request(r),
+		Overwrite:           r.Query.Get("overwrite") == "true",
+		AllowDifferentID:    r.Query.Get("allowDifferentId") == "true",
+		AllowAdministrators: r.Query.Get("allowAdministrators") == "true",
+	}}
 	im.report.Errors = []wire.ImportError{}
 	group, ctx := errgroup.WithContext(r.AuditContext(r.Context()))
 	group.SetLimit(importConcurrency)
@@ -78,14 +72,9 @@ func (c Config) importUsers(r *api.Request) error {
 
 // importer holds the state of one import request.
 type importer struct {
-	Config
+	users.Import
 
 	r      *api.Request
-	actor  account.Actor
-	unique *uniquenessChecker
-
-	overwrite, allowDifferentID, allowAdministrators bool
-
 	mu     sync.Mutex
 	report wire.ImportReport
 	// newLines lists the input line numbers of the users that this import has created, or may have.
@@ -109,7 +98,7 @@ func (im *importer) describeInterruption(err error) error {
 // whole import must stop, because of an outage, overload or cancellation, or because the caller must
 // log in again.
 func (im *importer) importLine(ctx context.Context, lineNum int, line []byte) error {
-	created, err := im.storeLine(ctx, line)
+	created, err := im.StoreLine(ctx, line)
 	im.mu.Lock()
 	defer im.mu.Unlock()
 	if created {
@@ -128,7 +117,7 @@ func (im *importer) importLine(ctx context.Context, lineNum int, line []byte) er
 		}
 	case created:
 		im.report.Created++
-	case im.overwrite:
+	case im.Overwrite:
 		im.report.Replaced++
 	default:
 		im.report.Existing++
@@ -156,57 +145,4 @@ func (im *importer) errorMessage(err error) string {
 	}
 	apiErr, _ := im.r.ToAPIError(err)
 	return cmp.Or(apiErr.Message, api.ReasonPhrase(apiErr.Status))
-}
-
-// maxWriteAttempts limits the attempts to import a user who is being changed concurrently.
-const maxWriteAttempts = 5
-
-// storeLine parses one import line and creates the user, or updates an existing user if overwriting
-// is enabled. It retries after concurrent changes. If it returns an error and created is true, the
-// user did not exist and may have been stored.
-func (im *importer) storeLine(ctx context.Context, line []byte) (created bool, err error) {
-	var u wire.User
-	if err := u.UnmarshalJSON(line); err != nil {
-		return false, err
-	}
-	if err := validateUser(u); err != nil {
-		return false, err
-	}
-	if err := identity.CheckName(identity.StripInvisible(u.Name)); err != nil {
-		return false, err
-	}
-	id, err := extractID(&u)
-	if err != nil {
-		return false, err
-	}
-	for range maxWriteAttempts {
-		stored, err := im.Service.Identity(ctx, im.r.Realm, u.Name)
-		switch {
-		case errors.Is(err, identity.ErrNotFound):
-			user, err := im.newIdentity(ctx, im.r, withID(u, cmp.Or(id, u.StableID)))
-			if err != nil {
-				return false, err
-			}
-			if created, err := im.unique.create(ctx, user, im.actor); created || err != nil {
-				return true, err
-			}
-		case err != nil || !im.overwrite:
-			return false, err
-		default:
-			if err := im.updateExisting(ctx, stored, u, id); !errors.Is(err, realm.ErrConflict) {
-				return false, err
-			}
-		}
-	}
-	return false, realm.ErrConflict
-}
-
-// withID returns u with its ID attribute set to id, or u unchanged if id is empty.
-func withID(u wire.User, id string) wire.User {
-	if id != "" {
-		attributes := map[string][]string{identity.AttributeID: {id}}
-		maps.Copy(attributes, u.Attributes)
-		u.Attributes = attributes
-	}
-	return u
 }

@@ -13,6 +13,7 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/cts/token"
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/mail"
 	"sojourn/internal/realm"
@@ -45,7 +46,9 @@ func (c Config) invite(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return c.issueInvitation(r, user, role, body, func(edit account.Edit) (identity.Identity, error) { return c.applyEdit(r, user.Name, edit) })
+	return c.issueInvitation(r, user, role, body, func(edit account.Edit) (identity.Identity, error) {
+		return c.applyEdit(r, user.Name, edit)
+	})
 }
 
 // inviteNewUser creates a user together with an invitation.
@@ -58,14 +61,11 @@ func (c Config) inviteNewUser(r *api.Request) error {
 	if json.Unmarshal(body, &request) != nil || request.User == nil {
 		return api.BadRequest(`The body must be a JSON object with the field "user", and optionally "invitation"`)
 	}
-	var u wire.User
-	if err := u.UnmarshalJSON(request.User); err != nil {
+	u, err := users.Decode(request.User)
+	if err != nil {
 		return err
 	}
-	if err := validateUser(u); err != nil {
-		return err
-	}
-	user, err := c.newIdentity(r.Context(), r, u)
+	user, err := c.request(r).NewUser(r.Context(), u)
 	if err == nil {
 		user, err = user.WithNewID(c.Rand, r.Now)
 	}

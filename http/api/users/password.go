@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -117,7 +118,7 @@ func (c Config) logoutOthers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if name, err = api.ResolveUsername(r.Context(), c.Service, r.Realm, name); err != nil {
+	if name, err = users.ResolveName(r.Context(), c.Service.Identity, r.Realm, name); err != nil {
 		return err
 	}
 	callerSess, err := callerSession(r)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
@@ -68,17 +69,14 @@ func patchToUpdate(patch []wire.PatchOperation, current identity.Identity) (u wi
 	if err != nil {
 		return u, err
 	}
-	if err := u.UnmarshalJSON(data); err != nil {
-		return u, err
-	}
-	return u, validateUser(u)
+	return users.Decode(data)
 }
 
 // applyPatch applies the patch operations and returns the new values of the attributes that they
 // change. The function currentValues supplies an attribute's values before the patch. Nested
 // attributes are keyed by their path.
 func applyPatch(patch []wire.PatchOperation, currentValues func(attribute string) []string) (map[string][]string, error) {
-	if len(patch) > maxAttributes {
+	if len(patch) > users.MaxAttributes {
 		return nil, api.BadRequest("Too many operations: split the patch into several requests")
 	}
 	changed := map[string][]string{}

@@ -9,6 +9,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/filter"
 	"sojourn/internal/realm"
@@ -135,7 +136,7 @@ func writeUserPage(r *api.Request, users []identity.Identity, role realm.Role, c
 func (c Config) normalizeUsernames(r *api.Request, f filter.Filter) (err error) {
 	filter.Walk(f, func(part filter.Filter) {
 		if eq, ok := part.(*filter.Comparison); ok && err == nil && eq.Op == "eq" && filter.IsUsernameField(eq.Attribute) {
-			eq.Value, err = api.ResolveUsername(r.Context(), c.Service, r.Realm, eq.Value)
+			eq.Value, err = users.ResolveName(r.Context(), c.Service.Identity, r.Realm, eq.Value)
 			if key := identity.Key(eq.Value); identity.SameAddress(key, eq.Value) {
 				eq.Value = key
 			}

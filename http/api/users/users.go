@@ -18,7 +18,6 @@ import (
 const (
 	maxImportLineBytes = 256 << 10 // size of one user's JSON line in an import
 	maxUserPageSize    = 500       // users per page of query results
-	maxAttributes      = 200
 )
 
 // Sessions renews client-side sessions.

@@ -30,10 +30,6 @@ const MaxDescriptionBytes = 1024
 // ErrNotFound is wrapped with the name of the missing group. A Service also returns the errors of package service.
 var ErrNotFound = errors.New("there is no such group")
 
-func invalid(field, format string, args ...any) error {
-	return &service.InvalidError{Err: fmt.Errorf("invalid group: "+format, args...), Field: field}
-}
-
 func conflict(format string, args ...any) error {
 	return &service.ConflictError{Reason: fmt.Sprintf(format, args...)}
 }
@@ -163,10 +159,10 @@ type Fields struct {
 // check returns a *service.InvalidError if a value is not allowed.
 func (f Fields) check() error {
 	if d := f.Description; d != nil && (len(*d) > MaxDescriptionBytes || !utf8.ValidString(*d) || strings.ContainsFunc(*d, unicode.IsControl)) {
-		return invalid("description", "the description must be one line of at most %d bytes", MaxDescriptionBytes)
+		return service.Invalid("description", "invalid group: the description must be one line of at most %d bytes", MaxDescriptionBytes)
 	}
 	if f.ID != "" && (len(f.ID) != len(uuid.Nil.String()) || uuid.Validate(f.ID) != nil) {
-		return invalid("_stableId", "the ID must be a UUID")
+		return service.Invalid("_stableId", "invalid group: the ID must be a UUID")
 	}
 	return nil
 }

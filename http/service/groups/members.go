@@ -9,6 +9,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/cts/record"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
@@ -41,7 +42,7 @@ func (s *Service) RemoveMember(ctx context.Context, r realm.Name, name, username
 // SetUserGroups replaces a user's groups with existing groups.
 func (s *Service) SetUserGroups(ctx context.Context, r realm.Name, username string, names []string, actor account.Actor) error {
 	if len(names) > MaxListed {
-		return invalid("", "the list has more than %d groups", MaxListed)
+		return service.Invalid("", "invalid group: the list has more than %d groups", MaxListed)
 	}
 	isKept := func(group string) bool {
 		return group == "" || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, group) })
@@ -54,7 +55,7 @@ func (s *Service) SetUserGroups(ctx context.Context, r realm.Name, username stri
 // ChangeUserGroups takes a user out of some groups and into others, which it creates if necessary.
 func (s *Service) ChangeUserGroups(ctx context.Context, r realm.Name, username string, leave, join []string, actor account.Actor) error {
 	if len(leave)+len(join) > MaxListed {
-		return invalid("", "the lists have more than %d groups", MaxListed)
+		return service.Invalid("", "invalid group: the lists have more than %d groups", MaxListed)
 	}
 	get := func(ctx context.Context, r realm.Name, name string) (Group, error) {
 		if slices.Contains(leave, name) {
@@ -85,7 +86,7 @@ func (s *Service) planGroupsOf(ctx context.Context, user identity.Identity, acto
 	c := Change{Realm: user.Realm, Actor: actor}
 	names := user.Groups()
 	if len(names) > MaxListed {
-		return c, invalid("", "the user has more than %d groups", MaxListed)
+		return c, service.Invalid("", "invalid group: the user has more than %d groups", MaxListed)
 	}
 	for _, name := range names {
 		if slices.ContainsFunc(c.Groups, func(w realm.ConditionalWrite) bool { return w.ID == realm.GroupKey(name) }) {
@@ -168,13 +169,13 @@ func (s *Service) changeMemberships(
 // planMembers adds the writes that make the named users the only members of g to c.
 func (s *Service) planMembers(ctx context.Context, c *Change, g Group, usernames []string) error {
 	if max(len(usernames), g.Members) > MaxListed {
-		return invalid("uniqueMember", "a list of members can replace at most %d members: add and remove members one by one", MaxListed)
+		return service.Invalid("uniqueMember", "invalid group: a list of members can replace at most %d members: add and remove members one by one", MaxListed)
 	}
 	listed := map[string]bool{}
 	for _, username := range usernames {
 		user, err := s.Store.Identity(ctx, c.Realm, username)
 		if errors.Is(err, identity.ErrNotFound) {
-			return invalid("uniqueMember", "the member %.100q is not a user of realm %s", username, c.Realm)
+			return service.Invalid("uniqueMember", "invalid group: the member %.100q is not a user of realm %s", username, c.Realm)
 		}
 		if err == nil && !listed[user.Name] && !user.InGroup(g.Name) {
 			err = s.planMemberships(c, user, nil, []string{g.Name})

@@ -69,7 +69,7 @@ func (s *Service) Candidates(ctx context.Context, realmName realm.Name, f filter
 		return userstore.Candidates(ctx, s.Store, realmName, f, after, limit)
 	}
 	if name := d.UnreadAttribute(f); name != "" {
-		return nil, &service.InvalidError{Err: fmt.Errorf("%s can be filtered only by uid, inetUserStatus, %s, not by %.100s", d.MessagePrefix(), strings.Join(d.Attributes(), ", "), name)}
+		return nil, service.Invalid("", "%s can be filtered only by uid, inetUserStatus, %s, not by %.100s", d.MessagePrefix(), strings.Join(d.Attributes(), ", "), name)
 	}
 	found, err := d.Users(ctx, realmName, f, after, limit)
 	if errors.Is(err, ldap.ErrTooMany) {
@@ -111,37 +111,27 @@ func (s *Service) DuplicateEmails(ctx context.Context, realmName realm.Name, lim
 	return s.Store.DuplicateEmails(ctx, realmName, limit)
 }
 
-// Commit creates, replaces or deletes a user, and gives a new one an ID. It fails for realms whose users are in LDAP.
-func (s *Service) Commit(ctx context.Context, w account.Write) (_ identity.Identity, err error) {
-	parts := w.All()
-	for i := range parts {
-		if parts[i], err = s.prepareWrite(ctx, parts[i]); err != nil {
-			return identity.Identity{}, err
-		}
-	}
-	parts[0].With = parts[1:]
-	return s.Writer.Commit(ctx, parts[0])
-}
-
-func (s *Service) prepareWrite(ctx context.Context, w account.Write) (_ account.Write, err error) {
+// commit creates, replaces or deletes a user, and gives a new one an ID. It fails for realms whose users are in LDAP.
+func (s *Service) commit(ctx context.Context, w account.Write) (err error) {
 	if w.User == nil {
-		return w, nil
+		_, err = s.Writer.Commit(ctx, w)
+		return err
 	}
 	switch d, isLDAP := s.Directories[w.User.Realm.Key()]; {
 	case isLDAP && w.User.IsDeletion():
-		return w, d.readOnlyError("delete users in the LDAP directory")
+		err = d.readOnlyError("delete users in the LDAP directory")
 	case isLDAP:
-		return w, d.readOnlyError("add and replace users in the LDAP directory")
+		err = d.readOnlyError("add and replace users in the LDAP directory")
 	case w.User.Record != nil:
-		if w, err = s.prepareRecord(ctx, w); err != nil {
-			return w, err
-		}
+		w, err = s.prepareRecord(ctx, w)
 	}
-	if w.Before.Name == "" {
-		return w, nil
+	if err == nil && w.Before.Name != "" { // a later user of this name must not inherit a lockout for wrong one-time codes
+		err = s.Users.UnlockCodes(ctx, w.User.Realm, w.User.Name)
 	}
-	// A later user of this name must not inherit a lockout for wrong one-time codes.
-	return w, s.Users.UnlockCodes(ctx, w.User.Realm, w.User.Name)
+	if err == nil {
+		_, err = s.Writer.Commit(ctx, w)
+	}
+	return err
 }
 
 // prepareRecord returns w with an ID for its new account, and with the password hash to store.
@@ -245,10 +235,4 @@ func (k FingerprintKey) Fingerprint(hash identity.Hash) identity.Digest {
 	mac := hmac.New(sha256.New, k)
 	mac.Write([]byte("imported\x00" + string(hash)))
 	return identity.Digest(mac.Sum(nil)[:len(identity.Digest{})])
-}
-
-// HasPasswordHash reports whether hash is the user's current password hash, or the hash with which
-// the user was imported.
-func (s *Service) HasPasswordHash(user identity.Identity, hash identity.Hash) bool {
-	return hash == user.Hash || user.ImportedHash == s.Fingerprints.Fingerprint(hash)
 }
