@@ -726,7 +726,7 @@ paths:
       tags: [Groups]
       operationId: renameGroup
       summary: Rename a group
-      description: Requires the administrator role.
+      description: Also updates the realm's settings, OAuth clients and identity providers that list the group. Requires the administrator role.
       parameters:
         - {name: _action, in: query, required: true, schema: {type: string, enum: [rename]}}
         - {$ref: '#/components/parameters/IfMatch'}
@@ -4361,6 +4361,10 @@ components:
         detail:
           type: object
           description: Depends on the error. Examples are `errorCode`, `failureUrl`, `role`, `freshLogin` and `validAttributes`.
+          properties:
+            code: {description: 'Why the request was refused: `invalid`, `taken` or `unknownRealm`. Later releases may add codes. In a failed login, the journey defines this key.'}
+            field: {description: 'The name of the refused value, such as `username` or `journeys.replicas`.'}
+            problem: {description: 'What is wrong with that value, without its name.'}
     ErrorV1:
       type: object
       description: An error from version 1 of `authenticate`.

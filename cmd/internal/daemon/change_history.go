@@ -8,7 +8,6 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/catalog"
-	"sojourn/actors/groups"
 	"sojourn/actors/node"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/http/api"
@@ -16,6 +15,7 @@ import (
 	"sojourn/http/journeyhistory"
 	"sojourn/http/server"
 	"sojourn/http/service/config"
+	"sojourn/http/service/groups"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )

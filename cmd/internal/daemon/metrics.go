@@ -46,7 +46,7 @@ func (d *Daemon) sampleMetrics() metrics.Sample {
 		s.AuditDropped = &dropped
 	}
 	for _, directory := range d.directories {
-		s.Directories[string(directory.realm)] = directory.Metrics()
+		s.Directories[string(directory.Realm)] = directory.Metrics()
 	}
 	return s
 }

@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"errors"
-	"net/http"
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
@@ -138,12 +137,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 
 // mapError converts the errors of the configuration service and the stores to HTTP errors.
 func mapError(err error) (api.Error, bool) {
-	if invalid, isInvalid := errors.AsType[*config.InvalidError](err); isInvalid {
-		return api.BadRequest(api.ShortenTo(invalid.Reason, api.MaxDetailBytes)), true
-	}
-	switch conflict, isConflict := errors.AsType[*config.ConflictError](err); {
-	case isConflict:
-		return api.Error{Status: http.StatusConflict, Message: conflict.Reason}, true
+	switch {
 	case errors.Is(err, config.ErrTooLarge):
 		return api.ErrTooLarge, true
 	case errors.Is(err, record.ErrTooLarge):

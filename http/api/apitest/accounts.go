@@ -3,50 +3,74 @@ package apitest
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"maps"
 	"time"
 
 	"sojourn/actors/account"
+	"sojourn/cts/record"
 	"sojourn/cts/session"
+	"sojourn/cts/token"
+	"sojourn/http/service/config"
+	"sojourn/http/service/groups"
+	"sojourn/http/service/users"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
+	"sojourn/internal/users/userstore"
 )
 
-// Commit implements account.Store. It changes nothing if either fake store is set to fail.
-func (m *Users) Commit(_ context.Context, w account.Write) (identity.Identity, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.sessions.mu.Lock()
-	defer m.sessions.mu.Unlock()
-	for _, other := range w.With {
-		if _, err := m.commit(other); err != nil {
-			return identity.Identity{}, err
-		}
+// newServices returns the real services for users and groups on the fixture's stores. Only passwords are faked.
+func (f *Fixture) newServices() (*users.Service, *users.Writer, *groups.Service) {
+	store := userStore{documents: f.Docs, Users: f.Users}
+	now := func() time.Time { return f.Now }
+	hashing, err := userstore.NewHashPool(userstore.HashPoolConfig{Rand: rand.Reader})
+	if err != nil {
+		f.T.Fatal(err)
 	}
-	return m.commit(w)
+	embedded, err := userstore.NewEmbedded(userstore.EmbeddedConfig{Users: store, HashPool: hashing, Rand: rand.Reader, Now: now})
+	if err != nil {
+		f.T.Fatal(err)
+	}
+	groupService := &groups.Service{
+		Store: store, Rand: rand.Reader, Now: now,
+		CheckRealm: func(realm.Name) error { return nil },
+		Config:     func(account.Actor) *config.Service { return f.Service },
+		Describe:   func(context.Context, groups.Change) []realm.DocumentWrite { return nil },
+		PrepareJob: func(realm.Name, string) (token.Put, error) { return token.Put{}, nil },
+		OnChange:   func(groups.Change) {},
+	}
+	writer := &users.Writer{
+		Store: store, Sessions: sessionCommitter{store: store, sessions: f.Store}, Groups: groupService, Passwords: embedded,
+		Describe:      func(context.Context, account.Event) []realm.DocumentWrite { return nil },
+		Notify:        func(account.Event) ([]token.Put, error) { return nil, nil },
+		OnRecordWrite: func(_, _ identity.Identity, _ account.Actor) {},
+	}
+	byRealm := userstore.ByRealm{Default: embedded}
+	return &users.Service{
+		Store: store, Writer: writer, Users: byRealm, Hash: f.Users.Hash, Hashing: hashing, KeepImported: true,
+		Editor: &account.Editor{Users: fakePasswords{ByRealm: byRealm, users: f.Users}, Hash: f.Users.HashPassword, Store: writer, Now: now},
+	}, writer, groupService
 }
 
-// commit applies w alone. The caller must hold the locks of both stores.
-func (m *Users) commit(w account.Write) (identity.Identity, error) {
-	if w.Cutoff != nil && m.sessions.Fail != nil {
-		return identity.Identity{}, m.sessions.Fail
+type fakePasswords struct {
+	userstore.ByRealm
+
+	users *Users
+}
+
+// Authenticate checks a password against the user's fake hash. It does not count failures or lock
+// accounts.
+func (m fakePasswords) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
+	i, err := m.Lookup(ctx, r, name)
+	switch given, _ := m.users.Hash(ctx, password); {
+	case err != nil:
+		return identity.Unknown, i, err
+	case i.Status == identity.Inactive:
+		return identity.Locked, i, nil
+	case i.Hash != given:
+		return identity.Mismatch, i, nil
 	}
-	stored := w.After
-	if w.User != nil {
-		var err error
-		if stored, err = m.write(*w.User); err != nil {
-			return identity.Identity{}, err
-		}
-	}
-	if w.OldName != nil {
-		if _, err := m.write(*w.OldName); err != nil {
-			return identity.Identity{}, err
-		}
-	}
-	if w.Cutoff != nil {
-		m.sessions.cutOff(*w.Cutoff)
-	}
-	return stored, nil
+	return identity.Match, i, nil
 }
 
 // write applies w and returns the stored user. The caller must hold m.mu.
@@ -57,7 +81,7 @@ func (m *Users) write(w identity.Write) (identity.Identity, error) {
 	case m.Fail != nil:
 		return user, m.Fail
 	case exists && w.IfAbsent:
-		return user, identity.ErrNameTaken
+		return user, record.ErrExists
 	case !exists && (w.Record == nil || w.IfUnchanged != nil):
 		return user, identity.ErrNotFound
 	case !cmp.Or(w.IfUnchanged, &condition).Matches(user):
@@ -87,14 +111,30 @@ func (m *Users) write(w identity.Write) (identity.Identity, error) {
 	return user, nil
 }
 
-// AllEndedSince always returns false, because only journeys need it to retry an account change.
-func (*Users) AllEndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
-	return false, nil
+// sessionCommitter implements users.Sessions.
+type sessionCommitter struct {
+	store    userStore
+	sessions *Sessions
 }
 
-// SearchIdentity implements admin.Users.
-func (m *Users) SearchIdentity(ctx context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
-	return m.Search(ctx, r, attribute, value)
+// Commit changes nothing if the fake session store is set to fail.
+func (s sessionCommitter) Commit(ctx context.Context, tx record.Transaction, cutoffs ...session.Cutoff) (result record.OperationResult, err error) {
+	s.sessions.mu.Lock()
+	defer s.sessions.mu.Unlock()
+	if err = s.sessions.Fail; err == nil {
+		result, err = s.store.Commit(ctx, tx)
+	}
+	for _, cutoff := range cutoffs {
+		if err == nil {
+			s.sessions.cutOff(cutoff)
+		}
+	}
+	return result, err
+}
+
+// AllEndedSince always returns false, because only journeys need it to retry an account change.
+func (sessionCommitter) AllEndedSince(context.Context, realm.Name, string, time.Time) (bool, error) {
+	return false, nil
 }
 
 // cutOff deletes the sessions that c covers, and notes a closed account in m.ClosedAccounts. The

@@ -15,7 +15,6 @@ import (
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
 	"sojourn/http/wire"
-	"sojourn/internal/filter"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -28,8 +27,6 @@ type Users struct {
 	// Exports lists the realm of each user export that was reported to this fake store, for tests
 	// to check.
 	Exports []realm.Name
-
-	sessions *Sessions // where Commit applies cutoffs
 }
 
 func (m *Users) Identity(_ context.Context, r realm.Name, name string) (identity.Identity, error) {
@@ -45,19 +42,14 @@ func (m *Users) Identity(_ context.Context, r realm.Name, name string) (identity
 	return i, nil
 }
 
-// CodeLocks implements users.Store. This store checks no one-time codes, so none are locked.
-func (*Users) CodeLocks(context.Context, realm.Name, string, time.Time) (map[identity.Authenticator]time.Time, error) {
-	return map[identity.Authenticator]time.Time{}, nil
-}
-
 // Lookup returns the same user as Identity, because this store has no LDAP directory.
 func (m *Users) Lookup(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
 	return m.Identity(ctx, r, name)
 }
 
-// Search returns the realm's only user whose attribute has the given value, ignoring case. It
+// SearchIdentity returns the realm's only user whose attribute has the given value, ignoring case. It
 // returns identity.ErrNotFound if there is none, and identity.ErrAmbiguous if there are several.
-func (m *Users) Search(_ context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
+func (m *Users) SearchIdentity(_ context.Context, r realm.Name, attribute, value string) (identity.Identity, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.search(r, attribute, value)
@@ -74,26 +66,6 @@ func (m *Users) search(r realm.Name, attribute, value string) (identity.Identity
 		}
 	}
 	return found, cmp.Or(m.Fail, err)
-}
-
-// Update applies a change to a user by calling UpdateIdentity.
-func (m *Users) Update(ctx context.Context, r realm.Name, name string, c identity.Change) (identity.Identity, error) {
-	return m.UpdateIdentity(ctx, r, name, c)
-}
-
-// Authenticate checks a password against the user's fake hash. It does not count failures or lock
-// accounts.
-func (m *Users) Authenticate(ctx context.Context, r realm.Name, name string, password identity.Secret, _ identity.Guess) (identity.Verdict, identity.Identity, error) {
-	i, err := m.Identity(ctx, r, name)
-	switch given, _ := m.Hash(ctx, password); {
-	case err != nil:
-		return identity.Unknown, i, err
-	case i.Status == identity.Inactive:
-		return identity.Locked, i, nil
-	case i.Hash != given:
-		return identity.Mismatch, i, nil
-	}
-	return identity.Match, i, nil
 }
 
 // HashPassword adapts Hash to the signature that account.Editor needs.
@@ -117,12 +89,6 @@ func (m *Users) Identities(_ context.Context, r realm.Name, after string, limit 
 		}
 	}
 	return found, nil
-}
-
-// Candidates returns a page of users and ignores the filter, which only an LDAP directory would
-// use.
-func (m *Users) Candidates(ctx context.Context, r realm.Name, _ filter.Filter, after string, limit int) ([]identity.Identity, error) {
-	return m.Identities(ctx, r, after, limit)
 }
 
 // FindIdentities implements users.Store. It reads all users, and sorts them by username.
@@ -167,9 +133,6 @@ func (m *Users) UpdateIdentity(_ context.Context, r realm.Name, name string, c i
 	defer m.mu.Unlock()
 	return m.write(identity.Write{Realm: r, Name: name, Change: c})
 }
-
-// HasPasswordHash implements users.Store.
-func (m *Users) HasPasswordHash(user identity.Identity, h identity.Hash) bool { return user.Hash == h }
 
 // Hash validates a password and returns a fake hash: "hash of " followed by the password.
 func (m *Users) Hash(_ context.Context, password identity.Secret) (identity.Hash, error) {

@@ -6,8 +6,10 @@ import (
 	"net/http"
 	"strings"
 
-	"sojourn/actors/groups"
 	"sojourn/http/api"
+	"sojourn/http/service"
+	"sojourn/http/service/groups"
+	"sojourn/http/wire"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -20,7 +22,7 @@ func (c Config) createGroup(r *api.Request) error {
 		return err
 	}
 	if _, err = c.saveGroup(r, in, realm.Precondition{IfNoneMatch: true}); errors.Is(err, realm.ErrConflict) {
-		return api.Error{Status: http.StatusConflict, Message: "Group " + api.Shorten(in.name) + " already exists"}
+		return service.Taken(wire.FieldGroupName, "Group "+api.Shorten(in.name)+" already exists")
 	} else if err != nil {
 		return err
 	}
@@ -92,12 +94,15 @@ func (c Config) renameGroup(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	g, done, err := c.Groups.Rename(r.Context(), r.Realm, r.Settings, r.Path[0], in.name, precondition, actor)
+	g, done, err := c.Groups.Rename(r.Context(), r.Realm, r.Path[0], in.name, precondition, actor)
 	switch {
 	case err != nil:
 		return err
 	case !done:
 		return writeAccepted(r, g)
+	}
+	if r.Settings, err = r.RealmSettings(r.Realm); err != nil { // the group's role is now under its new name
+		return err
 	}
 	return c.writeGroup(r, in.name, false, "")
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sojourn/http/api/apitest"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
@@ -68,7 +69,7 @@ func TestUsers(t *testing.T) {
 			Name: "create", Method: "POST", Path: path + "?_action=create", Body: `{"username":"Bob","userpassword":"Ch4ng31t","mail":"b@example.com","cn":["B"],"sn":null,"o":[]}`, Status: 201,
 			Location: "/am/json" + path + "/Bob", Want: shown("#", `"cn":["B"],"mail":["b@example.com"],"inetUserStatus":["Active"]`),
 		},
-		{Name: "create again", Method: "POST", Path: path + "?_action=create", Body: `{"username":"bob","userpassword":"Ch4ng31t"}`, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"Identity bob already exists"}`},
+		{Name: "create again", Method: "POST", Path: path + "?_action=create", Body: `{"username":"bob","userpassword":"Ch4ng31t"}`, Status: 409, Want: `{"code":409,"reason":"Conflict","message":"Identity bob already exists","detail":{"code":"taken","field":"username"}}`},
 		{Name: "read in another spelling", Method: "GET", Path: path + "/BOB", Status: 200},
 		{Name: "read some of it", Method: "GET", Path: path + "/bob?_fields=username,/mail,%20nothing", Status: 200, Want: `{"_id":"Bob","_rev":"#","username":"Bob","mail":["b@example.com"]}`},
 		{Name: "read all of it", Method: "GET", Path: path + "/bob?_fields=", Status: 200, Want: shown("#", `"cn":["B"],"mail":["b@example.com"],"inetUserStatus":["Active"]`)},
@@ -85,7 +86,7 @@ func TestUsers(t *testing.T) {
 		{Name: "password and hash", Method: "PUT", Path: path + "/bob", Body: `{"userpassword":"Ch4ng31t","_hash":"y"}`, Status: 400},
 		{Name: "a hash that is none", Method: "PUT", Path: path + "/bob", Body: `{"_hash":"{SSHA}abc"}`, Status: 400},
 		{Name: "a key twice", Method: "PUT", Path: path + "/bob", Body: `{"mail":"a","mail":"b"}`, Status: 400, Want: apitest.NotJSON},
-		{Name: "a nested value", Method: "PUT", Path: path + "/bob", Body: `{"kba":[{"q":1}]}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"\"kba\" must be a string, a number, a boolean or a list of these"}`},
+		{Name: "a nested value", Method: "PUT", Path: path + "/bob", Body: `{"kba":[{"q":1}]}`, Status: 400, Want: `{"code":400,"reason":"Bad Request","message":"\"kba\" must be a string, a number, a boolean or a list of these","detail":{"code":"invalid","field":"kba"}}`},
 		{Name: "a name that is none", Method: "POST", Path: path + "?_action=create", Body: `{"username":"a,b","userpassword":"Ch4ng31t"}`, Status: 400},
 		{Name: "create only", Method: "PUT", Path: path + "/bob", Body: `{}`, Header: map[string]string{"If-None-Match": "*"}, Status: 412},
 		{Name: "an old revision", Method: "PUT", Path: path + "/bob", Body: `{}`, Header: map[string]string{"If-Match": `"1"`}, Status: 412},
@@ -279,10 +280,10 @@ func TestDeleteEndsSessions(t *testing.T) {
 }
 
 // editedWhileRead is a store in which a user changes the profile after each read.
-type editedWhileRead struct{ *apitest.Users }
+type editedWhileRead struct{ users.Store }
 
 func (s editedWhileRead) Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error) {
-	user, err := s.Users.Identity(ctx, r, name)
+	user, err := s.Store.Identity(ctx, r, name)
 	if err == nil {
 		_, err = s.UpdateIdentity(ctx, r, name, identity.SetAttributes{Attributes: map[string][]string{"sn": append(user.Values("sn"), "x")}})
 	}
@@ -291,8 +292,7 @@ func (s editedWhileRead) Identity(ctx context.Context, r realm.Name, name string
 
 func TestEditsCannotPreventADemotionOrDeletion(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) {
-		store, _ := c.Users.Store.(*apitest.Users)
-		c.Users.Store = editedWhileRead{Users: store}
+		c.Users.Service.Store = editedWhileRead{Store: c.Users.Service.Store}
 	})
 	if _, err := r.Users.PutIdentity(t.Context(), identity.Identity{Realm: "/", Name: "bob", Admin: true}, true); err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/http/service"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 	"sojourn/internal/textfile"
@@ -104,7 +105,7 @@ func checkKnown[V any](path string, fields, stored Object, known map[string]V, o
 func withoutMetadata(body json.RawMessage, keepType bool) (json.RawMessage, error) {
 	fields, err := amjson.Object(body)
 	if err != nil {
-		return nil, &InvalidError{Reason: "The document is not a JSON object"}
+		return nil, service.Invalid("", "The document is not a JSON object")
 	}
 	return amjson.MarshalWithoutMetadata(fields, keepType)
 }

@@ -2,11 +2,14 @@ package config
 
 import (
 	"encoding/json"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/google/uuid"
 
-	"sojourn/actors/groups"
 	"sojourn/actors/node"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -14,26 +17,36 @@ import (
 // prepareGroup creates a group or changes its description. Members, renames and deletions concern users, and
 // belong to package groups.
 func prepareGroup(d Draft) (json.RawMessage, error) {
-	var wanted groups.Group
+	var wanted struct{ Name, Description string }
 	if json.Unmarshal(d.Body, &wanted) != nil || realm.GroupKey(wanted.Name) != d.ID {
 		return nil, &realm.SettingError{Attribute: "name"}
 	}
-	g := groups.Group{Name: wanted.Name, ID: uuid.NewString()}
+	fields := DecodeObject(d.Stored)
 	if d.Stored == nil {
-		if err := identity.CheckGroupName(g.Name); err != nil {
-			return nil, &realm.SettingError{Attribute: "name", Detail: err.Error()}
+		if err := identity.CheckGroupName(wanted.Name); err != nil {
+			return nil, err
 		}
-	} else if err := json.Unmarshal(d.Stored, &g); err != nil {
-		return nil, err
+		fields = Object{"name": wanted.Name, "id": uuid.NewString()}
 	}
-	if g.Removal != nil {
-		return nil, &ConflictError{Reason: "The group is being deleted or renamed: try again when that has finished"}
+	if fields["removal"] != nil {
+		return nil, &service.ConflictError{Reason: "The group is being deleted or renamed: try again when that has finished"}
 	}
-	g.Description = wanted.Description
-	if err := (groups.Fields{Description: &g.Description}).Check(); err != nil {
-		return nil, &realm.SettingError{Attribute: "description", Detail: err.Error()}
+	delete(fields, "description")
+	if wanted.Description != "" {
+		fields["description"] = wanted.Description
 	}
-	return json.Marshal(g)
+	return EncodeValue(fields), CheckGroupDescription(wanted.Description)
+}
+
+// MaxGroupDescriptionBytes limits the length of a group's description.
+const MaxGroupDescriptionBytes = 1024
+
+// CheckGroupDescription returns a *service.InvalidError unless a description is one short line.
+func CheckGroupDescription(d string) error {
+	if len(d) > MaxGroupDescriptionBytes || !utf8.ValidString(d) || strings.ContainsFunc(d, unicode.IsControl) {
+		return service.Invalid("description", "invalid group: the description must be one line of at most %d bytes", MaxGroupDescriptionBytes)
+	}
+	return nil
 }
 
 func minimizeGroup(d realm.Document, _ Bodies) json.RawMessage {

@@ -17,6 +17,7 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 )
 
@@ -26,7 +27,7 @@ func prepareTree(d Draft) (json.RawMessage, error) {
 		err = strictErr
 	}
 	if err != nil {
-		return nil, &InvalidError{Reason: err.Error()}
+		return nil, &service.InvalidError{Err: err}
 	}
 	raw, err := t.Encode()
 	if err != nil {
@@ -38,7 +39,7 @@ func prepareTree(d Draft) (json.RawMessage, error) {
 func prepareNode(d Draft) (json.RawMessage, error) {
 	n, err := tree.DecodeNode(d.Body)
 	if err != nil {
-		return nil, &InvalidError{Reason: err.Error()}
+		return nil, &service.InvalidError{Err: err}
 	}
 	description, isKnown := d.NodeTypes.Describe(n)
 	if !isKnown {
@@ -111,9 +112,9 @@ func prepareScript(d Draft) (json.RawMessage, error) {
 	s, err := tree.DecodeScript(d.Body)
 	switch {
 	case err != nil:
-		return nil, &InvalidError{Reason: err.Error()}
+		return nil, &service.InvalidError{Err: err}
 	case !tree.IsScriptID(d.ID) && d.Stored == nil:
-		return nil, &InvalidError{Reason: "The script's id must be a UUID"}
+		return nil, service.Invalid("", "The script's id must be a UUID")
 	case s.Text == "":
 		return nil, &realm.SettingError{Attribute: "script"}
 	case s.Name == "":

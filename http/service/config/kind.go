@@ -43,6 +43,8 @@ type Kind struct {
 	Keys func(d realm.Document) []Key
 	// References returns the keys of the documents that d needs.
 	References func(d realm.Document) []Key
+	// Groups returns the lists of groups in d, which follow the rename of a group.
+	Groups func(d realm.Document) []GroupList
 
 	// Minimize returns d's body without what has no effect, such as default values. Two bodies mean the same if
 	// they are equal after that. global holds the global settings.
@@ -119,21 +121,21 @@ func Kinds() Table {
 		{Name: realm.KindRealm, Noun: "realm", Shared: true, InFiles: true, HasData: true, Prepare: prepareRealm, Check: checkRealms, Minimize: minimizeRealm},
 		{
 			Name: realm.KindGlobal, Noun: "global settings", Shared: true, InFiles: true,
-			Prepare: prepareSettings, Check: checkSettings, References: settingsReferences, Minimize: minimizeSettings,
+			Prepare: prepareSettings, Check: checkSettings, References: settingsReferences, Groups: settingsGroups, Minimize: minimizeSettings,
 		},
 		{
 			Name: realm.KindSettings, Noun: "settings", InFiles: true,
-			Prepare: prepareSettings, Check: checkSettings, References: settingsReferences, Minimize: minimizeSettings,
+			Prepare: prepareSettings, Check: checkSettings, References: settingsReferences, Groups: settingsGroups, Minimize: minimizeSettings,
 		},
 		{Name: realm.KindGroup, Noun: "group", HasData: true, Form: groupForm(), Prepare: prepareGroup, Minimize: minimizeGroup, Redact: redactGroup, DisplayName: readName},
 		{
 			Name: realm.KindClient, Noun: "client", InFiles: true, GrantsLogin: true, Form: clientForm(),
-			Prepare: prepareClient, References: clientReferences, Minimize: minimizeClient, Redact: redactClient, EqualExceptSecret: settings.EqualExceptSecret,
+			Prepare: prepareClient, References: clientReferences, Groups: clientGroups, Minimize: minimizeClient, Redact: redactClient, EqualExceptSecret: settings.EqualExceptSecret,
 			Secrets: fixedSecrets("advancedOAuth2ClientConfig.customProperties", "signEncOAuth2ClientConfig.jwkSet"),
 		},
 		{
 			Name: realm.KindIdentityProvider, Noun: "identity provider", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Form: providerForm(),
-			Prepare: prepareProvider, References: providerReferences, Minimize: minimizeProvider, Redact: redactProvider,
+			Prepare: prepareProvider, References: providerReferences, Groups: providerGroups, Minimize: minimizeProvider, Redact: redactProvider,
 		},
 		{
 			Name: realm.KindWebhook, Noun: "webhook", GrantsLogin: true, ResolvesPlaceholders: true, Form: webhookForm(),

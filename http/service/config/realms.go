@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 )
 
@@ -42,9 +43,9 @@ func prepareRealm(d Draft) (json.RawMessage, error) {
 	case d.Stored == nil && slices.Contains(reservedRealmNames(), strings.ToLower(path.Base(d.ID))):
 		return nil, &realm.SettingError{Attribute: "name", Detail: path.Base(d.ID) + " is reserved for an endpoint; choose another name"}
 	case realm.StateOf(stored) == realm.Deleting:
-		return nil, &ConflictError{Reason: "A realm of that name is still being deleted: try again when it is gone"}
+		return nil, &service.ConflictError{Reason: "A realm of that name is still being deleted: try again when it is gone"}
 	case realm.StateOf(stored) != realm.Complete:
-		return nil, &ConflictError{Reason: "The realm cannot be changed while its state is " + string(realm.StateOf(stored)) + ": finish restoring or deleting it"}
+		return nil, &service.ConflictError{Reason: "The realm cannot be changed while its state is " + string(realm.StateOf(stored)) + ": finish restoring or deleting it"}
 	}
 	aliases := realm.AliasesOf(d.Document)
 	if len(aliases) > realm.MaxAliases {
@@ -82,12 +83,12 @@ func checkRealm(w Write, all []realm.Document) error {
 			return &realm.SettingError{Attribute: "parentPath"}
 		}
 		if other := realm.FindSimilarRealm(realm.Name(w.ID), all); other != "" {
-			return &ConflictError{Reason: "The realm " + string(other) + " has the same name, apart from case or invisible characters: choose another name"}
+			return &service.ConflictError{Reason: "The realm " + string(other) + " has the same name, apart from case or invisible characters: choose another name"}
 		}
 		added = append(added, strings.TrimPrefix(w.ID, "/"))
 	}
 	if name, other := realm.FindAliasConflict(realm.Name(w.ID), added, all); other != "" {
-		return &ConflictError{Reason: name + " is an alias of the realm " + string(other) + ": choose another name, or remove that alias"}
+		return &service.ConflictError{Reason: name + " is an alias of the realm " + string(other) + ": choose another name, or remove that alias"}
 	}
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 )
 
@@ -71,7 +71,7 @@ func (tx *Tx) Reconcile(ctx context.Context, desired Desired) (Difference, error
 		delete(byKind, kind.Name)
 	}
 	for kind := range byKind {
-		return Difference{}, &InvalidError{Reason: fmt.Sprintf("There is no kind of configuration %.80q", kind)}
+		return Difference{}, service.Invalid("", "There is no kind of configuration %.80q", kind)
 	}
 	if err := r.deleteUnusedNodes(ctx); err != nil {
 		return Difference{}, err
@@ -144,7 +144,7 @@ func (r *reconciler) checkPlace(ctx context.Context, kind Kind, d realm.Document
 		}
 	}
 	if reason != "" {
-		r.refusals = append(r.refusals, Problem{Address: AddressOf(d), Err: &InvalidError{Reason: reason}})
+		r.refusals = append(r.refusals, Problem{Address: AddressOf(d), Err: service.Invalid("", "%s", reason)})
 	}
 	return reason == "", nil
 }
@@ -264,7 +264,7 @@ func (r *reconciler) checkPlaceholders(kind Kind, w Write) error {
 	_ = json.Unmarshal(kind.Minimal(w.documentWith(w.After), r.global), &c.Attributes) // Prepare has accepted it
 	if kind.ResolvesPlaceholders {
 		if _, missing := node.ResolvePlaceholders(c, r.service.LookupPlaceholder); len(missing) > 0 {
-			return &InvalidError{Reason: "the placeholder &{" + missing[0] + "} has no value: set it in the server's scripts.values"}
+			return service.Invalid("", "the placeholder &{%s} has no value: set it in the server's scripts.values", missing[0])
 		}
 		return nil
 	}

@@ -9,16 +9,6 @@ import (
 	"sojourn/internal/realm"
 )
 
-// ConflictError refuses a change because of the state of the configuration. Its message says what to do.
-type ConflictError struct{ Reason string }
-
-func (e *ConflictError) Error() string { return e.Reason }
-
-// InvalidError refuses a document as a whole. A *realm.SettingError refuses one of its values.
-type InvalidError struct{ Reason string }
-
-func (e *InvalidError) Error() string { return e.Reason }
-
 // ErrTooLarge refuses a document of more than realm.MaxDocumentBytes.
 var ErrTooLarge = errors.New("the document is too large")
 

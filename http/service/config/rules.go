@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 )
 
@@ -42,7 +43,7 @@ func (tx *Tx) check(ctx context.Context) (refusals Refusals, err error) {
 			indexes[w.Realm] = &keyIndex{tx: tx, realm: w.Realm, written: map[*keySearch]map[Key][]realm.Document{}}
 		}
 		err := indexes[w.Realm].check(ctx, w)
-		if _, isInUse := errors.AsType[*ConflictError](err); err != nil && !isInUse && !errors.Is(err, realm.ErrTaken) {
+		if _, isInUse := errors.AsType[*service.ConflictError](err); err != nil && !isInUse && !errors.Is(err, realm.ErrTaken) {
 			return nil, err
 		}
 		refusals.add(w, err)
@@ -105,7 +106,7 @@ func (x *keyIndex) checkUnused(ctx context.Context, key Key, w Write) error {
 	if len(users) == 0 {
 		return err
 	}
-	return &ConflictError{Reason: fmt.Sprintf("The %s is used by %s: remove that use first", x.tx.service.Kinds.Of(w.Kind).Noun, x.tx.service.Kinds.Identify(users[0]))}
+	return &service.ConflictError{Reason: fmt.Sprintf("The %s is used by %s: remove that use first", x.tx.service.Kinds.Of(w.Kind).Noun, x.tx.service.Kinds.Identify(users[0]))}
 }
 
 // find returns the documents that search finds for a key: first the written ones, and then the other stored ones.

@@ -7,6 +7,7 @@ import (
 
 	"sojourn/http/changelog"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 )
 
@@ -54,12 +55,12 @@ func (s *Service) Documents(ctx context.Context, kind realm.DocumentKind, r real
 	return s.History.Store.Documents(ctx, kind, r)
 }
 
-// Writable returns a *ConflictError if the documents of a kind are loaded from files.
+// Writable returns a *service.ConflictError if the documents of a kind are loaded from files.
 func (s *Service) Writable(kind realm.DocumentKind) error {
 	if s.RealmsDir == "" || !s.Kinds.Of(kind).InFiles {
 		return nil
 	}
-	return &ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, " +
+	return &service.ConflictError{Reason: "Realms, settings, journeys, scripts, email templates and clients are read-only, " +
 		"because this server loads them from the directory " + s.RealmsDir + " (realmsDir): edit the files instead"}
 }
 

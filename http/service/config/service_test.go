@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"sojourn/http/api/apitest"
+	"sojourn/http/service"
 	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 )
@@ -105,7 +106,7 @@ func TestDefaultScriptOfANodeCannotBeDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := f.Service.DryRun(t.Context(), func(tx *config.Tx) error { return tx.Delete(t.Context(), changed, realm.Precondition{}) })
-	if _, isRefused := errors.AsType[*config.ConflictError](err); !isRefused {
+	if _, isRefused := errors.AsType[*service.ConflictError](err); !isRefused {
 		t.Errorf("got %v, want a conflict", err)
 	}
 }

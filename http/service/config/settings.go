@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -93,7 +94,7 @@ func readBodies(ctx context.Context, documents Reader, kind realm.DocumentKind, 
 func prepareSettings(d Draft) (json.RawMessage, error) {
 	isGlobal := d.Kind == realm.KindGlobal
 	if len(settingsOf(d.Kind, d.ID)) == 0 {
-		return nil, &InvalidError{Reason: "There are no such settings"}
+		return nil, service.Invalid("", "There are no such settings")
 	}
 	body, err := withoutMetadata(d.Body, false)
 	if err == nil {

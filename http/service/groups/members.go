@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"sojourn/actors/account"
+	"sojourn/cts/record"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
 )
 
@@ -40,7 +42,7 @@ func (s *Service) RemoveMember(ctx context.Context, r realm.Name, name, username
 // SetUserGroups replaces a user's groups with existing groups.
 func (s *Service) SetUserGroups(ctx context.Context, r realm.Name, username string, names []string, actor account.Actor) error {
 	if len(names) > MaxListed {
-		return fmt.Errorf("%w: the list has more than %d groups", ErrInvalid, MaxListed)
+		return service.Invalid("", "invalid group: the list has more than %d groups", MaxListed)
 	}
 	isKept := func(group string) bool {
 		return group == "" || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, group) })
@@ -53,7 +55,7 @@ func (s *Service) SetUserGroups(ctx context.Context, r realm.Name, username stri
 // ChangeUserGroups takes a user out of some groups and into others, which it creates if necessary.
 func (s *Service) ChangeUserGroups(ctx context.Context, r realm.Name, username string, leave, join []string, actor account.Actor) error {
 	if len(leave)+len(join) > MaxListed {
-		return fmt.Errorf("%w: the lists have more than %d groups", ErrInvalid, MaxListed)
+		return service.Invalid("", "invalid group: the lists have more than %d groups", MaxListed)
 	}
 	get := func(ctx context.Context, r realm.Name, name string) (Group, error) {
 		if slices.Contains(leave, name) {
@@ -64,12 +66,27 @@ func (s *Service) ChangeUserGroups(ctx context.Context, r realm.Name, username s
 	return s.changeMemberships(ctx, r, username, actor, get, func(identity.Identity) (_, _ []string) { return leave, join })
 }
 
-// PlanGroupsOf returns the change that creates the missing groups of a new user. Commit it with that user.
-func (s *Service) PlanGroupsOf(ctx context.Context, user identity.Identity, actor account.Actor) (Change, error) {
+// CommitWithGroupsOf commits tx, which creates user, together with that user's missing groups.
+func (s *Service) CommitWithGroupsOf(ctx context.Context, tx record.Transaction, user identity.Identity, actor account.Actor) error {
+	for ctx.Err() == nil {
+		c, err := s.planGroupsOf(ctx, user, actor)
+		if err != nil {
+			return err
+		}
+		c.with = tx
+		if _, err := s.commit(ctx, c); !errors.Is(err, realm.ErrConflict) {
+			return err
+		}
+	}
+	return unavailable.FromContextError(ctx.Err())
+}
+
+// planGroupsOf returns the change that creates the missing groups of a new user.
+func (s *Service) planGroupsOf(ctx context.Context, user identity.Identity, actor account.Actor) (Change, error) {
 	c := Change{Realm: user.Realm, Actor: actor}
 	names := user.Groups()
 	if len(names) > MaxListed {
-		return c, fmt.Errorf("%w: the user has more than %d groups", ErrInvalid, MaxListed)
+		return c, service.Invalid("", "invalid group: the user has more than %d groups", MaxListed)
 	}
 	for _, name := range names {
 		if slices.ContainsFunc(c.Groups, func(w realm.ConditionalWrite) bool { return w.ID == realm.GroupKey(name) }) {
@@ -123,7 +140,7 @@ func (s *Service) changeMemberships(
 			g, err := get(ctx, r, name)
 			switch {
 			case ids[key] != "" && (errors.Is(err, ErrNotFound) || err == nil && g.ID != ids[key]):
-				return &StateError{fmt.Sprintf("Nothing was changed, because the group %q was deleted or renamed at the same time", name)}
+				return conflict("Nothing was changed, because the group %q was deleted or renamed at the same time", name)
 			case err != nil:
 				return err
 			case i >= len(leaving):
@@ -142,7 +159,7 @@ func (s *Service) changeMemberships(
 		if err := s.planMemberships(&c, user, leave, join); err != nil || len(c.Members) == 0 {
 			return err
 		}
-		if _, err := s.Commit(ctx, c); !errors.Is(err, realm.ErrConflict) {
+		if _, err := s.commit(ctx, c); !errors.Is(err, realm.ErrConflict) {
 			return err
 		}
 	}
@@ -152,13 +169,13 @@ func (s *Service) changeMemberships(
 // planMembers adds the writes that make the named users the only members of g to c.
 func (s *Service) planMembers(ctx context.Context, c *Change, g Group, usernames []string) error {
 	if max(len(usernames), g.Members) > MaxListed {
-		return fmt.Errorf("%w: a list of members can replace at most %d members: add and remove members one by one", ErrInvalid, MaxListed)
+		return service.Invalid("uniqueMember", "invalid group: a list of members can replace at most %d members: add and remove members one by one", MaxListed)
 	}
 	listed := map[string]bool{}
 	for _, username := range usernames {
 		user, err := s.Store.Identity(ctx, c.Realm, username)
 		if errors.Is(err, identity.ErrNotFound) {
-			return fmt.Errorf("%w: the member %.100q is not a user of realm %s", ErrInvalid, username, c.Realm)
+			return service.Invalid("uniqueMember", "invalid group: the member %.100q is not a user of realm %s", username, c.Realm)
 		}
 		if err == nil && !listed[user.Name] && !user.InGroup(g.Name) {
 			err = s.planMemberships(c, user, nil, []string{g.Name})

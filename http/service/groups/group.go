@@ -10,29 +10,24 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/google/uuid"
 
 	"sojourn/actors/account"
+	"sojourn/cts/record"
+	"sojourn/cts/token"
+	"sojourn/http/service"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
-// MaxDescriptionBytes limits the length of a group's description.
-const MaxDescriptionBytes = 1024
+// ErrNotFound is wrapped with the name of the missing group. A Service also returns the errors of package service.
+var ErrNotFound = errors.New("there is no such group")
 
-// Errors of a Service, which wraps them with the names involved.
-var (
-	ErrNotFound = errors.New("there is no such group")
-	ErrInvalid  = errors.New("invalid group")
-)
-
-// StateError means that the current state of a group or its realm forbids a change.
-type StateError struct{ Reason string }
-
-func (e *StateError) Error() string { return e.Reason }
+func conflict(format string, args ...any) error {
+	return &service.ConflictError{Reason: fmt.Sprintf(format, args...)}
+}
 
 // Group is a group of users. Its JSON encoding is the body of a realm.KindGroup document.
 type Group struct {
@@ -70,14 +65,20 @@ type Store interface {
 	GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) ([]identity.Identity, error)
 	GroupSizes(ctx context.Context, r realm.Name) (map[string]int, error)
 	GroupSize(ctx context.Context, r realm.Name, group string) (spelling string, members int, err error)
+	Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error)
 }
 
 // Service reads and changes groups. Every field is required. It is safe for concurrent use.
 type Service struct {
 	Store Store
-	// Commit stores a change in one transaction, and returns the new revision of its first document. It
-	// returns realm.ErrConflict if a group or user has changed since it was read.
-	Commit func(context.Context, Change) (rev string, err error)
+	// Config returns the service through which a rename by an actor changes the rules that name the group.
+	Config func(account.Actor) *config.Service
+	// Describe returns the history entries of a change.
+	Describe func(context.Context, Change) []realm.DocumentWrite
+	// PrepareJob returns a job that calls FinishRemoval, in case the caller of Delete or Rename does not finish.
+	PrepareJob func(r realm.Name, group string) (token.Put, error)
+	// OnChange is called after each change that was stored.
+	OnChange func(Change)
 	// CheckRealm returns an error if the realm's groups are managed elsewhere, in an LDAP directory.
 	CheckRealm func(realm.Name) error
 	Rand       io.Reader
@@ -150,13 +151,15 @@ type Fields struct {
 	Members []string
 }
 
-// Check returns an error that wraps ErrInvalid if a value is not allowed.
-func (f Fields) Check() error {
-	if d := f.Description; d != nil && (len(*d) > MaxDescriptionBytes || !utf8.ValidString(*d) || strings.ContainsFunc(*d, unicode.IsControl)) {
-		return fmt.Errorf("%w: the description must be one line of at most %d bytes", ErrInvalid, MaxDescriptionBytes)
+// check returns a *service.InvalidError if a value is not allowed.
+func (f Fields) check() error {
+	if f.Description != nil {
+		if err := config.CheckGroupDescription(*f.Description); err != nil {
+			return err
+		}
 	}
 	if f.ID != "" && (len(f.ID) != len(uuid.Nil.String()) || uuid.Validate(f.ID) != nil) {
-		return fmt.Errorf("%w: the ID must be a UUID", ErrInvalid)
+		return service.Invalid("_stableId", "invalid group: the ID must be a UUID")
 	}
 	return nil
 }
@@ -167,7 +170,7 @@ const maxAttempts = 50
 // Put creates or changes a group in one transaction, and reports whether it was created. It returns realm.ErrConflict
 // if the group does not meet the precondition.
 func (s *Service) Put(ctx context.Context, r realm.Name, name string, f Fields, p realm.Precondition, actor account.Actor) (Group, bool, error) {
-	if err := f.Check(); err != nil {
+	if err := f.check(); err != nil {
 		return Group{}, false, err
 	}
 	for range maxAttempts {
@@ -203,7 +206,7 @@ func (s *Service) setFields(ctx context.Context, r realm.Name, g Group, f Fields
 	if g.Rev == unstoredRev {
 		event.Operation = "CREATE"
 		if f.ID != "" {
-			c.Check = func(ctx context.Context) error { return s.checkIDUnused(ctx, r, f.ID) }
+			c.check = func(ctx context.Context) error { return s.checkIDUnused(ctx, r, f.ID) }
 		}
 		g.ID = strings.ToLower(f.ID)
 	}
@@ -221,11 +224,11 @@ func (s *Service) setFields(ctx context.Context, r realm.Name, g Group, f Fields
 	return s.save(ctx, c, g) // the new revision makes a concurrent list of members start again
 }
 
-// checkIDUnused returns a *StateError if a group of the realm has the ID.
+// checkIDUnused returns a *service.ConflictError if a group of the realm has the ID.
 func (s *Service) checkIDUnused(ctx context.Context, r realm.Name, id string) error {
 	stored, err := s.loadAll(ctx, r)
 	if n := slices.IndexFunc(stored, func(g Group) bool { return strings.EqualFold(g.ID, id) }); n >= 0 {
-		return &StateError{fmt.Sprintf("The group %q already has the ID %s: rename that group, or omit the ID", stored[n].Name, id)}
+		return conflict("The group %q already has the ID %s: rename that group, or omit the ID", stored[n].Name, id)
 	}
 	return err
 }
