@@ -48,7 +48,7 @@ func (c Config) patchUser(r *api.Request) error {
 		if err != nil {
 			return err
 		}
-		if stored, err = c.updateUser(r, stored, u, true); err == nil {
+		if stored, err = c.updateUser(r, stored, u, relianceOf(precondition, relianceOfPatch(operations))); err == nil {
 			return writeUser(r, stored, false, "")
 		}
 		if !errors.Is(err, realm.ErrConflict) {
@@ -56,6 +56,16 @@ func (c Config) patchUser(r *api.Request) error {
 		}
 	}
 	return realm.ErrConflict
+}
+
+// relianceOfPatch returns users.OnNothing if the operations only replace or remove whole attributes, as a PUT does.
+func relianceOfPatch(patch []wire.PatchOperation) users.Reliance {
+	for _, op := range patch {
+		if _, index := parseJSONPointer(op.Field); index != "" || op.Operation != "replace" && (op.Operation != "remove" || len(op.Values) > 0) {
+			return users.OnEverything
+		}
+	}
+	return users.OnNothing
 }
 
 // patchToUpdate applies patch to the current user and returns the changed fields in the form of a

@@ -9,6 +9,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
@@ -82,7 +83,7 @@ func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precon
 		if u.Password != "" && !stored.InDirectory {
 			u.Attributes[identity.AttributeSupportReset] = []string{r.Now.Add(account.DefaultInvitationLifetime).UTC().Format(time.RFC3339Nano)}
 		}
-		if stored, err = c.updateUser(r, stored, u, true); err == nil {
+		if stored, err = c.updateUser(r, stored, u, relianceOf(precondition, users.OnSecurity)); err == nil {
 			return writeUser(r, redactForRole(stored, realm.Support), false, "")
 		}
 		if !errors.Is(err, realm.ErrConflict) {

@@ -102,19 +102,27 @@ func (c Config) putUser(r *api.Request) error {
 	case !api.MatchesRevision(precondition, toWireUser(r, stored).Rev):
 		return realm.ErrConflict
 	}
-	if stored, err = c.updateUser(r, stored, u, precondition.IfMatch != "" && precondition.IfMatch != "*"); err != nil {
+	if stored, err = c.updateUser(r, stored, u, relianceOf(precondition, users.OnNothing)); err != nil {
 		return err
 	}
 	return writeUser(r, stored, false, "")
 }
 
+// relianceOf returns what an update with the precondition p relies on, which is least if p names no revision.
+func relianceOf(p realm.Precondition, least users.Reliance) users.Reliance {
+	if p.IfMatch != "" && p.IfMatch != "*" {
+		return users.OnEverything
+	}
+	return least
+}
+
 // updateUser calls users.Request.Update, and keeps callers logged in who have changed their own password.
-func (c Config) updateUser(r *api.Request, stored identity.Identity, u wire.User, conditional bool) (identity.Identity, error) {
+func (c Config) updateUser(r *api.Request, stored identity.Identity, u wire.User, relies users.Reliance) (identity.Identity, error) {
 	callerSess, err := callerSession(r)
 	if err != nil {
 		return stored, err
 	}
-	after, err := c.request(r).Update(r.AuditContext(r.Context()), stored, u, conditional)
+	after, err := c.request(r).Update(r.AuditContext(r.Context()), stored, u, relies)
 	demoted := u.Admin != nil && !*u.Admin
 	if err == nil && (u.Password != "" || u.Hash != "") && !r.KeepsSessions() && !demoted && after.Status != identity.Inactive && after.Name == stored.Name {
 		_, err = c.renewSession(r, callerSess, after.Name)

@@ -224,9 +224,19 @@ func (r *Request) readDerivedIDs(ctx context.Context) (map[string]string, error)
 	}
 }
 
-// Update applies the fields set in u to the stored user and returns the result. If conditional
-// is true, the write fails with realm.ErrConflict if the user has changed since stored was read.
-func (r *Request) Update(ctx context.Context, stored identity.Identity, u wire.User, conditional bool) (identity.Identity, error) {
+// Reliance says how much of a stored user an update relies on. The write fails with realm.ErrConflict if that has
+// changed since it was read.
+type Reliance int
+
+// The values of Reliance. Users can make an update that relies on everything fail, by editing their profile.
+const (
+	OnNothing  Reliance = iota
+	OnSecurity          // identity.SecurityPart
+	OnEverything
+)
+
+// Update applies the fields set in u to the stored user and returns the result.
+func (r *Request) Update(ctx context.Context, stored identity.Identity, u wire.User, relies Reliance) (identity.Identity, error) {
 	edit := account.Edit{NameFollowsEmail: r.Settings.NameFollowsEmail()}
 	if u.Password != "" {
 		if err := identity.CheckNewPassword(identity.Secret(u.Password), stored.Name, r.Settings.Passwords); err != nil {
@@ -242,8 +252,10 @@ func (r *Request) Update(ctx context.Context, stored identity.Identity, u wire.U
 		return stored, &service.FieldError{Field: "_admin", Problem: "LDAP users become administrators through a group; set roles.administrators"}
 	}
 	demoted := u.Admin != nil && !*u.Admin
-	if edit.Change.Admin != nil && !demoted || conditional {
+	if edit.Change.Admin != nil && !demoted || relies == OnEverything {
 		edit.Change = edit.Change.IfUnchanged(stored, r.Now)
+	} else if relies == OnSecurity {
+		edit.Change = edit.Change.IfUnchangedIn(identity.SecurityPart, stored, r.Now)
 	}
 	actor, err := r.Caller.Actor(stored.Name)
 	if err != nil {
