@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"sojourn/cluster/placement"
+	"sojourn/cts/job"
 	"sojourn/internal/realm"
 )
 
@@ -49,6 +50,11 @@ func (d *Daemon) resumeRemovalsIn(ctx context.Context, declared realm.Document) 
 	if realm.StateOf(declared) != realm.Deleting {
 		return d.groups.FinishRemovals(ctx, realm.Name(declared.ID))
 	}
-	_, err := realmDeleter{d}.start(ctx, declared)
+	pending, err := d.jobs.List(ctx, func(j job.Job) bool {
+		return j.Kind == realmDeletionKind && j.State == job.Pending && j.Subject == declared.ID
+	})
+	if err == nil && len(pending) == 0 {
+		_, err = realmDeleter{d}.start(ctx, declared)
+	}
 	return err
 }
