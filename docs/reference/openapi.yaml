@@ -2196,6 +2196,7 @@ paths:
       parameters:
         - {name: _action, in: query, required: true, schema: {type: string, enum: [apply]}}
         - {name: dryRun, in: query, schema: {type: boolean}, description: Only computes the outcome.}
+        - {name: keepAccess, in: query, schema: {type: boolean}, description: Refuses a change that would lock administrators out.}
         - {name: prune, in: query, schema: {type: boolean}, description: 'Deletes the documents that are left over, except for realms and groups.'}
       requestBody:
         required: true
@@ -2225,12 +2226,12 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '422':
-          description: Some documents are invalid, so nothing was changed.
+          description: Nothing was changed, because some documents are invalid or because of `keepAccess`.
           content:
             application/json:
               schema:
                 type: object
-                required: [code, reason, message, refused]
+                required: [code, reason, message]
                 properties:
                   code: {type: integer}
                   reason: {type: string}

@@ -26,6 +26,8 @@ type ApplyOptions struct {
 	DryRun bool
 	// Prune deletes the documents that are left over.
 	Prune bool
+	// KeepAccess refuses a change that would lock administrators out.
+	KeepAccess bool
 }
 
 // ApplyConfiguration stores those documents of a realm and its sub-realms that differ, all or none. If some are
@@ -37,7 +39,9 @@ func (c *Client) ApplyConfiguration(ctx context.Context, realm string, desired c
 	}
 	resp, err := c.doChecked(ctx, request{
 		method: http.MethodPost, path: realmPath(realm) + configurationPath, body: body, admin: true, idempotent: true,
-		query: url.Values{"_action": {"apply"}, "dryRun": {strconv.FormatBool(o.DryRun)}, "prune": {strconv.FormatBool(o.Prune)}},
+		query: url.Values{
+			"_action": {"apply"}, "dryRun": {strconv.FormatBool(o.DryRun)}, "prune": {strconv.FormatBool(o.Prune)}, "keepAccess": {strconv.FormatBool(o.KeepAccess)},
+		},
 	})
 	if decodeErr := json.Unmarshal(resp.body, &outcome); err == nil && decodeErr != nil {
 		err = fmt.Errorf("client: decode the outcome: %w", decodeErr)

@@ -50,7 +50,9 @@ func CheckClientSecret(secret string) error {
 	case !utf8.ValidString(secret) || strings.ContainsFunc(secret, unicode.IsControl):
 		return errors.New("the secret must be valid UTF-8 without control characters")
 	case strings.HasPrefix(secret, "&{") && strings.HasSuffix(secret, "}"):
-		return errors.New(`the secret is a placeholder, which clients do not support: omit it, and run "sojourn clients rotate-secret"`)
+		return errors.New("the secret is a placeholder without a value: set it in the server's scripts.values")
+	case (strings.HasPrefix(secret, "${") || strings.HasPrefix(secret, "{{")) && strings.HasSuffix(secret, "}"):
+		return errors.New("the secret is a variable that nothing has replaced: in realm.yaml, write {fromEnv: NAME}")
 	}
 	return nil
 }

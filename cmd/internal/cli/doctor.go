@@ -158,7 +158,9 @@ func buildLocalChecks(c config.Config, serverRunning bool) []doctorCheck {
 		singleFindingCheck(func(context.Context) doctor.Finding { return doctor.CheckPublicURL(c) }),
 	}
 	if c.RealmsDir != "" {
-		checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding { return doctor.CheckRealmFiles(c.RealmsDir, daemon.CheckRealms(ctx, c)) }))
+		checks = append(checks, singleFindingCheck(func(ctx context.Context) doctor.Finding {
+			return doctor.CheckRealmFiles(c.RealmsDir, daemon.CheckRealms(ctx, c))
+		}))
 	}
 	if c.SecretFile != "" {
 		checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {

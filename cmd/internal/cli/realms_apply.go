@@ -4,14 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
+	"sojourn/http/manage/journeys"
 	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 )
@@ -48,6 +52,7 @@ With --dry-run, the exit code is 3 if there are differences.`,
 	}
 	cmd.Flags().BoolVar(&a.DryRun, "dry-run", false, "only show the differences")
 	cmd.Flags().BoolVar(&a.Prune, "prune", false, "delete the objects that the files of their realm lack")
+	cmd.Flags().BoolVar(&a.KeepAccess, "keep-access", false, keepAccessUsage)
 	cmd.Flags().StringVar(&realmFlag, "realm", realmFlag, "apply only the files of this existing `realm` and its sub-realms")
 	return member.AddRetryFlag(cmd)
 }
@@ -65,8 +70,9 @@ func (a applier) run(ctx context.Context, c *client.Client, name string) error {
 	if err != nil {
 		return err
 	}
+	before := realmdir.DocumentsOf(stored)
 	dir, err := realmdir.Read(name, realmdir.ReadOptions{
-		Environment: config.NewEnvironment(realm.DefaultDeployment()), Getenv: a.env.Getenv, Stored: realmdir.DocumentsOf(stored), KeepsOthers: !a.Prune,
+		Environment: config.NewEnvironment(realm.DefaultDeployment()), Getenv: a.env.Getenv, Root: a.root, Stored: before, KeepsOthers: !a.Prune,
 	})
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
@@ -94,7 +100,42 @@ func (a applier) run(ctx context.Context, c *client.Client, name string) error {
 	for _, warning := range outcome.Warnings {
 		fmt.Fprintln(a.env.Stderr, "warning:", command.Printable(dir.Locate(warning).Error()))
 	}
+	for _, change := range outcome.Changes {
+		a.warnAboutCredentials(change, before, desired.Documents)
+	}
 	return a.report(outcome)
+}
+
+// warnAboutCredentials prints the new ways to log in with too few credentials that a realm's change has.
+func (a applier) warnAboutCredentials(change changelog.RealmChange, before, after []realm.Document) {
+	name := realm.Name(change.Realm)
+	decode := func(documents []realm.Document) journeys.Content {
+		content := journeys.Content{Set: realmdir.DecodeSet(name, documents), Resources: journeys.Resources{Scripts: map[string]tree.Script{}}}
+		for _, d := range documents {
+			if d.Kind == realm.KindScript && d.Realm == name {
+				content.Scripts[d.ID], _ = tree.DecodeScript(d.Body) // the server has accepted it
+			}
+		}
+		return content
+	}
+	desired := decode(after)
+	var changed tree.Export
+	for _, journey := range slices.Sorted(maps.Keys(desired.Set.Trees)) {
+		j, _ := desired.Set.Journey(journey)
+		for _, id := range j.ScriptIDs() {
+			if s, isDefined := desired.Scripts[id]; isDefined {
+				j.Scripts[id] = s
+			}
+		}
+		if slices.ContainsFunc(change.Objects, func(o changelog.Object) bool {
+			_, isNode := j.Nodes[tree.NodeID(o.ID)]
+			_, isScript := j.Scripts[o.ID]
+			return isNode || isScript || o.ID == journey
+		}) {
+			changed.Journeys = append(changed.Journeys, j)
+		}
+	}
+	analyzeCredentials(decode(before), changed).write(a.env.Stderr)
 }
 
 func (a applier) refuse(invalid []realmdir.FileError) error {

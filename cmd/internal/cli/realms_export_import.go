@@ -13,6 +13,7 @@ import (
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
+	"sojourn/http/changelog"
 	"sojourn/http/client"
 	"sojourn/http/service/config"
 	"sojourn/internal/realm"
@@ -58,6 +59,9 @@ func newRealmsExportCommand(env Env, member *command.Member) *cobra.Command {
 					documents, err := exportConfiguration(ctx, c, realm.Root, *includeSecrets)
 					if err != nil {
 						return err
+					}
+					if slices.ContainsFunc(documents, func(d changelog.Document) bool { return d.Kind == string(realm.KindWebhook) }) {
+						fmt.Fprintln(env.Stderr, "the URLs and bodies of webhooks are exported: check them for secrets before you commit the files")
 					}
 					return realmdir.Export(dir, documents, realmdir.ExportOptions{
 						Environment: config.NewEnvironment(realm.DefaultDeployment()), YAML: format == "yaml", HasSecrets: *includeSecrets,

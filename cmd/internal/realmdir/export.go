@@ -67,7 +67,7 @@ func Export(dir string, exported []changelog.Document, o ExportOptions) error {
 	written := map[string]bool{}
 	for _, s := range slices.SortedFunc(maps.Keys(byScope), func(a, b scope) int { return cmp.Compare(a.dir(), b.dir()) }) {
 		e := exporter{ExportOptions: o, scope: s, inherited: global, documents: DocumentsOf(byScope[s])}
-		e.set = decodeSet(s.realm, e.documents)
+		e.set = DecodeSet(s.realm, e.documents)
 		if err := e.addFiles(); err != nil {
 			return fmt.Errorf("export realm %s: %w", s.realm, err)
 		}

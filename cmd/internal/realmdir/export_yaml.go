@@ -50,6 +50,9 @@ func (e *exporter) addYAML() error {
 	if journeys != nil {
 		parts = append(parts, journeys)
 	}
+	if len(parts) == 1 {
+		parts = append(parts, []byte("{}\n"))
+	}
 	e.files.add(yamlFileName, "", exportFile{data: bytes.Join(parts, []byte("\n")), isPrivate: isPrivate})
 	return nil
 }

@@ -121,7 +121,7 @@ func (l *loader) reconcile(ctx context.Context, desired config.Desired) (err err
 		return err
 	}
 	if desired.Global {
-		for _, unresolved := range config.Remarks(difference.Warnings) {
+		for _, unresolved := range config.Remarks(difference.Unresolved) {
 			l.dir.Errors = append(l.dir.Errors, l.dir.Locate(unresolved))
 		}
 	}

@@ -35,6 +35,8 @@ type ReadOptions struct {
 	config.Environment
 
 	Getenv func(name string) string
+	// Root, if set, selects the files of one realm and those below it.
+	Root realm.Name
 	// Stored is the configuration that the files will replace. KeepsOthers is true if its other journeys will stay.
 	Stored      []realm.Document
 	KeepsOthers bool
@@ -75,7 +77,7 @@ func readFiles(dir string, fsys fs.FS, files []realmFile, o ReadOptions) (*Direc
 	for _, f := range files {
 		if fileScope, err := parseScope(f.path, frodoLayout); err != nil {
 			r.addError(f.path, 0, err)
-		} else {
+		} else if fileScope.realm.IsWithin(cmp.Or(o.Root, realm.Root)) {
 			r.readFile(f, fileScope)
 		}
 	}

@@ -66,7 +66,7 @@ func (r *reader) addJourneys(name realm.Name) {
 	for _, refused := range merged.Rejected {
 		refuse(refused.Name, refused)
 	}
-	stored := decodeSet(name, r.Stored)
+	stored := DecodeSet(name, r.Stored)
 	for i, j := range merged.Journeys {
 		if isYAML(fileOf[j.Tree.Name]) {
 			merged.Journeys[i] = r.withStoredIDs(j, stored)
@@ -146,8 +146,8 @@ func withoutLayout(t *tree.Tree) []byte {
 	return config.EncodeValue(fields)
 }
 
-// decodeSet returns the journeys and nodes of one realm among documents, except for invalid ones.
-func decodeSet(name realm.Name, documents []realm.Document) *tree.Set {
+// DecodeSet returns the journeys and nodes of one realm among documents, except for invalid ones.
+func DecodeSet(name realm.Name, documents []realm.Document) *tree.Set {
 	set := &tree.Set{Realm: name, Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
 	for _, d := range documents {
 		if d.Realm == name && d.Kind == realm.KindTree {

@@ -139,7 +139,7 @@ func (in *installation) decode(d realm.Document) (value any) {
 		definition.Evaluator = cmp.Or(definition.Evaluator, "1.0")
 		return definition
 	case realm.KindTree:
-		j, _ := decodeSet(d.Realm, DocumentsOf(in.documents(true))).Journey(d.ID)
+		j, _ := DecodeSet(d.Realm, DocumentsOf(in.documents(true))).Journey(d.ID)
 		text, err := shortform.Encode([]tree.Journey{j})
 		return fmt.Sprint(string(text), err)
 	default:
@@ -352,7 +352,7 @@ func TestOnlyPruningDeletes(t *testing.T) {
 
 func TestRequestToASubRealmStaysWithinIt(t *testing.T) {
 	in := newInstallation(t)
-	in.mustApply(writeFiles(t, map[string]string{"alpha/realm.yaml": ""}), client.ApplyOptions{})
+	in.mustApply(writeFiles(t, map[string]string{"alpha/realm.yaml": "{}"}), client.ApplyOptions{})
 	one := func(kind realm.DocumentKind, r realm.Name, id, body string) changelog.Configuration {
 		return config.Desired{Documents: []realm.Document{{Kind: kind, Realm: r, ID: id, Body: []byte(body)}}}.ForAPI()
 	}

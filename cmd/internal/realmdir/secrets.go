@@ -1,7 +1,6 @@
 package realmdir
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,9 +8,6 @@ import (
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 )
-
-// privateFile is the content of an exported file that contains secrets.
-type privateFile struct{ json.RawMessage }
 
 // OmitSecrets returns j without the secret attributes of its nodes, and a description of each
 // omitted secret.

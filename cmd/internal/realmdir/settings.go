@@ -133,7 +133,8 @@ func (r *reader) addSettings(def definition, global bool) error {
 func mayHoldSettings(f realmFile) bool {
 	letters := bytes.ReplaceAll(f.raw, []byte{0}, nil) // UTF-16 adds a zero byte to each ASCII letter
 	if isYAML(f.path) {
-		return hasRealmFileName(f.path) || !bytes.Contains(letters, []byte(keyJourneys)) || bytes.Contains(letters, []byte(realm.DocumentSojourn+":")) || bytes.Contains(letters, []byte("\n"+keySettings))
+		return hasRealmFileName(f.path) || !isBlank(f) && !bytes.Contains(letters, []byte(keyJourneys)) ||
+			bytes.Contains(letters, []byte(realm.DocumentSojourn+":")) || bytes.Contains(letters, []byte("\n"+keySettings))
 	}
 	return path.Base(f.path) == settingsFileName || bytes.Contains(letters, []byte(`"`+realm.DocumentSojourn+`"`))
 }

@@ -74,14 +74,13 @@ var (
 // make it look unrelated.
 func isOurYAML(f realmFile, shape *config.Shape) bool {
 	letters := bytes.ReplaceAll(f.raw, []byte{0}, nil) // UTF-16 adds a zero byte to each ASCII letter
-	if otherKeyPattern.Match(letters) {
-		return false
-	}
 	text, err := textencoding.Decode(f.raw)
 	root, parseErr := textfile.ParseYAML(text)
 	switch {
-	case hasRealmFileName(f.path) || bytes.Contains(letters, []byte(schemaFileName)):
+	case hasRealmFileName(f.path) || bytes.Contains(letters, []byte(schemaFileName)) || isBlank(f):
 		return true
+	case otherKeyPattern.Match(letters):
+		return false
 	case err != nil || parseErr != nil:
 		return ourKeyPattern.Match(letters)
 	case root == nil || root.Kind != yaml.MappingNode:
@@ -102,6 +101,9 @@ func isOurYAML(f realmFile, shape *config.Shape) bool {
 	}
 	return isOurs
 }
+
+// isBlank reports whether a file has no content, which is what a failed generator leaves.
+func isBlank(f realmFile) bool { return len(bytes.TrimSpace(f.raw)) == 0 }
 
 // findValue returns the value of a key in the mapping n, or nil.
 func findValue(n *yaml.Node, key string) *yaml.Node {
@@ -134,8 +136,11 @@ func (r *yamlReader) read(text []byte) error {
 	r.sections = config.Object{}
 	r.lines = map[[2]string]int{}
 	root, err := textfile.ParseYAML(text)
-	if err != nil || root == nil {
+	if err != nil {
 		return err
+	}
+	if root == nil || isNull(root) {
+		return errors.New("the file is empty: remove it, or write {} if that is intended")
 	}
 	for _, p := range r.pairs(root) {
 		shape := r.shape.Fields[p.Name()]
@@ -145,7 +150,7 @@ func (r *yamlReader) read(text []byte) error {
 		case r.only == nil || slices.Contains(r.only, p.Name()):
 			known := len(r.errs)
 			r.resolveReferences(p.Value)
-			if r.checkKeys(p.Value, shape); len(r.errs) == known {
+			if r.checkEntry(p, shape); len(r.errs) == known {
 				r.convert(p)
 			}
 		}
@@ -155,11 +160,8 @@ func (r *yamlReader) read(text []byte) error {
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
-// pairs returns the entries of a mapping. An empty value counts as a mapping without entries.
+// pairs returns the entries of a mapping.
 func (r *yamlReader) pairs(n *yaml.Node) []textfile.Pair {
-	if isNull(n) {
-		return nil
-	}
 	pairs, err := textfile.MappingPairs(n)
 	if err != nil {
 		r.errs = append(r.errs, err)
@@ -190,6 +192,16 @@ func (r *yamlReader) resolveReferences(n *yaml.Node) {
 	*n = yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Style: yaml.DoubleQuotedStyle, Value: value, Line: n.Line}
 }
 
+// checkEntry is like checkKeys, and also refuses an empty value. A template leaves one for an unset variable, and
+// the default could be weaker than what was meant.
+func (r *yamlReader) checkEntry(p textfile.Pair, shape *config.Shape) {
+	if isNull(p.Value) {
+		r.errs = append(r.errs, textfile.NodeErrorf(p.Key, "the key has no value: remove %.80q, or give it one, such as {} or []", p.Name()))
+		return
+	}
+	r.checkKeys(p.Value, shape)
+}
+
 // checkKeys reports the keys below n that shape does not have.
 func (r *yamlReader) checkKeys(n *yaml.Node, shape *config.Shape) {
 	if shape.Fields == nil && shape.Each == nil {
@@ -201,8 +213,10 @@ func (r *yamlReader) checkKeys(n *yaml.Node, shape *config.Shape) {
 	}
 	for _, p := range r.pairs(n) {
 		switch known := cmp.Or(shape.Fields[p.Name()], shape.Each); {
-		case known != nil:
+		case known != nil && shape.Lenient: // it is in a format of PingAM's tools, which write null
 			r.checkKeys(p.Value, known)
+		case known != nil:
+			r.checkEntry(p, known)
 		case !shape.Lenient || textfile.Closest(p.Name(), shape.Fields) != "":
 			r.errs = append(r.errs, unknownKeyError(p, shape))
 		}
@@ -213,6 +227,9 @@ func (r *yamlReader) checkKeys(n *yaml.Node, shape *config.Shape) {
 const maxListedKeys = 25
 
 func unknownKeyError(p textfile.Pair, shape *config.Shape) error {
+	if group, name, _ := strings.Cut(p.Name(), "."); shape.Fields[textfile.Closest(group, shape.Fields)+"."+name] != nil {
+		return textfile.NodeErrorf(p.Key, "unknown key %.80q; did you mean %s.%s?", p.Name(), textfile.Closest(group, shape.Fields), name)
+	}
 	if len(shape.Fields) <= maxListedKeys || textfile.Closest(p.Name(), shape.Fields) != "" {
 		return textfile.UnknownKeyError(p, shape.Fields)
 	}
@@ -222,9 +239,6 @@ func unknownKeyError(p textfile.Pair, shape *config.Shape) error {
 func (r *yamlReader) convert(p textfile.Pair) {
 	switch p.Name() {
 	case keyJourneys:
-		if isNull(p.Value) {
-			return
-		}
 		trees, err := shortform.ExpandJourneys(p.Value)
 		r.sections[sectionTrees] = trees
 		if err != nil {
@@ -276,7 +290,7 @@ func (r *yamlReader) decodeObject(n *yaml.Node) config.Object {
 	if fields, isObject := value.(config.Object); isObject {
 		return fields
 	}
-	return config.Object{} // checkKeys allows only an empty value
+	return config.Object{} // checkEntry has refused it
 }
 
 // convertSettings returns the body of a settings document, in which a key with a dot has moved into its group.

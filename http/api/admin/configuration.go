@@ -8,10 +8,10 @@ import (
 	"net/http"
 	"slices"
 
-	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/changelog"
 	"sojourn/http/service/config"
+	"sojourn/http/service/journeys"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
@@ -47,12 +47,14 @@ func (c Config) applyConfiguration(r *api.Request) error {
 	}
 	isDryRun := r.Query.Get("dryRun") == "true"
 	var difference config.Difference
+	var review applyReview
 	change := func(tx *config.Tx) (err error) {
 		c.documents = tx
+		review = applyReview{Config: c, r: r, tx: tx}
 		if difference, err = tx.Reconcile(r.Context(), desired); err != nil {
 			return err
 		}
-		return c.completeApply(r, tx, isDryRun, &difference)
+		return cmp.Or(c.completeApply(r, tx, isDryRun), review.run(desired.Realms))
 	}
 	var result config.Result
 	if isDryRun {
@@ -62,12 +64,14 @@ func (c Config) applyConfiguration(r *api.Request) error {
 	}
 	if refusals, isRefused := errors.AsType[config.Refusals](err); isRefused {
 		return writeRefusals(r, refusals)
+	} else if _, isLockout := errors.AsType[*journeys.LockoutError](err); isLockout {
+		return explainJourneyError(err)
 	} else if err != nil {
 		return err
 	}
 	return api.WriteJSON(r, changelog.Outcome{
 		Changes: append([]changelog.RealmChange{}, difference.Changes...), LeftOver: config.Remarks(difference.LeftOver),
-		Warnings: config.Remarks(slices.Concat(result.Warnings, difference.Warnings)), Refused: []changelog.Remark{},
+		Warnings: config.Remarks(slices.Concat(result.Warnings, difference.Unresolved, review.warnings)), Refused: []changelog.Remark{},
 	})
 }
 
@@ -106,8 +110,8 @@ func (c Config) parseConfiguration(r *api.Request) (config.Desired, error) {
 	return desired, nil
 }
 
-// completeApply authorizes the writes of tx, initializes its new realms and adds the errors in its scripts to the warnings.
-func (c Config) completeApply(r *api.Request, tx *config.Tx, isDryRun bool, difference *config.Difference) error {
+// completeApply authorizes the writes of tx, and initializes its new realms.
+func (c Config) completeApply(r *api.Request, tx *config.Tx, isDryRun bool) error {
 	writes := tx.Writes()
 	if r.Realm != realm.Root && slices.ContainsFunc(writes, func(w config.Write) bool { return c.Service.Kinds.Of(w.Kind).Shared }) {
 		return api.Error{Status: http.StatusForbidden, Message: "Creating a realm or changing its aliases needs a request to the top-level realm"}
@@ -120,28 +124,6 @@ func (c Config) completeApply(r *api.Request, tx *config.Tx, isDryRun bool, diff
 	for _, name := range tx.NewRealms() {
 		if err := c.initializeRealm(r, tx, name); err != nil {
 			return err
-		}
-	}
-	return c.warnOfScriptErrors(r, tx, difference)
-}
-
-func (c Config) warnOfScriptErrors(r *api.Request, tx *config.Tx, difference *config.Difference) error {
-	libraries := map[realm.Name][]tree.Script{}
-	for _, w := range tx.Writes() {
-		if w.Kind != realm.KindScript || w.After == nil {
-			continue
-		}
-		if libraries[w.Realm] == nil {
-			all, err := tx.Documents(r.Context(), w.Kind, w.Realm)
-			if err != nil {
-				return err
-			}
-			libraries[w.Realm] = decodeScripts(all)
-		}
-		s, _ := tree.DecodeScript(w.After)                               // the service has accepted it
-		problems, _ := c.CheckScript(r.Context(), s, libraries[w.Realm]) // a script is stored even if it cannot be checked
-		for _, problem := range problems {
-			difference.Warnings = append(difference.Warnings, config.Problem{Address: w.Address(), Err: problem})
 		}
 	}
 	return nil

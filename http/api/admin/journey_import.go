@@ -18,23 +18,29 @@ import (
 // withJourneys returns an operation that calls run with the journeys service for the request's realm and caller.
 func (c Config) withJourneys(run func(*api.Request, *journeys.Service) error) func(*api.Request) error {
 	return func(r *api.Request) error {
-		s := &journeys.Service{
-			Config: c.Service, Realm: r.Realm, ReadSettings: r.RealmSettings, Log: r.Logger(), ListUsers: c.Users.Identities,
-			CallerIsMember: callerBelongsTo(r, r.Realm), RequireRecentLogin: r.RequireRecentLogin,
-			SetAuthor: func(s *tree.Script, previous tree.Script) { setAuthorAttributes(r, s, previous) },
-			CheckScripts: func(log *slog.Logger, scripts ...tree.Script) ([]string, error) {
-				return c.checkScripts(r.Context(), r.Realm, log, scripts...)
-			},
-		}
-		if s.CallerIsMember {
-			caller, err := r.CallerSession()
-			if err != nil {
-				return err
-			}
-			s.SessionJourneys = caller.Trees
+		s, err := c.newJourneysService(r, r.Realm)
+		if err != nil {
+			return err
 		}
 		return run(r, s)
 	}
+}
+
+func (c Config) newJourneysService(r *api.Request, name realm.Name) (*journeys.Service, error) {
+	s := &journeys.Service{
+		Config: c.Service, Realm: name, ReadSettings: r.RealmSettings, Log: r.Logger(), ListUsers: c.Users.Identities,
+		CallerIsMember: callerBelongsTo(r, name), RequireRecentLogin: r.RequireRecentLogin,
+		SetAuthor: func(s *tree.Script, previous tree.Script) { setAuthorAttributes(r, s, previous) },
+		CheckScripts: func(log *slog.Logger, scripts ...tree.Script) ([]string, error) {
+			return c.checkScripts(r.Context(), name, log, scripts...)
+		},
+	}
+	if !s.CallerIsMember {
+		return s, nil
+	}
+	caller, err := r.CallerSession()
+	s.SessionJourneys = caller.Trees
+	return s, err
 }
 
 // putJourney atomically imports a journey in the export format of the frodo tool. With force=true, it is stored

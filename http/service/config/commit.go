@@ -20,7 +20,7 @@ func (tx *Tx) addJourneyVersions(ctx context.Context) error {
 	p := tx.journey
 	p.Writes = nil
 	for _, w := range tx.writes {
-		p.Writes = append(p.Writes, w.documentWrite())
+		p.Writes = append(p.Writes, w.DocumentWrite())
 	}
 	for _, guard := range tx.guards {
 		if !slices.ContainsFunc(tx.writes, func(w Write) bool { return w.Realm == guard.Realm && journeyhistory.IsPart(w.Kind) }) {
@@ -94,9 +94,9 @@ func (tx *Tx) transaction() record.Transaction {
 		isWritten[w.Realm] = isWritten[w.Realm] || tx.service.Kinds.Of(w.Kind).Name != "" // not by the keys of a new realm
 		t.StartsDeletion = t.StartsDeletion && w.After == nil
 		if tx.service.Kinds.Of(w.Kind).HasData || len(tx.writes) == 1 && !journeyhistory.IsPart(w.Kind) {
-			t.Documents = append(t.Documents, ifUnchanged(w.documentWrite()))
+			t.Documents = append(t.Documents, ifUnchanged(w.DocumentWrite()))
 		} else {
-			t.Attached = append(t.Attached, w.documentWrite())
+			t.Attached = append(t.Attached, w.DocumentWrite())
 		}
 	}
 	var checks []realm.ConditionalWrite

@@ -18,8 +18,10 @@ import (
 // belong to package groups.
 func prepareGroup(d Draft) (json.RawMessage, error) {
 	var wanted struct{ Name, Description string }
-	if json.Unmarshal(d.Body, &wanted) != nil || realm.GroupKey(wanted.Name) != d.ID {
+	if err := json.Unmarshal(d.Body, &wanted); realm.GroupKey(wanted.Name) != d.ID {
 		return nil, &realm.SettingError{Attribute: "name"}
+	} else if err != nil {
+		return nil, &realm.SettingError{Attribute: "description", Detail: "it must be text"}
 	}
 	fields := DecodeObject(d.Stored)
 	if d.Stored == nil {

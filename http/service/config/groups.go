@@ -135,7 +135,7 @@ func (s *Service) PlanGroupRename(ctx context.Context, rename GroupRename) (plan
 	t := &plan.Transaction
 	t.Attached = s.entriesFor(ctx, tx.writes)
 	for _, w := range tx.writes {
-		t.Attached = append(t.Attached, w.documentWrite())
+		t.Attached = append(t.Attached, w.DocumentWrite())
 	}
 	for _, guard := range tx.guards {
 		check := ifUnchanged(realm.DocumentWrite{Document: guard})

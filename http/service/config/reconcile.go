@@ -51,8 +51,8 @@ type Difference struct {
 	Changes []changelog.RealmChange
 	// LeftOver names the documents that are stored, but neither desired nor deleted.
 	LeftOver []Problem
-	// Warnings lists the desired documents with a placeholder that has no value.
-	Warnings []Problem
+	// Unresolved lists the desired documents with a placeholder that has no value.
+	Unresolved []Problem
 }
 
 // Reconcile adds the writes that turn the stored configuration into the desired one. If documents are invalid, the
@@ -199,7 +199,7 @@ func (r *reconciler) put(ctx context.Context, kind Kind, d realm.Document) error
 		r.refusals.add(w, cmp.Or(err, unresolved))
 	}
 	if unresolved != nil {
-		r.Warnings = append(r.Warnings, Problem{Address: w.Address(), Err: unresolved})
+		r.Unresolved = append(r.Unresolved, Problem{Address: w.Address(), Err: unresolved})
 	}
 	return nil
 }
@@ -264,7 +264,7 @@ func (r *reconciler) checkPlaceholders(kind Kind, w Write) error {
 	_ = json.Unmarshal(kind.Minimal(w.documentWith(w.After), r.global), &c.Attributes) // Prepare has accepted it
 	if kind.ResolvesPlaceholders {
 		if _, missing := node.ResolvePlaceholders(c, r.service.LookupPlaceholder); len(missing) > 0 {
-			return service.Invalid("", "the placeholder &{%s} has no value: set it in the server's scripts.values", missing[0])
+			return service.Invalid("", "there is no value for &{%s}: set it in the server's scripts.values", strings.Join(missing, "}, &{"))
 		}
 		return nil
 	}
@@ -338,7 +338,9 @@ func (r *reconciler) describe() {
 			owner := w.owner()
 			w.Before = kind.Minimal(w.documentWith(w.Before), r.global)
 			w.After = kind.Minimal(w.documentWith(w.After), r.global)
-			byRealm[owner] = append(byRealm[owner], kind.describe(w, r.service.NodeTypes, w.After != nil))
+			object := kind.describe(w, r.service.NodeTypes, w.After != nil || !kind.GrantsLogin) // of the others, the name says enough
+			object.Incomplete = object.Incomplete && w.After != nil
+			byRealm[owner] = append(byRealm[owner], object)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byRealm)) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -302,9 +303,7 @@ func withExplicitDefaults(global Bodies) Bodies {
 		}
 	}
 	complete := Bodies{realm.DocumentAuthentication: json.RawMessage("{}")}
-	for id, body := range global {
-		complete[id] = body
-	}
+	maps.Copy(complete, global)
 	complete[realm.DocumentSojourn] = EncodeValue(Object{wrapper: fields})
 	return complete
 }

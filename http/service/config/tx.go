@@ -55,7 +55,8 @@ func (w Write) documentWith(body []byte) realm.Document {
 	return realm.Document{Kind: w.Kind, Realm: w.Realm, ID: w.ID, Rev: w.rev, Body: body}
 }
 
-func (w Write) documentWrite() realm.DocumentWrite {
+// DocumentWrite returns w as the store takes it.
+func (w Write) DocumentWrite() realm.DocumentWrite {
 	return realm.DocumentWrite{Document: w.documentWith(w.After), Delete: w.After == nil}
 }
 

@@ -127,6 +127,19 @@ func (s *Service) Delete(ctx context.Context, name string, o Options) (Result, e
 	})
 }
 
+// CheckLockout returns how the writes that tx has so far affect the realm's administrators, given its new settings.
+func (s *Service) CheckLockout(ctx context.Context, tx *config.Tx, settings *realm.Settings, keepAccess bool) (changelog.Lockout, error) {
+	c := change{Service: s, options: Options{KeepAccess: keepAccess}, settings: settings}
+	for _, w := range tx.Writes() {
+		c.writes = append(c.writes, w.DocumentWrite())
+	}
+	err := tx.ReadJourneys(ctx, s.Realm, func(h *journeyhistory.History) error {
+		c.history = h
+		return c.checkLockout(ctx)
+	})
+	return c.result.Lockout, err
+}
+
 // apply commits the writes that prepare adds to a change of the named journey, unless o asks for a dry run. prepare
 // runs inside the transaction, so it runs again if another change of the realm commits first.
 func (s *Service) apply(ctx context.Context, name string, o Options, prepare func(*change) error) (_ Result, err error) {
