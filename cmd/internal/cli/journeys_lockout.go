@@ -9,6 +9,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
+	"sojourn/http/manage/clients"
 	"sojourn/http/manage/journeys"
 	"sojourn/internal/shellword"
 )
@@ -41,4 +42,19 @@ func checkDeletion(ctx context.Context, c *client.Client, realmPath, name string
 		return lockout, fmt.Errorf("journey %q was not deleted, because that would lock administrators out: %s; to delete it anyway, omit --keep-access", name, lockout.Problems[0])
 	}
 	return lockout, err
+}
+
+// warnAboutClientsOf names the OAuth clients whose logins fail without a journey. It ignores errors, because the
+// warning is only a hint.
+func warnAboutClientsOf(ctx context.Context, env command.Env, c *client.Client, realmPath, journey string) {
+	all, _ := clients.List(ctx, c, realmPath)
+	var ids []string
+	for _, app := range all {
+		if app.Journey == journey {
+			ids = append(ids, app.ID)
+		}
+	}
+	if len(ids) > 0 {
+		fmt.Fprintf(env.Stderr, "warning: users can no longer sign in to these clients, which name the journey: %s\n", command.Printable(strings.Join(ids, ", ")))
+	}
 }

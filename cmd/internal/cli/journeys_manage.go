@@ -218,6 +218,7 @@ func newJourneysDeleteCommand(env command.Env, member *command.Member) *cobra.Co
 				}
 				fmt.Fprintf(env.Stderr, "deleted journey %s and %d nodes\n", command.Printable(args[0]), len(journeys.ListExclusiveNodes(stored, args[0])))
 				warnAboutLockout(env, realmPath, args[0], lockout)
+				warnAboutClientsOf(ctx, env, c, realmPath, args[0])
 				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
 				return nil
 			})

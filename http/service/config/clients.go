@@ -3,7 +3,9 @@ package config
 import (
 	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -46,6 +48,11 @@ func PrepareClient(d Draft, oldSecretExpiry time.Time) (json.RawMessage, error) 
 	c, ineffective, _ := settings.InspectStoredClient(d.ID, body) // it has just been validated
 	for _, setting := range ineffective {
 		d.Warn(setting.String())
+	}
+	for _, uri := range slices.Concat(c.RedirectURIs, c.PostLogoutRedirectURIs) {
+		if strings.Contains(uri, "*") { // exports from PingAM have such URIs
+			d.Warn(fmt.Sprintf("the redirect URI %.200q matches only itself, because wildcards are not supported", uri))
+		}
 	}
 	if !c.Public && c.Secret == "" && c.KeySet == "" && c.JWKSURL == "" {
 		d.Warn(`it has no secret: set one, or run "sojourn clients rotate-secret"`)

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 
 	"sojourn/http/api/apitest"
+	"sojourn/http/changelog"
 	"sojourn/http/service"
 	"sojourn/http/service/config"
 	"sojourn/internal/realm"
@@ -115,4 +117,13 @@ func TestDefaultScriptOfANodeCannotBeDeleted(t *testing.T) {
 func restore(f *apitest.Fixture, writes ...realm.DocumentWrite) error {
 	_, err := f.Service.Apply(f.T.Context(), f.Service.History.Log, func(tx *config.Tx) error { return tx.Restore(f.T.Context(), writes...) })
 	return err
+}
+
+// Package changelog cannot import the table, because clients depend on it.
+func TestHistoryCanBeFilteredByEveryKind(t *testing.T) {
+	for _, kind := range config.Kinds() {
+		if !slices.Contains(changelog.Kinds(), string(kind.Name)) {
+			t.Errorf("changelog.Kinds lacks %s", kind.Name)
+		}
+	}
 }
