@@ -1,0 +1,66 @@
+package realmdir
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"sojourn/cts/record"
+	"sojourn/http/service/config"
+	"sojourn/internal/realm"
+)
+
+// smallStore refuses a transaction with more than two parts' worth of documents.
+type smallStore struct{ config.Store }
+
+func (s smallStore) Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error) {
+	size := 0
+	for _, w := range tx.Attached {
+		size += len(w.Body)
+	}
+	if size > 2*partBytes {
+		return record.OperationResult{}, record.ErrTooLarge
+	}
+	return s.Store.Commit(ctx, tx)
+}
+
+func TestDirectoryTooLargeForOneTransactionIsLoaded(t *testing.T) {
+	const templates = 45
+	in := newInstallation(t)
+	in.Service.History.Store = smallStore{Store: in.Docs}
+	files := map[string]string{}
+	for i := range templates {
+		files[fmt.Sprintf("beta/%d.json", i)] = fmt.Sprintf(`{"emailTemplate":{"t%d":{"subject":{"en":"Hi"},"message":{"en":"Hi"},"styles":%q}}}`, i, strings.Repeat("a", 200<<10))
+	}
+	errs := in.load(writeFiles(t, files))
+	if stored, err := in.Service.Documents(t.Context(), realm.KindEmailTemplate, "/beta"); errs != nil || err != nil || len(stored) != templates {
+		t.Errorf("%d templates are stored: %v, %v", len(stored), errs, err)
+	}
+}
+
+// Whatever a realm.yaml contains, the loader ends with a verdict that names the file.
+func FuzzRealmYAML(f *testing.F) {
+	f.Add(exampleRealm)
+	for _, s := range specimens() {
+		f.Add(s.yaml)
+	}
+	environment := config.NewEnvironment(realm.DefaultDeployment())
+	f.Fuzz(func(t *testing.T, text string) {
+		if strings.Contains(text, keyFromFile) { // it would read this machine's files
+			t.Skip()
+		}
+		l := loader{service: config.NewOffline(environment), log: slog.New(slog.DiscardHandler), isDryRun: true}
+		dir, err := l.load(t.Context(), t.TempDir(), fstest.MapFS{}, []realmFile{{path: "beta/realm.yaml", raw: []byte(text)}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range dir.Errors {
+			if !strings.HasSuffix(e.File, yamlFileName) {
+				t.Errorf("the error names no file: %v", e)
+			}
+		}
+	})
+}
