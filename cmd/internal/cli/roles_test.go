@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"maps"
 	"os"
@@ -56,7 +57,7 @@ func startTestServer(t *testing.T, flags ...string) *testServer {
 func (s *testServer) writeFile(name, text string) string {
 	s.t.Helper()
 	path := filepath.Join(s.dir, name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
 		s.t.Fatal(err)
 	}
 	return path
@@ -207,6 +208,7 @@ func tried(o *testServer) [][]string {
 		{"realms set", "/alpha", "session", o.writeFile("document.json", `{"dynamic":{"quotaLimit":5}}`)},
 		{"realms export", "/alpha"},
 		{"realms import", "/alpha", o.writeFile("settings.json", o.mustRun("", "", "realms", "export", "/alpha"))},
+		{"realms apply", filepath.Dir(filepath.Dir(o.writeFile("realms/alpha/realm.yaml", "{}"))), in},
 		{"realms reset", "/alpha", "session"},
 		{"jobs list", in},
 		{"jobs retry", "--failed", in},

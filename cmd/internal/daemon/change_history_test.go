@@ -161,15 +161,17 @@ func TestChangeHistory(t *testing.T) {
 		if err := os.Mkdir(filepath.Join(dir, "alpha"), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(dir, "alpha", "settings.json"), []byte(`{"service":{"session":{"dynamic":{"maxIdleTime":9}}}}`), 0o600); err != nil {
-			t.Fatal(err)
+		for _, minutes := range []string{"8", "9"} { // the first load also deletes the journeys, in the same entry
+			if err := os.WriteFile(filepath.Join(dir, "alpha", "settings.json"), []byte(`{"service":{"session":{"dynamic":{"maxIdleTime":`+minutes+`}}}}`), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			syncer, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), s.changes.Log)
+			if err != nil {
+				t.Fatal(err)
+			}
+			syncer.InitialSync(t.Context())
 		}
-		syncer, err := realmdir.Open(dir, s.changes.newService(filesOrigin, ""), s.changes.Log)
-		if err != nil {
-			t.Fatal(err)
-		}
-		syncer.InitialSync(t.Context())
-		s.wantChanges(alphaPath, "via=files&kind=settings&object=session", " files created settings session dynamic.maxIdleTime:>9")
+		s.wantChanges(alphaPath, "via=files&kind=settings&object=session&_pageSize=1", " files modified settings session dynamic.maxIdleTime:8>9")
 	})
 }
 

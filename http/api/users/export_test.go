@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"sojourn/http/api/apitest"
+	"sojourn/http/service/users"
 	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 	"sojourn/internal/users/identity"
@@ -49,6 +50,9 @@ func TestExportImportRoundTrip(t *testing.T) {
 		}
 		want = want.WithID(want.StableID(), r.Now)
 		want.Realm = "/alpha"
+		if want.Hash != "" {
+			want.ImportedHash = users.FingerprintKey(nil).Fingerprint(want.Hash)
+		}
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s is %+v, was %+v", key, got, want)
 		}
