@@ -158,6 +158,9 @@ func (d *Directory) reject(refusals []changelog.Remark) (isDifferent bool) {
 // drop removes an invalid definition, together with the rest of its journey or realm.yaml.
 func (d *Directory) drop(invalid definition) {
 	isWholeFile := isYAML(invalid.file) && hasRealmFileName(invalid.file)
+	if state := d.scopes[scopeOf(invalid.Document)]; isWholeFile && state != nil {
+		state.isIncomplete = true
+	}
 	d.definitions = slices.DeleteFunc(d.definitions, func(def definition) bool {
 		isSame := def.journey == invalid.journey && (def.journey != "" || config.AddressOf(def.Document) == config.AddressOf(invalid.Document))
 		if def.file != invalid.file || !isSame && !isWholeFile {

@@ -41,6 +41,17 @@ func TestDirectoryTooLargeForOneTransactionIsLoaded(t *testing.T) {
 	}
 }
 
+func TestInvalidRealmYAMLDeletesNothing(t *testing.T) {
+	in := newInstallation(t)
+	if errs := in.load(writeFiles(t, map[string]string{"beta/realm.yaml": "settings: {sojourn: {mfa.mode: always}}"})); errs != nil {
+		t.Fatal(errs)
+	}
+	errs := in.load(writeFiles(t, map[string]string{"beta/realm.yaml": "clients: {a: {redirectionUris: [/relative]}}"}))
+	if errs == nil || !in.has(config.Address{Kind: realm.KindSettings, Realm: "/beta", ID: realm.DocumentSojourn}) {
+		t.Errorf("the policy is gone; the errors are %v", errs)
+	}
+}
+
 // Whatever a realm.yaml contains, the loader ends with a verdict that names the file.
 func FuzzRealmYAML(f *testing.F) {
 	f.Add(exampleRealm)
