@@ -14,6 +14,8 @@ const (
 	// minSample jobs in it probably has another cause.
 	quotaWindow = time.Minute
 	minSample   = 16
+	// minRefusals is the number of refusals in it that count as a limit, rather than a passing fault.
+	minRefusals = 3
 	maxSample   = 1024
 	// pacedShare is the part of the measured rate that paced jobs get. The rest is left to urgent ones.
 	pacedShare = 0.7
@@ -40,10 +42,11 @@ func (r rate) differsFrom(stored rate) bool {
 // pace spaces the attempts at one destination. The zero value allows any rate.
 type pace struct {
 	rate
-	next       time.Time     // no paced attempt starts earlier
-	quietUntil time.Time     // the end of the pause after a refusal
-	pause      time.Duration // zero unless the last attempt was refused
-	accepted   []time.Time   // when the latest jobs were done, on any member
+	next       time.Time              // no paced attempt starts earlier
+	quietUntil time.Time              // the end of the pause after a refusal
+	pause      time.Duration          // zero unless the last attempt was refused
+	refused    [minRefusals]time.Time // when the latest refusals came, oldest first
+	accepted   []time.Time            // when the latest jobs were done, on any member
 }
 
 func (p *pace) recordStart(now time.Time, minInterval time.Duration) {
@@ -77,8 +80,9 @@ func (p *pace) recordRefusal(now time.Time) {
 	if now.Before(p.quietUntil) {
 		return // attempts that ran together count as one
 	}
-	if recent := p.recentlyAccepted(now); p.pause > 0 && p.sample == 0 && len(recent) >= minSample {
-		p.sample = len(recent) // only at a second refusal, because a single one is often a passing fault
+	p.refused = [minRefusals]time.Time(append(p.refused[1:], now))
+	if recent := p.recentlyAccepted(now); now.Sub(p.refused[0]) < quotaWindow && p.sample == 0 && len(recent) >= minSample {
+		p.sample = len(recent)
 		p.since = recent[0]
 	}
 	p.pause = min(max(2*p.pause, firstPause), maxPause)

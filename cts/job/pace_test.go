@@ -133,8 +133,9 @@ func TestPassingTroubleDoesNotSlowLaterJobs(t *testing.T) {
 		refusals int
 		idle     time.Duration
 	}{
-		"one refusal": {refusals: 1, idle: 5 * time.Second},
-		"an outage":   {refusals: 4, idle: 2 * time.Hour},
+		"one refusal":    {refusals: 1, idle: 5 * time.Second},
+		"a short outage": {refusals: 2, idle: 10 * time.Second},
+		"an outage":      {refusals: 4, idle: 2 * time.Hour},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var store jobtest.Store
@@ -162,4 +163,30 @@ func TestPassingTroubleDoesNotSlowLaterJobs(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Such a server accepts the first retry after each pause, so it never refuses two jobs in a row.
+func TestPaceIsLearnedFromAServerThatRefillsQuickly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var store jobtest.Store
+		var refusals atomic.Int32
+		var accepted atomic.Int64
+		started := time.Now()
+		m := store.Start(t, map[job.Kind]job.Handler{"test": {Workers: 2, Run: func(context.Context, job.Job) error {
+			if accepted.Load() < 20+time.Since(started).Milliseconds()/500 { // a burst of 20, and then 2 per second
+				accepted.Add(1)
+				return nil
+			}
+			refusals.Add(1)
+			return job.Throttled(errors.New("451 slow down"))
+		}}})
+		m.SetLeader(true)
+		for range 300 {
+			enqueue(t, m, 0, "")
+		}
+		time.Sleep(5 * time.Minute)
+		if pending := m.Metrics()["test"].Pending; pending > 0 || refusals.Load() > 30 {
+			t.Errorf("%d jobs are pending after %d refusals", pending, refusals.Load())
+		}
+	})
 }
