@@ -12,7 +12,7 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// busyStore changes the user's surname before every write, like a session that edits its profile in a loop.
+// busyStore changes the user's phone number before every write, like a session that edits its profile in a loop.
 type busyStore struct {
 	account.Store
 
@@ -24,7 +24,7 @@ func (s *busyStore) Commit(ctx context.Context, w account.Write) (identity.Ident
 	ann := s.users.All["/alpha"]["ann"]
 	ann.Attributes = maps.Clone(ann.Attributes)
 	s.edits++
-	ann.Attributes["sn"] = []string{fmt.Sprint(s.edits)}
+	ann.Attributes["telephoneNumber"] = []string{fmt.Sprint(s.edits)}
 	s.users.All["/alpha"]["ann"] = ann
 	return s.Store.Commit(ctx, w)
 }

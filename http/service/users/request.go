@@ -230,8 +230,9 @@ type Reliance int
 
 // The values of Reliance. Users can make an update that relies on everything fail, by editing their profile.
 const (
-	OnNothing  Reliance = iota
-	OnSecurity          // identity.SecurityPart
+	OnNothing   Reliance = iota
+	OnAuthority          // identity.AuthorityPart
+	OnSecurity           // identity.SecurityPart
 	OnEverything
 )
 
@@ -256,6 +257,8 @@ func (r *Request) Update(ctx context.Context, stored identity.Identity, u wire.U
 		edit.Change = edit.Change.IfUnchanged(stored, r.Now)
 	} else if relies == OnSecurity {
 		edit.Change = edit.Change.IfUnchangedIn(identity.SecurityPart, stored, r.Now)
+	} else if relies == OnAuthority {
+		edit.Change = edit.Change.IfUnchangedIn(identity.AuthorityPart, stored, r.Now)
 	}
 	actor, err := r.Caller.Actor(stored.Name)
 	if err != nil {

@@ -15,7 +15,7 @@ type Part string
 const (
 	// SecurityPart is everything except the plain profile and the names and counters of devices.
 	SecurityPart Part = "security"
-	// AuthorityPart is what decides who may change the account: its ID, name, status and role.
+	// AuthorityPart is what decides who may change the account: its ID, name, status and role, and whether it is an agent.
 	AuthorityPart Part = "authority"
 )
 
@@ -32,7 +32,7 @@ func (p Part) fingerprint(user Identity, now time.Time) Digest {
 	attributes := map[string][]string{}
 	for name, values := range user.Attributes {
 		switch {
-		case p == AuthorityPart && name != attributeID && !GrantsRole(name), isPlainProfile(name):
+		case p == AuthorityPart && name != attributeID && name != AttributeAgent && !GrantsRole(name), isPlainProfile(name):
 		case isDeviceList(name):
 			attributes[name] = []string{strconv.Itoa(len(values))}
 		default:
