@@ -32,10 +32,10 @@ func (SecretHash) GoString() string { return redact.Mark }
 func (SecretHash) LogValue() slog.Value { return slog.StringValue(redact.Mark) }
 
 const (
-	// minStrongSecretBytes is the length from which a client secret is assumed to be randomly
+	// MinStrongSecretBytes is the length from which a client secret is assumed to be randomly
 	// generated. Such a secret cannot be brute-forced, so it is hashed without a work factor, which
 	// speeds up each token request. Shorter secrets are hashed with PBKDF2.
-	minStrongSecretBytes = 20
+	MinStrongSecretBytes = 20
 	pbkdf2Rounds         = 20_000
 	maxSecretBytes       = 1024
 )
@@ -60,7 +60,7 @@ func CheckClientSecret(secret string) error {
 // HashClientSecret hashes an OAuth client secret for storage. The salt must be random.
 func HashClientSecret(secret string, salt [16]byte) (SecretHash, error) {
 	rounds := 0
-	if len(secret) < minStrongSecretBytes {
+	if len(secret) < MinStrongSecretBytes {
 		rounds = pbkdf2Rounds
 	}
 	digest, err := computeSecretDigest(secret, salt[:], rounds)

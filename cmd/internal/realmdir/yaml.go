@@ -196,7 +196,7 @@ func (r *yamlReader) resolveReferences(n *yaml.Node) {
 // the default could be weaker than what was meant.
 func (r *yamlReader) checkEntry(p textfile.Pair, shape *config.Shape) {
 	if isNull(p.Value) {
-		r.errs = append(r.errs, textfile.NodeErrorf(p.Key, "the key has no value: remove %.80q, or give it one, such as {} or []", p.Name()))
+		r.errs = append(r.errs, textfile.NodeErrorf(p.Key, "the key has no value: remove %.80q, or give it one", p.Name()))
 		return
 	}
 	r.checkKeys(p.Value, shape)

@@ -39,6 +39,9 @@ func PrepareClient(d Draft, oldSecretExpiry time.Time) (json.RawMessage, error) 
 		core[storedSecretKey] = DecodeObject(node.ResolveDocument(secret, d.LookupPlaceholder))[storedSecretKey]
 		d.Body = EncodeValue(fields)
 	}
+	if secret, _ := core[storedSecretKey].(string); secret != "" && len(secret) < realm.MinStrongSecretBytes {
+		d.Warn(fmt.Sprintf("its secret is short: use at least %d random characters", realm.MinStrongSecretBytes))
+	}
 	w := settings.ClientWrite{Previous: d.Stored, OldSecretExpiry: oldSecretExpiry, NewID: uuid.New(), Now: d.Now}
 	_, _ = rand.Read(w.Salt[:]) // crypto/rand.Read never fails
 	body, err := settings.PrepareClientForStorage(d.ID, d.Body, w)
