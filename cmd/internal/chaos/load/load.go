@@ -259,8 +259,15 @@ func (l *Load) Run(ctx context.Context) error {
 	group.Go(func() { l.runWatchers(ctx, stop) })
 	sessionWorkers := l.cfg.Writers + l.cfg.Readers
 	users := sessionWorkers + l.cfg.Journeys + l.cfg.IdleJourneys
+	var teams [2]team
 	for i := range users + l.cfg.Admins {
 		w := l.newWorker(i, stop)
+		if i < l.cfg.Writers {
+			w.team = &teams[i%2]
+			w.team.mu.Lock()
+			w.team.workers = append(w.team.workers, w)
+			w.team.mu.Unlock()
+		}
 		work := w.validateRandomSession
 		switch {
 		case i >= users:

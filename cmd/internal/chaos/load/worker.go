@@ -32,9 +32,31 @@ type worker struct {
 	load       *Load
 	clients    []*client.Client
 	random     *rand.Rand
-	lastMember int // index of the member that got the previous request
+	lastMember int   // index of the member that got the previous request
+	team       *team // nil unless the worker is one of the few for its kind of request
 	stop       context.CancelCauseFunc
 	hedged     sync.WaitGroup // tracks hedged requests, which may outlive the step that sent them
+}
+
+// team holds the workers that log in, or those that log out. If all of them waited for one frozen member, the client's
+// timeout would be measured as an outage of the cluster.
+type team struct {
+	mu      sync.Mutex // also guards lastMember of the workers
+	workers []*worker
+}
+
+// isCrowded reports whether half of the team, apart from w, has sent its latest request to a member.
+func (t *team) isCrowded(w *worker, member int) bool {
+	if t == nil {
+		return false
+	}
+	count := 0
+	for _, other := range t.workers {
+		if other != w && other.lastMember == member {
+			count++
+		}
+	}
+	return 2*count >= len(t.workers)
 }
 
 func (l *Load) newWorker(i int, stop context.CancelCauseFunc) *worker {
@@ -49,8 +71,8 @@ func (w *worker) close() {
 }
 
 // nextMember returns the index of the member for the next request. It goes round-robin, but skips
-// members that already have their fair share of in-flight requests. If all members do, it picks the
-// least busy.
+// members that already have their fair share of in-flight requests, or half of the worker's team. If all
+// members do, it picks the least busy.
 func (w *worker) nextMember() int {
 	members := w.load.targets()
 	for _, m := range members[len(w.clients):] {
@@ -59,6 +81,10 @@ func (w *worker) nextMember() int {
 	workers := w.load.cfg.Writers + w.load.cfg.Readers + w.load.cfg.Journeys
 	active := w.load.Members()
 	fairShare := int64((workers + active - 1) / active)
+	if w.team != nil {
+		w.team.mu.Lock()
+		defer w.team.mu.Unlock()
+	}
 	best, fewest := 0, int64(math.MaxInt64)
 	for i := range members {
 		next := (w.lastMember + 1 + i) % len(members)
@@ -66,6 +92,9 @@ func (w *worker) nextMember() int {
 			continue
 		}
 		inFlight := members[next].inFlight.Load()
+		if w.team.isCrowded(w, next) {
+			inFlight += int64(workers)
+		}
 		if inFlight < fewest {
 			best, fewest = next, inFlight
 		}
