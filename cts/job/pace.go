@@ -16,7 +16,9 @@ const (
 	minSample   = 16
 	// minRefusals is the number of refusals in it that count as a limit, rather than a passing fault.
 	minRefusals = 3
-	maxSample   = 1024
+	// One refusal is enough after minSample jobs within burstTime, because a new leader would not know of that burst.
+	burstTime = 5 * time.Second
+	maxSample = 1024
 	// pacedShare is the part of the measured rate that paced jobs get. The rest is left to urgent ones.
 	pacedShare = 0.7
 	// Each success shortens the learned interval by 1/recoverySteps, because a limit can also be lifted.
@@ -81,7 +83,8 @@ func (p *pace) recordRefusal(now time.Time) {
 		return // attempts that ran together count as one
 	}
 	p.refused = [minRefusals]time.Time(append(p.refused[1:], now))
-	if recent := p.recentlyAccepted(now); now.Sub(p.refused[0]) < quotaWindow && p.sample == 0 && len(recent) >= minSample {
+	if recent := p.recentlyAccepted(now); p.sample == 0 && len(recent) >= minSample &&
+		(now.Sub(p.refused[0]) < quotaWindow || now.Sub(recent[len(recent)-minSample]) < burstTime) {
 		p.sample = len(recent)
 		p.since = recent[0]
 	}
