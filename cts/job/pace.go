@@ -65,7 +65,10 @@ func (p *pace) recentlyAccepted(now time.Time) []time.Time {
 }
 
 // recordSuccess ends a series of refusals. Only now is it known for how long the sample had to last.
-func (p *pace) recordSuccess(now time.Time) {
+func (p *pace) recordSuccess(started, now time.Time) {
+	if !started.After(p.refused[minRefusals-1]) {
+		return // the destination may have accepted this job before it began to refuse
+	}
 	p.pause = 0
 	interval := p.interval - p.interval/recoverySteps
 	if p.sample > 0 {

@@ -93,6 +93,37 @@ func TestLearnedPaceLeavesQuotaForUrgentJobsUnderEveryLeader(t *testing.T) {
 	}
 }
 
+// The next leader knows neither the burst nor the refusal, so it could not measure the rate. As with a mail server,
+// the last accepted job finishes after that refusal.
+func TestPaceIsLearnedFromOneRefusalAfterABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const perMinute = 101
+		var store jobtest.Store
+		server := &quota{perMinute: perMinute, accepted: map[job.Kind]int{}, started: time.Now()}
+		handlers := map[job.Kind]job.Handler{"test": {Workers: 2, Run: func(ctx context.Context, j job.Job) error {
+			err := server.run(ctx, j)
+			if err == nil {
+				time.Sleep(10 * time.Millisecond)
+			}
+			return err
+		}}}
+		m := store.Start(t, handlers)
+		m.SetLeader(true)
+		for range 3 * perMinute {
+			enqueue(t, m, 0, "")
+		}
+		time.Sleep(time.Second)
+		m.Stop()
+		m = store.Start(t, handlers)
+		m.SetLeader(true)
+		time.Sleep(110 * time.Second)
+		m.Stop()
+		if got := server.count("test") - perMinute; got == 0 || got >= perMinute {
+			t.Errorf("the second minute has %d jobs, want some but not the whole quota of %d", got, perMinute)
+		}
+	})
+}
+
 func TestLearnedPaceRecoversOnceTheLimitIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var store jobtest.Store

@@ -258,9 +258,10 @@ func (s *scheduler) startAttempt(e *entry) {
 	ctx, cancel := s.newContext()
 	e.cancel = cancel
 	job := e.summary
+	started := time.Now()
 	s.workers.Go(func() {
 		defer cancel()
-		learned, isNews := s.finishAttempt(e, job.seq, s.process(ctx, job)) //nolint:contextcheck // the next attempt gets its own context
+		learned, isNews := s.finishAttempt(e, job.seq, started, s.process(ctx, job)) //nolint:contextcheck // the next attempt gets its own context
 		if isNews {
 			s.saveRate(ctx, job.lane.destination, learned)
 		}
@@ -269,7 +270,7 @@ func (s *scheduler) startAttempt(e *entry) {
 
 // finishAttempt records the result of an attempt that started from the token's version startSeq. It returns
 // the destination's rate, and whether that must be stored.
-func (s *scheduler) finishAttempt(e *entry, startSeq uint64, r result) (rate, bool) {
+func (s *scheduler) finishAttempt(e *entry, startSeq uint64, started time.Time, r result) (rate, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e.seq == startSeq || r.stored.seq > e.seq { // otherwise, observe has seen this write or a later one
@@ -283,7 +284,7 @@ func (s *scheduler) finishAttempt(e *entry, startSeq uint64, r result) (rate, bo
 			d.keepQuiet(e.due.Add(firstPause)) // leaves the destination's next capacity to the retry
 		}
 	case r.succeeded:
-		d.recordSuccess(time.Now())
+		d.recordSuccess(started, time.Now())
 	}
 	e.cancel = nil
 	s.lanes[e.lane].running--
