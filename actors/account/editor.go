@@ -148,8 +148,8 @@ func (e *Editor) Apply(ctx context.Context, r realm.Name, name string, edit Edit
 		}
 	}
 	for attempt := range maxAttempts {
-		if attempt == maxAttempts/2 && !actor.SelfService { // or else users could escape an operator by changing credentials in a loop
-			op.dependsOn = identity.AuthorityPart
+		if attempt == maxAttempts/2 {
+			op.dependsOn = op.leastDependency()
 		}
 		op.edit.Change.Attributes = withdrawUnlinkedGroups(before, actor.TrackUnverifiedEmail(before, edit.Change.Attributes))
 		after, err := op.tryApply(ctx, before)
@@ -178,6 +178,18 @@ type editOperation struct {
 	// was verified.
 	newHash      identity.SetPassword
 	verifiedHash identity.Hash
+}
+
+// leastDependency returns the smallest part of the account on which the edit's authorization rests. Without it, a
+// stolen session could block operators and the account's owner by changing a credential in a loop.
+func (op *editOperation) leastDependency() identity.Part {
+	switch {
+	case op.edit.Current != nil:
+		return identity.PasswordPart
+	case op.actor.SelfService:
+		return identity.SecurityPart
+	}
+	return identity.AuthorityPart
 }
 
 // tryApply makes one attempt to authorize and store the edit, and returns the stored account. The
@@ -350,6 +362,9 @@ func (op *editOperation) prepareConditional(ctx context.Context, before identity
 	}
 	if change.Hash != "" && change.Status == "" && !op.actor.Bulk && !before.Disabled(op.actor.Lockout) {
 		change.Status = identity.Active // unlock the account, because the failed attempts concerned the old password
+	}
+	if revoked == revokeLogins && (op.dependsOn.OmitsCredentials() || change.Part.OmitsCredentials()) {
+		revoked = revokeTokens // the new marker may replace one that has just revoked them
 	}
 	if revoked != revokeNothing {
 		change.Attributes = op.withNextMarker(change.Attributes, before, revoked)

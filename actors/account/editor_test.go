@@ -329,7 +329,8 @@ func TestEditsInALoopBlockNoSecurityChange(t *testing.T) {
 		"a device's name against the owner's password": {looping: "oathDeviceProfiles", edit: changePassword("old"), actor: owner},
 		"the profile against a rename":                 {looping: "sn", edit: account.Edit{Change: identity.CompareAndSet{Name: "other"}}},
 		"a credential against an operator":             {looping: "mobile", edit: disable},
-		"but the owner's proof depends on credentials": {looping: "mobile", edit: changePassword("old"), actor: owner, want: realm.ErrConflict},
+		"a credential against the owner's password":    {looping: "mobile", edit: changePassword("old"), actor: owner},
+		"but a reset's proof depends on credentials":   {looping: "mobile", edit: account.Edit{Password: "new"}, actor: owner, want: realm.ErrConflict},
 		"and an operator's authority on the groups":    {looping: "memberOf", edit: disable, want: realm.ErrConflict},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -343,6 +344,44 @@ func TestEditsInALoopBlockNoSecurityChange(t *testing.T) {
 			}
 		})
 	}
+}
+
+// After many conflicts, an edit no longer depends on the whole account.
+func TestEditAfterManyConflictsUndoesNoSecurityChange(t *testing.T) {
+	applyDuring := func(t *testing.T, actor account.Actor, last identity.Change) (*editorFixture, error) {
+		t.Helper()
+		const phoneChanges = 25
+		w := newEmbeddedFixture()
+		writes := 0
+		w.before = func(call string) error {
+			if !strings.HasPrefix(call, "write") {
+				return nil
+			}
+			if writes++; writes <= phoneChanges {
+				w.user = identity.Apply(w.user, setAttributes("mobile", strconv.Itoa(writes)))
+			} else if writes == phoneChanges+1 {
+				w.user = identity.Apply(w.user, last)
+			}
+			return nil
+		}
+		return w, w.apply(t, changePassword("old"), actor)
+	}
+	t.Run("a new password", func(t *testing.T) {
+		w, err := applyDuring(t, account.Actor{SelfService: true}, identity.SetPassword{Hash: "other"})
+		if _, isWrong := errors.AsType[*account.PasswordError](err); !isWrong || w.user.Hash != "other" {
+			t.Errorf("got the hash %q, %v; want the concurrent password", w.user.Hash, err)
+		}
+	})
+	t.Run("revoked tokens", func(t *testing.T) {
+		marker := identity.Revocation{}.Next(noon(), identity.Digest{}, false)
+		revoke := identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker.Values()}}
+		for _, isOwner := range []bool{false, true} {
+			w, err := applyDuring(t, account.Actor{SelfService: isOwner, KeepSessions: true}, revoke)
+			if got := w.user.Revocation(); err != nil || got.Tokens.Before(marker.Tokens) {
+				t.Errorf("owner %t: got the marker %+v, %v; want the tokens to stay revoked", isOwner, got, err)
+			}
+		}
+	})
 }
 
 func TestOtherRecipientsAreTreatedLikeTheEmailAddress(t *testing.T) {

@@ -17,7 +17,12 @@ const (
 	SecurityPart Part = "security"
 	// AuthorityPart is what decides who may change the account: its ID, name, status and role, and whether it is an agent.
 	AuthorityPart Part = "authority"
+	// PasswordPart is AuthorityPart and the password hash.
+	PasswordPart Part = "password"
 )
+
+// OmitsCredentials reports whether p leaves out the authenticators, contact details and revocation marker.
+func (p Part) OmitsCredentials() bool { return p == AuthorityPart || p == PasswordPart }
 
 // IfUnchangedIn is like IfUnchanged, but only the given part must be as the caller read it. A leader of
 // release 0.4.0 ignores the part, and compares the whole account.
@@ -32,7 +37,7 @@ func (p Part) fingerprint(user Identity, now time.Time) Digest {
 	attributes := map[string][]string{}
 	for name, values := range user.Attributes {
 		switch {
-		case p == AuthorityPart && name != attributeID && name != AttributeAgent && !GrantsRole(name), isPlainProfile(name):
+		case p.OmitsCredentials() && name != attributeID && name != AttributeAgent && !GrantsRole(name), isPlainProfile(name):
 		case isDeviceList(name):
 			attributes[name] = []string{strconv.Itoa(len(values))}
 		default:
@@ -42,6 +47,8 @@ func (p Part) fingerprint(user Identity, now time.Time) Digest {
 	user.Attributes = attributes
 	if p == AuthorityPart {
 		user.Hash = ""
+	}
+	if p.OmitsCredentials() {
 		user.Failures = Failures{}
 	}
 	return user.Fingerprint(now)
