@@ -13,7 +13,6 @@ import (
 	"sojourn/http/changelog"
 	"sojourn/http/client"
 	"sojourn/http/manage/journeys"
-	"sojourn/internal/realm"
 )
 
 func newJourneysImportCommand(env command.Env, member *command.Member) *cobra.Command {
@@ -51,7 +50,7 @@ are imported.`,
 			return err
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
-			stored, err := fetchInnerJourneys(ctx, c, realmPath, export)
+			stored, err := journeys.FetchTrees(ctx, c, realmPath)
 			if err != nil {
 				return err
 			}
@@ -70,38 +69,6 @@ are imported.`,
 		})
 	}
 	return member.AddRetryFlag(cmd)
-}
-
-// fetchInnerJourneys fetches the stored journeys that the journeys in export call as inner
-// journeys, and skips those that the realm lacks. It fails if the realm does not exist.
-func fetchInnerJourneys(ctx context.Context, c *client.Client, realmPath string, export tree.Export) (*tree.Set, error) {
-	stored, seen := &tree.Set{Realm: realm.Name(realmPath), Trees: map[string]*tree.Tree{}}, map[string]bool{"": true}
-	var called []string
-	for i, j := range export.Journeys {
-		if i == 0 {
-			called = append(called, j.Tree.Name)
-		}
-		for _, n := range j.Nodes {
-			called = append(called, tree.InnerTreeName(n))
-		}
-	}
-	for _, inner := range called {
-		if seen[inner] {
-			continue
-		}
-		seen[inner] = true
-		raw, err := c.Tree(ctx, realmPath, inner)
-		if client.IsStatus(err, http.StatusNotFound) {
-			continue
-		}
-		if err != nil {
-			return nil, fmt.Errorf("look for journey %q: %w", inner, err)
-		}
-		if stored.Trees[inner], err = tree.DecodeTree(inner, raw); err != nil {
-			return nil, fmt.Errorf("parse a stored journey: %w", err)
-		}
-	}
-	return stored, nil
 }
 
 // storeJourneys uploads the journeys that passed validation to the realm, and prints those that the

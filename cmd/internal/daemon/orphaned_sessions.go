@@ -25,14 +25,7 @@ const (
 // runOrphanSweep calls sweepOrphansOnce when this member is the leader and no member of release 0.4.0 can
 // create more orphaned sessions. It returns after one complete pass, or when ctx is done.
 func (d *Daemon) runOrphanSweep(ctx context.Context, isLeader func() bool) {
-	tick := time.NewTicker(orphanCheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for sleepContext(ctx, orphanCheckInterval) {
 		if !isLeader() || !d.store.Supports(placement.FeatureTransactions) {
 			continue
 		}
@@ -81,10 +74,8 @@ func (d *Daemon) endOrphanedSessions(ctx context.Context) error {
 		if len(page) < sessionPageSize {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !sleepContext(ctx, orphanPagePause) {
 			return ctx.Err()
-		case <-time.After(orphanPagePause):
 		}
 	}
 }

@@ -17,14 +17,7 @@ const removalCheckInterval = 30 * time.Second
 // because release 0.4.0 started them or because this cluster is a copy. It works while this member is the leader,
 // and returns when no more can exist, or when ctx is done.
 func (d *Daemon) resumeRemovals(ctx context.Context, isLeader func() bool) {
-	tick := time.NewTicker(removalCheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for sleepContext(ctx, removalCheckInterval) {
 		if !isLeader() {
 			continue
 		}
