@@ -187,11 +187,18 @@ func TestInvalidFileNeverWeakensAPolicy(t *testing.T) {
 			if err := os.CopyFS(dir, files); err != nil {
 				t.Fatal(err)
 			}
-			cfg := testConfig(t, func(c *config.Config) { c.RealmsDir = dir })
+			cfg := testConfig(t, func(c *config.Config) {
+				c.RealmsDir = dir
+				c.Metrics.PasswordFile = passwordFile(t)
+			})
 			if err := CheckRealms(t.Context(), cfg.Config); err == nil || !strings.Contains(err.Error(), c.cause) {
 				t.Errorf("the check reports %v, want %q", err, c.cause)
 			}
-			_, err := start(t, cfg, nil).store.Document(t.Context(), realm.KindTree, "/alpha", "Login")
+			m := start(t, cfg, nil)
+			if got := m.scrape(t, "Authorization", "Basic cHJvbWV0aGV1czpzZWNyZXQ=")["sojourn_realm_file_errors"]; got != "1" {
+				t.Errorf("the metric counts %q errors, want 1", got)
+			}
+			_, err := m.store.Document(t.Context(), realm.KindTree, "/alpha", "Login")
 			if isServed := err == nil; isServed != (c.file == "alpha/app.json") {
 				t.Errorf("the realm has its journey: %t", isServed)
 			}
