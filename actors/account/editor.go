@@ -184,12 +184,14 @@ type editOperation struct {
 // stolen session could block operators and the account's owner by changing a credential in a loop.
 func (op *editOperation) leastDependency() identity.Part {
 	switch {
-	case op.edit.Current != nil:
-		return identity.PasswordPart
-	case op.actor.SelfService:
+	case !op.actor.SelfService:
+		return identity.AuthorityPart
+	case op.edit.Password == "" && !op.edit.Revoke:
 		return identity.SecurityPart
+	case op.actor.Login != identity.Digest{}:
+		return identity.LoginPart
 	}
-	return identity.AuthorityPart
+	return identity.PasswordPart
 }
 
 // tryApply makes one attempt to authorize and store the edit, and returns the stored account. The
@@ -362,9 +364,6 @@ func (op *editOperation) prepareConditional(ctx context.Context, before identity
 	}
 	if change.Hash != "" && change.Status == "" && !op.actor.Bulk && !before.Disabled(op.actor.Lockout) {
 		change.Status = identity.Active // unlock the account, because the failed attempts concerned the old password
-	}
-	if revoked == revokeLogins && (op.dependsOn.OmitsCredentials() || change.Part.OmitsCredentials()) {
-		revoked = revokeTokens // the new marker may replace one that has just revoked them
 	}
 	if revoked != revokeNothing {
 		change.Attributes = op.withNextMarker(change.Attributes, before, revoked)

@@ -318,6 +318,7 @@ func TestEditConflictsWithPromotion(t *testing.T) {
 
 func TestEditsInALoopBlockNoSecurityChange(t *testing.T) {
 	owner := account.Actor{SelfService: true}
+	login := account.Actor{SelfService: true, Login: identity.Digest{1}}
 	disable := account.Edit{Change: identity.CompareAndSet{Status: identity.Inactive}}
 	for name, c := range map[string]struct {
 		looping string // the attribute that changes before each write
@@ -330,7 +331,10 @@ func TestEditsInALoopBlockNoSecurityChange(t *testing.T) {
 		"the profile against a rename":                 {looping: "sn", edit: account.Edit{Change: identity.CompareAndSet{Name: "other"}}},
 		"a credential against an operator":             {looping: "mobile", edit: disable},
 		"a credential against the owner's password":    {looping: "mobile", edit: changePassword("old"), actor: owner},
-		"but a reset's proof depends on credentials":   {looping: "mobile", edit: account.Edit{Password: "new"}, actor: owner, want: realm.ErrConflict},
+		"a credential against a journey's password":    {looping: "mobile", edit: account.Edit{Password: "new"}, actor: login},
+		"a credential against the owner's revocation":  {looping: "mobile", edit: account.Edit{Revoke: true}, actor: owner},
+		"but a journey depends on revocations":         {looping: identity.AttributeRevocation, edit: changePassword("old"), actor: login, want: realm.ErrConflict},
+		"a new passkey on the other credentials":       {looping: "mobile", edit: account.Edit{Change: setAttributes("webauthnDeviceProfiles", passkey)}, actor: owner, want: realm.ErrConflict},
 		"and an operator's authority on the groups":    {looping: "memberOf", edit: disable, want: realm.ErrConflict},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -373,15 +377,30 @@ func TestEditAfterManyConflictsUndoesNoSecurityChange(t *testing.T) {
 		}
 	})
 	t.Run("revoked tokens", func(t *testing.T) {
-		marker := identity.Revocation{}.Next(noon(), identity.Digest{}, false)
+		marker := identity.Revocation{}.Next(noon().Add(time.Second), identity.Digest{}, false)
 		revoke := identity.SetAttributes{Attributes: map[string][]string{identity.AttributeRevocation: marker.Values()}}
 		for _, isOwner := range []bool{false, true} {
 			w, err := applyDuring(t, account.Actor{SelfService: isOwner, KeepSessions: true}, revoke)
-			if got := w.user.Revocation(); err != nil || got.Tokens.Before(marker.Tokens) {
-				t.Errorf("owner %t: got the marker %+v, %v; want the tokens to stay revoked", isOwner, got, err)
+			if got := w.user.Revocation(); err != nil || got.Tokens.Before(marker.Tokens) || !got.Logins.After(marker.Logins) {
+				t.Errorf("owner %t: got the marker %+v, %v; want one after %+v", isOwner, got, err, marker)
 			}
 		}
 	})
+}
+
+// Both accounts have the status Inactive, but a new password ends only a lockout.
+func TestResetOfALockedAccountDoesNotUndoItsDisabling(t *testing.T) {
+	policy := realm.Lockout{Enabled: true, Failures: 1}
+	w := newEmbeddedFixture()
+	w.user = identity.Apply(w.user, identity.CountFailure{At: noon(), Policy: policy})
+	reset := account.Edit{Password: "new", Change: identity.CompareAndSet{}.IfUnchangedIn(identity.AuthorityPart, w.user, noon())}
+	w.beforeFirstCall("write", func() error {
+		w.user = identity.Apply(w.user, identity.SetStatus{Status: identity.Inactive})
+		return nil
+	})
+	if err := w.apply(t, reset, account.Actor{Lockout: policy}); !errors.Is(err, realm.ErrConflict) || !w.user.Disabled(policy) {
+		t.Errorf("got the status %q, %v; want a conflict", w.user.Status, err)
+	}
 }
 
 func TestOtherRecipientsAreTreatedLikeTheEmailAddress(t *testing.T) {

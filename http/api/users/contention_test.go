@@ -47,9 +47,10 @@ func TestProfileEditsDoNotBlockSupportOrAdministrators(t *testing.T) {
 		request apitest.Request
 		status  int
 	}{
-		"a temporary password":    {request: apitest.Request{Method: http.MethodPut, Header: support, Body: `{"userpassword":"a long new password","pwdReset":"TRUE"}`}, status: 200},
-		"a replaced attribute":    {request: apitest.Request{Method: http.MethodPatch, Header: operator, Body: `[{"operation":"replace","field":"cn","value":"Ann"}]`}, status: 200},
-		"an addition to the list": {request: apitest.Request{Method: http.MethodPatch, Header: operator, Body: `[{"operation":"add","field":"sn/-","value":"B"}]`}, status: 412},
+		"a temporary password":     {request: apitest.Request{Method: http.MethodPut, Header: support, Body: `{"userpassword":"a long new password","pwdReset":"TRUE"}`}, status: 200},
+		"a password and an unlock": {request: apitest.Request{Method: http.MethodPut, Header: support, Body: `{"userpassword":"a long new password","pwdReset":"TRUE","inetUserStatus":"Active"}`}, status: 200},
+		"a replaced attribute":     {request: apitest.Request{Method: http.MethodPatch, Header: operator, Body: `[{"operation":"replace","field":"cn","value":"Ann"}]`}, status: 200},
+		"an addition to the list":  {request: apitest.Request{Method: http.MethodPatch, Header: operator, Body: `[{"operation":"add","field":"sn/-","value":"B"}]`}, status: 412},
 	} {
 		tc.request.Path = "/realms/root/realms/alpha/users/ann"
 		if got := f.Do(tc.request); got.Code != tc.status {

@@ -69,10 +69,6 @@ func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precon
 			return err
 		}
 	}
-	relies := users.OnAuthority // which a stolen session cannot change
-	if u.Status != "" {
-		relies = users.OnSecurity // which also tells a locked account from a disabled one
-	}
 	for range maxUpdateAttempts {
 		stored, err := c.Service.Identity(r.Context(), r.Realm, name)
 		if err != nil {
@@ -87,7 +83,7 @@ func (c Config) updateAsSupport(r *api.Request, name string, u wire.User, precon
 		if u.Password != "" && !stored.InDirectory {
 			u.Attributes[identity.AttributeSupportReset] = []string{r.Now.Add(account.DefaultInvitationLifetime).UTC().Format(time.RFC3339Nano)}
 		}
-		if stored, err = c.updateUser(r, stored, u, relianceOf(precondition, relies)); err == nil {
+		if stored, err = c.updateUser(r, stored, u, relianceOf(precondition, users.OnAuthority)); err == nil {
 			return writeUser(r, redactForRole(stored, realm.Support), false, "")
 		}
 		if !errors.Is(err, realm.ErrConflict) {

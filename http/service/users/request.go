@@ -232,7 +232,6 @@ type Reliance int
 const (
 	OnNothing   Reliance = iota
 	OnAuthority          // identity.AuthorityPart
-	OnSecurity           // identity.SecurityPart
 	OnEverything
 )
 
@@ -255,8 +254,6 @@ func (r *Request) Update(ctx context.Context, stored identity.Identity, u wire.U
 	demoted := u.Admin != nil && !*u.Admin
 	if edit.Change.Admin != nil && !demoted || relies == OnEverything {
 		edit.Change = edit.Change.IfUnchanged(stored, r.Now)
-	} else if relies == OnSecurity {
-		edit.Change = edit.Change.IfUnchangedIn(identity.SecurityPart, stored, r.Now)
 	} else if relies == OnAuthority {
 		edit.Change = edit.Change.IfUnchangedIn(identity.AuthorityPart, stored, r.Now)
 	}

@@ -277,7 +277,7 @@ func (c CompareAndSet) Matches(i Identity) bool {
 // apply sets the password hash, attributes, status, administrator rights and name that c specifies.
 // It does not compare fingerprints: the store must check Matches first.
 func (c CompareAndSet) apply(i Identity) Identity {
-	for _, change := range c.Changes() {
+	for _, change := range c.afterStoredMarker(i).Changes() {
 		i = change.apply(i)
 	}
 	if c.Admin != nil {

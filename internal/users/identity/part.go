@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -19,10 +20,17 @@ const (
 	AuthorityPart Part = "authority"
 	// PasswordPart is AuthorityPart and the password hash.
 	PasswordPart Part = "password"
+	// LoginPart is PasswordPart and the revocation marker.
+	LoginPart Part = "login"
 )
 
-// OmitsCredentials reports whether p leaves out the authenticators, contact details and revocation marker.
-func (p Part) OmitsCredentials() bool { return p == AuthorityPart || p == PasswordPart }
+// has reports whether p includes an attribute.
+func (p Part) has(attribute string) bool {
+	if p == SecurityPart {
+		return !isPlainProfile(attribute)
+	}
+	return attribute == attributeID || attribute == AttributeAgent || GrantsRole(attribute) || p == LoginPart && attribute == AttributeRevocation
+}
 
 // IfUnchangedIn is like IfUnchanged, but only the given part must be as the caller read it. A leader of
 // release 0.4.0 ignores the part, and compares the whole account.
@@ -37,21 +45,39 @@ func (p Part) fingerprint(user Identity, now time.Time) Digest {
 	attributes := map[string][]string{}
 	for name, values := range user.Attributes {
 		switch {
-		case p.OmitsCredentials() && name != attributeID && name != AttributeAgent && !GrantsRole(name), isPlainProfile(name):
+		case !p.has(name):
 		case isDeviceList(name):
 			attributes[name] = []string{strconv.Itoa(len(values))}
 		default:
 			attributes[name] = values
 		}
 	}
+	if user.Status == Inactive && user.Failures.Locks > 0 {
+		user.Status = "locked out" // unlike a disabled account, which a new password does not enable
+	}
 	user.Attributes = attributes
 	if p == AuthorityPart {
 		user.Hash = ""
 	}
-	if p.OmitsCredentials() {
+	if p != SecurityPart {
 		user.Failures = Failures{}
 	}
 	return user.Fingerprint(now)
+}
+
+// afterStoredMarker returns c with a revocation marker that follows the user's. If c does not depend on that, another
+// change may have advanced it since it was read.
+func (c CompareAndSet) afterStoredMarker(user Identity) CompareAndSet {
+	if c.Part == "" || c.Part.has(AttributeRevocation) || len(c.Attributes[AttributeRevocation]) == 0 {
+		return c
+	}
+	sent := Identity{Attributes: c.Attributes}.Revocation()
+	next := user.Revocation().Next(sent.Logins, sent.By, sent.Tokens.Before(sent.Logins))
+	next.Step = sent.Step
+	next.Session = sent.Session
+	c.Attributes = maps.Clone(c.Attributes)
+	c.Attributes[AttributeRevocation] = next.Values()
+	return c
 }
 
 func isPlainProfile(attribute string) bool {
