@@ -66,6 +66,9 @@ const stepTimeout = 10 * time.Second
 // understands. A caller that hangs up does not interrupt the sequence, but a crash can. That leader
 // cannot check a document without writing it, so it does not learn of such preconditions.
 func (a *Actor) commitInSteps(ctx context.Context, tx record.Transaction) (result record.OperationResult, err error) {
+	if tx.IsIndivisible && !isOneStep(tx) {
+		return result, record.ErrNeedsSteps
+	}
 	step := func(op record.Operation) (record.OperationResult, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepTimeout)
 		defer cancel()
@@ -121,6 +124,12 @@ func (a *Actor) commitInSteps(ctx context.Context, tx record.Transaction) (resul
 		}
 	}
 	return result, nil
+}
+
+// isOneStep reports whether commitInSteps needs only one operation for tx.
+func isOneStep(tx record.Transaction) bool {
+	written := slices.DeleteFunc(slices.Clone(tx.Documents), func(w realm.ConditionalWrite) bool { return w.CheckOnly })
+	return len(written) <= 1 && len(tx.Users)+len(tx.Jobs) == 0 && fitsOneEntry(tx)
 }
 
 func shortFormOf(w realm.ConditionalWrite, attached []realm.DocumentWrite) record.Operation {

@@ -151,6 +151,24 @@ func TestTransactionInSteps(t *testing.T) {
 	}
 }
 
+func TestIndivisibleTransactionTakesOneStepOrNone(t *testing.T) {
+	s := openStore(t, testConfig(t, t.TempDir()))
+	write := func(id string) realm.DocumentWrite {
+		return realm.DocumentWrite{Document: realm.Document{Kind: realm.KindGroup, Realm: realm.Root, ID: id, Body: []byte("{}")}}
+	}
+	tx := record.Transaction{IsIndivisible: true, Documents: []realm.ConditionalWrite{{DocumentWrite: write("a")}, {DocumentWrite: write("b")}}, Attached: []realm.DocumentWrite{write("c")}}
+	for _, want := range []struct {
+		err    error
+		stored int
+	}{{err: record.ErrNeedsSteps}, {stored: 2}} {
+		_, err := s.actor.commitInSteps(t.Context(), tx)
+		if stored, _ := s.Documents(t.Context(), realm.KindGroup, realm.Root); !errors.Is(err, want.err) || len(stored) != want.stored {
+			t.Errorf("got %d documents, %v; want %+v", len(stored), err, want)
+		}
+		tx.Documents[1].CheckOnly = true
+	}
+}
+
 func TestUniqueKeysHaveOneOwner(t *testing.T) {
 	s := openStore(t, testConfig(t, t.TempDir()))
 	for name, claim := range map[string]func(ctx context.Context, round, writer int) error{

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"errors"
 	"time"
 
 	"sojourn/cts/session"
@@ -25,7 +26,13 @@ type Transaction struct {
 	AllowSharedAliases bool
 	// StartsDeletion lets a nearly full disk accept Documents, which only mark something as being deleted.
 	StartsDeletion bool
+	// IsIndivisible refuses the transaction with ErrNeedsSteps, instead of writing it in several steps before the
+	// feature level has risen. It is not sent to the leader.
+	IsIndivisible bool
 }
+
+// ErrNeedsSteps means that an indivisible transaction was not written.
+var ErrNeedsSteps = errors.New("the transaction would take several steps")
 
 // UserCutoff revokes all of a user's server-side sessions except Keep. Unless Until is zero, it also
 // revokes what clients hold, as a RevokeBefore command with these times does. If Keep is not a stored

@@ -94,6 +94,8 @@ func (a applier) run(ctx context.Context, c *client.Client, name string) error {
 		return a.refuse(invalid)
 	case client.IsStatus(err, http.StatusRequestEntityTooLarge):
 		return fmt.Errorf("the files are too large for one request: use the YAML form or --realm, or raise the server's limits.adminBody: %w", err)
+	case !a.DryRun && (errors.Is(err, context.DeadlineExceeded) || client.IsStatus(err, http.StatusServiceUnavailable)):
+		return fmt.Errorf("apply %s: %w; either all or none of it was stored, which --dry-run shows", name, err)
 	case err != nil:
 		return fmt.Errorf("apply %s: %w", name, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 
 	"sojourn/cts/record"
+	"sojourn/http/client"
 	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 )
@@ -74,4 +75,27 @@ func FuzzRealmYAML(f *testing.F) {
 			}
 		}
 	})
+}
+
+// upgradingStore is one whose leader could write a transaction only in several steps.
+type upgradingStore struct{ config.Store }
+
+func (s upgradingStore) Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error) {
+	if tx.IsIndivisible {
+		return record.OperationResult{}, record.ErrNeedsSteps
+	}
+	return s.Store.Commit(ctx, tx)
+}
+
+// The loader repeats its work by itself, so it need not be atomic.
+func TestOnlyApplyIsRefusedIfItCannotBeAtomic(t *testing.T) {
+	in := newInstallation(t)
+	in.Service.History.Store = upgradingStore{Store: in.Docs}
+	dir := writeFiles(t, map[string]string{"realm.yaml": "groups: {a: {}, b: {}}"})
+	if _, errs := in.apply(dir, client.ApplyOptions{}); !strings.Contains(fmt.Sprint(errs), "upgrade") {
+		t.Errorf("apply: got %v, want advice to finish the upgrade", errs)
+	}
+	if errs := in.load(dir); errs != nil || !in.has(config.Address{Kind: realm.KindGroup, Realm: realm.Root, ID: "b"}) {
+		t.Errorf("the loader has not stored the groups: %v", errs)
+	}
 }

@@ -87,7 +87,7 @@ func (c Config) parseConfiguration(r *api.Request) (config.Desired, error) {
 	}
 	prune := r.Query.Get("prune") == "true"
 	desired := config.Desired{
-		Global: body.Global, KeepsBaseline: true,
+		Global: body.Global, KeepsBaseline: true, IsIndivisible: true,
 		Deletes: func(d realm.Document) bool { return prune && !c.Service.Kinds.Of(d.Kind).HasData },
 	}
 	var owners []realm.Name

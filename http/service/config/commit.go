@@ -8,6 +8,7 @@ import (
 
 	"sojourn/cts/record"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 )
 
@@ -62,6 +63,9 @@ func (tx *Tx) commit(ctx context.Context) error {
 	transaction.Attached = slices.Concat(transaction.Attached, tx.versions, s.entriesFor(ctx, tx.writes))
 	if _, err := s.History.Store.Commit(ctx, transaction); errors.Is(err, realm.ErrConflict) {
 		return errOutdated
+	} else if errors.Is(err, record.ErrNeedsSteps) {
+		return &service.ConflictError{Reason: "Nothing was changed, because this change cannot be atomic during the upgrade from release 0.4.0: " +
+			"finish the upgrade, or apply fewer files, with at most one new or changed realm or group"}
 	} else if err != nil {
 		return err
 	}
@@ -88,7 +92,7 @@ func (tx *Tx) commit(ctx context.Context) error {
 // together with the attached writes. So that is the document whose conflict matters most: a realm or group, a single
 // document that 0.4.0 writes without the guard, or else the guard.
 func (tx *Tx) transaction() record.Transaction {
-	t := record.Transaction{AllowSharedAliases: tx.isRestore, StartsDeletion: true}
+	t := record.Transaction{AllowSharedAliases: tx.isRestore, StartsDeletion: true, IsIndivisible: tx.isIndivisible}
 	isWritten := map[realm.Name]bool{}
 	for _, w := range tx.writes {
 		isWritten[w.Realm] = isWritten[w.Realm] || tx.service.Kinds.Of(w.Kind).Name != "" // not by the keys of a new realm

@@ -32,6 +32,8 @@ type Desired struct {
 	KeepsBaseline bool
 	// AllowsUnresolved stores a document although one of its placeholders has no value.
 	AllowsUnresolved bool
+	// IsIndivisible refuses a change that the cluster could store only in several steps, as during an upgrade.
+	IsIndivisible bool
 }
 
 // ForAPI returns the documents and their scope as a request has them.
@@ -58,6 +60,7 @@ type Difference struct {
 // Reconcile adds the writes that turn the stored configuration into the desired one. If documents are invalid, the
 // error is a Refusals with all of them.
 func (tx *Tx) Reconcile(ctx context.Context, desired Desired) (Difference, error) {
+	tx.isIndivisible = desired.IsIndivisible
 	r := reconciler{Tx: tx, Desired: desired, isDesired: map[Address]bool{}}
 	byKind := map[realm.DocumentKind][]realm.Document{}
 	for _, d := range desired.Documents {

@@ -20,6 +20,8 @@ type Tx struct {
 	positions map[Address]int // of each document in writes
 	// isRestore is true if the writes return to a state that was stored before.
 	isRestore bool
+	// isIndivisible is true if the change is refused rather than stored in several steps during an upgrade.
+	isIndivisible bool
 	// journey is the journey that the change publishes, if any, and discarded its draft.
 	journey   journeyhistory.Publication
 	discarded realm.Document
