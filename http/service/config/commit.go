@@ -65,7 +65,7 @@ func (tx *Tx) commit(ctx context.Context) error {
 		return errOutdated
 	} else if errors.Is(err, record.ErrNeedsSteps) {
 		return &service.ConflictError{Reason: "Nothing was changed, because this change cannot be atomic during the upgrade from release 0.4.0: " +
-			"finish the upgrade, or apply fewer files, with at most one new or changed realm or group"}
+			"finish the upgrade, or apply fewer files, with at most one new or changed realm or group in total"}
 	} else if err != nil {
 		return err
 	}
