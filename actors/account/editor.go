@@ -95,6 +95,8 @@ type Actor struct {
 	// Session is the session of the user or administrator who makes the edit. It stays valid when
 	// the edit revokes other sessions.
 	Session session.ID
+	// IsOwner is true if a session of the account authorizes the edit, even if it acts in a role.
+	IsOwner bool
 	// KeepSessions makes a password change leave sessions, remember-me cookies and grants valid.
 	KeepSessions bool
 	// Bulk marks an edit by an import or restore, of which users get no notifications.
@@ -183,15 +185,17 @@ type editOperation struct {
 // leastDependency returns the smallest part of the account on which the edit's authorization rests. Without it, a
 // stolen session could block operators and the account's owner by changing a credential in a loop.
 func (op *editOperation) leastDependency() identity.Part {
+	edit := op.edit
+	onlyRevokes := edit.Revoke && edit.Password == "" && len(edit.Change.Changes()) == 0
 	switch {
-	case !op.actor.SelfService:
+	case onlyRevokes, !op.actor.SelfService && !op.actor.IsOwner:
 		return identity.AuthorityPart
-	case op.edit.Password == "" && !op.edit.Revoke:
+	case edit.Password == "":
 		return identity.SecurityPart
-	case op.actor.Login != identity.Digest{}:
-		return identity.LoginPart
+	case edit.Current != nil && op.actor.Login == identity.Digest{}:
+		return identity.PasswordPart
 	}
-	return identity.PasswordPart
+	return identity.LoginPart
 }
 
 // tryApply makes one attempt to authorize and store the edit, and returns the stored account. The
@@ -334,7 +338,7 @@ func (op *editOperation) withNextMarker(attributes map[string][]string, user ide
 // of only the profile has no condition, so that concurrent ones do not conflict.
 func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Identity, changes Changes, revoked revocationScope) (identity.Identity, error) {
 	change := op.change
-	if revoked != revokeNothing || changes.NeedStrongestLogin() || change.IsConditional() || change.Admin != nil || op.edit.Invitation != nil {
+	if revoked != revokeNothing || changes.NeedStrongestLogin() || change.IsConditional() || affectsAccess(change) || op.edit.Invitation != nil {
 		var err error
 		if change, err = op.prepareConditional(ctx, before, changes, revoked); err != nil {
 			return identity.Identity{}, err
@@ -344,6 +348,11 @@ func (op *editOperation) writeEmbedded(ctx context.Context, before identity.Iden
 	}
 	user := &identity.Write{Realm: op.realm, Name: before.Name, Change: change}
 	return op.commit(ctx, user, before, identity.Apply(before, change), changes, revoked)
+}
+
+// affectsAccess reports whether a change could undo a concurrent revocation, even if it repeats the stored values.
+func affectsAccess(c identity.CompareAndSet) bool {
+	return c.Admin != nil || c.Status == identity.Active || slices.ContainsFunc(slices.Collect(maps.Keys(c.Attributes)), identity.SecurityPart.Includes)
 }
 
 // prepareConditional returns the change that stores the edit if the account is still as before. It

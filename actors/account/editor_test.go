@@ -334,6 +334,7 @@ func TestEditsInALoopBlockNoSecurityChange(t *testing.T) {
 		"a credential against a journey's password":    {looping: "mobile", edit: account.Edit{Password: "new"}, actor: login},
 		"a credential against the owner's revocation":  {looping: "mobile", edit: account.Edit{Revoke: true}, actor: owner},
 		"but a journey depends on revocations":         {looping: identity.AttributeRevocation, edit: changePassword("old"), actor: login, want: realm.ErrConflict},
+		"on its invitation":                            {looping: identity.AttributeInvitation, edit: account.Edit{Password: "new"}, actor: login, want: realm.ErrConflict},
 		"a new passkey on the other credentials":       {looping: "mobile", edit: account.Edit{Change: setAttributes("webauthnDeviceProfiles", passkey)}, actor: owner, want: realm.ErrConflict},
 		"and an operator's authority on the groups":    {looping: "memberOf", edit: disable, want: realm.ErrConflict},
 	} {
@@ -374,6 +375,17 @@ func TestEditAfterManyConflictsUndoesNoSecurityChange(t *testing.T) {
 		w, err := applyDuring(t, account.Actor{SelfService: true}, identity.SetPassword{Hash: "other"})
 		if _, isWrong := errors.AsType[*account.PasswordError](err); !isWrong || w.user.Hash != "other" {
 			t.Errorf("got the hash %q, %v; want the concurrent password", w.user.Hash, err)
+		}
+	})
+	t.Run("a first second factor", func(t *testing.T) {
+		refuseWithFactor := func(user identity.Identity, _ account.Changes) error {
+			if account.HasSecondFactor(user) {
+				return errInjected
+			}
+			return nil
+		}
+		if _, err := applyDuring(t, account.Actor{SelfService: true, Authorize: refuseWithFactor}, setAttributes("oathDeviceProfiles", app)); !errors.Is(err, errInjected) {
+			t.Errorf("got %v, want the edit to be authorized again", err)
 		}
 	})
 	t.Run("revoked tokens", func(t *testing.T) {

@@ -49,6 +49,7 @@ func (r *Request) Actor(name string) (account.Actor, error) {
 		return actor, err
 	}
 	actor.Session = caller.ID
+	actor.IsOwner = true
 	actor.Authorize = func(user identity.Identity, changes account.Changes) error {
 		if !changes.NeedRecentLogin() {
 			return r.authorizeAdministrativeChange(user, changes)
@@ -58,6 +59,8 @@ func (r *Request) Actor(name string) (account.Actor, error) {
 		isAdmin, err := r.HasRole(caller, realm.Administrator, r.Realm)
 		if isAdmin {
 			err = r.RequireRecentLogin()
+		} else if err == nil && changes.GrantsRole(r.Settings.Roles) {
+			err = ErrForbidden
 		}
 		if err != nil {
 			return err

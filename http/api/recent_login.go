@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"sojourn/actors/account"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
@@ -40,9 +41,21 @@ func WithRecentLogin(run func(*Request) error) func(*Request) error {
 	}
 }
 
-// authorizeAdministrativeChange is the account.Actor.Authorize of a caller who acts in a role.
+// authorizeAdministrativeChange is the account.Actor.Authorize of a caller who acts in a role. It checks the
+// caller again, who may have lost the session or the role since the request began.
 func (r *Request) authorizeAdministrativeChange(_ identity.Identity, changes account.Changes) error {
-	if changes.NeedRecentLogin() || changes.GrantsRole(r.Settings.Roles) {
+	if r.IsAutomated() {
+		return nil
+	}
+	caller, err := r.CallerSession()
+	grantsRole := changes.GrantsRole(r.Settings.Roles)
+	if err == nil && grantsRole {
+		err = r.requireRole(caller, realm.Administrator, r.Realm)
+	}
+	if err != nil {
+		return err
+	}
+	if changes.NeedRecentLogin() || grantsRole {
 		return r.RequireRecentLogin()
 	}
 	return nil

@@ -166,17 +166,22 @@ func (c Config) readInvitation(r *api.Request) error {
 // invitation that is not pending is removed too, because it could become valid again, for example when
 // the user loses a role.
 func (c Config) revokeInvitation(r *api.Request) error {
-	user, _, err := c.readInvitee(r)
-	if err != nil {
-		return err
+	for range maxUpdateAttempts {
+		user, _, err := c.readInvitee(r)
+		if err != nil {
+			return err
+		}
+		if len(user.Attributes[identity.AttributeInvitation]) == 0 {
+			return errNoInvitation
+		}
+		ifNotAccepted := identity.CompareAndSet{}.IfUnchangedIn(identity.LoginPart, user, r.Now)
+		if _, err := c.applyEdit(r, user.Name, account.Edit{Change: ifNotAccepted, Invitation: &account.Invitation{}}); err == nil {
+			return r.WriteOK(append(r.Buf[:0], `{}`...))
+		} else if !errors.Is(err, realm.ErrConflict) {
+			return err
+		}
 	}
-	if len(user.Attributes[identity.AttributeInvitation]) == 0 {
-		return errNoInvitation
-	}
-	if _, err := c.applyEdit(r, user.Name, account.Edit{Invitation: &account.Invitation{}}); err != nil {
-		return err
-	}
-	return r.WriteOK(append(r.Buf[:0], `{}`...))
+	return realm.ErrConflict
 }
 
 // readInvitee returns the user in the request path, and the role in which the caller may manage that

@@ -125,11 +125,7 @@ func (c Config) logoutOthers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	actor, err := r.Actor(name)
-	if err != nil {
-		return err
-	}
-	if err := c.Service.Editor.RevokeAll(r.AuditContext(r.Context()), r.Realm, name, actor); err != nil {
+	if err := c.revokeSessions(r, name); err != nil {
 		return err
 	}
 	token, err := c.renewSession(r, callerSess, name)

@@ -27,7 +27,12 @@ func (c Config) editAttributes(r *api.Request, required realm.Role, change func(
 	if err != nil {
 		return err
 	}
-	for range maxUpdateAttempts {
+	for attempt := range maxUpdateAttempts {
+		if attempt == maxUpdateAttempts/2 && role > realm.User && r.RevokesSessions() { // one of them may be causing the conflicts
+			if err := c.revokeSessions(r, name); err != nil {
+				return err
+			}
+		}
 		user, err := c.Service.Identity(r.Context(), r.Realm, name)
 		if err != nil {
 			return err

@@ -39,3 +39,12 @@ func (c Config) requireStrongestLogin(r *api.Request, required realm.Role) error
 	}
 	return r.RequireLogin(user, r.ChangeRequirement(user))
 }
+
+// revokeSessions revokes all of a user's sessions and tokens, except the caller's session.
+func (c Config) revokeSessions(r *api.Request, name string) error {
+	actor, err := r.Actor(name)
+	if err != nil {
+		return err
+	}
+	return c.Service.Editor.RevokeAll(r.AuditContext(r.Context()), r.Realm, name, actor)
+}

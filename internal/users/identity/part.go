@@ -18,18 +18,23 @@ const (
 	SecurityPart Part = "security"
 	// AuthorityPart is what decides who may change the account: its ID, name, status and role, and whether it is an agent.
 	AuthorityPart Part = "authority"
-	// PasswordPart is AuthorityPart and the password hash.
+	// PasswordPart is AuthorityPart, the password hash and the number of authenticators of each kind.
 	PasswordPart Part = "password"
-	// LoginPart is PasswordPart and the revocation marker.
+	// LoginPart is PasswordPart, the revocation marker and the invitation.
 	LoginPart Part = "login"
 )
 
-// has reports whether p includes an attribute.
-func (p Part) has(attribute string) bool {
-	if p == SecurityPart {
+// Includes reports whether p covers an attribute.
+func (p Part) Includes(attribute string) bool {
+	switch {
+	case p == SecurityPart:
 		return !isPlainProfile(attribute)
+	case attribute == AttributeRevocation, attribute == AttributeInvitation:
+		return p == LoginPart
+	case isDeviceList(attribute):
+		return p != AuthorityPart && attribute != "deviceProfiles" // remembered browsers prove nothing
 	}
-	return attribute == attributeID || attribute == AttributeAgent || GrantsRole(attribute) || p == LoginPart && attribute == AttributeRevocation
+	return attribute == attributeID || attribute == AttributeAgent || GrantsRole(attribute)
 }
 
 // IfUnchangedIn is like IfUnchanged, but only the given part must be as the caller read it. A leader of
@@ -45,7 +50,7 @@ func (p Part) fingerprint(user Identity, now time.Time) Digest {
 	attributes := map[string][]string{}
 	for name, values := range user.Attributes {
 		switch {
-		case !p.has(name):
+		case !p.Includes(name):
 		case isDeviceList(name):
 			attributes[name] = []string{strconv.Itoa(len(values))}
 		default:
@@ -68,7 +73,7 @@ func (p Part) fingerprint(user Identity, now time.Time) Digest {
 // afterStoredMarker returns c with a revocation marker that follows the user's. If c does not depend on that, another
 // change may have advanced it since it was read.
 func (c CompareAndSet) afterStoredMarker(user Identity) CompareAndSet {
-	if c.Part == "" || c.Part.has(AttributeRevocation) || len(c.Attributes[AttributeRevocation]) == 0 {
+	if c.Part == "" || c.Part.Includes(AttributeRevocation) || len(c.Attributes[AttributeRevocation]) == 0 {
 		return c
 	}
 	sent := Identity{Attributes: c.Attributes}.Revocation()
