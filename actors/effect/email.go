@@ -109,6 +109,7 @@ var htmlTagPattern = regexp.MustCompile(`(?i)</?[a-z][^<>]*>`)
 func (e *Runner) enqueueMessage(ctx context.Context, inv Invocation, m mail.Message, r realm.Name, id identity.Digest) (node.MailSent, error) {
 	m.ID = hex.EncodeToString(id[:])
 	m.Realm = string(r)
+	m.User = inv.User
 	m.Client = inv.clientAddressKey()
 	m.Account = e.findBudgetAccount(ctx, inv, r, m)
 	err := e.config.Mail.Send(m)

@@ -34,10 +34,17 @@ const (
 	maxAccountAttempts = 58
 )
 
-// Handlers returns the handlers for the kinds of this package. run must call Outbox.Run. maxPerMinute
-// limits the messages to one server, except for codes and links. Zero means no limit.
-func Handlers(run func(context.Context, job.Job) error, maxPerMinute int, log *slog.Logger) map[job.Kind]job.Handler {
-	onFailure := newFailureLogger(log)
+// Handlers returns the handlers for the kinds of this package. run must call Outbox.Run. onResult gets the first
+// and the final failure of a message. maxPerMinute limits the messages to one server, except for codes and links.
+// Zero means no limit.
+func Handlers(run func(context.Context, job.Job) error, onResult func(Result), maxPerMinute int, log *slog.Logger) map[job.Kind]job.Handler {
+	logFailure := newFailureLogger(log)
+	onFailure := func(j job.Job, err error) {
+		logFailure(j, err)
+		if j.State == job.Failed || j.Attempts == 1 {
+			onResult(Result{Job: j, Failure: j.Error, WillRetry: j.State == job.Pending})
+		}
+	}
 	var interval time.Duration
 	if maxPerMinute > 0 {
 		interval = time.Minute / time.Duration(maxPerMinute)
@@ -87,7 +94,9 @@ func (o *Outbox) Run(ctx context.Context, j job.Job) error {
 	case destination == terminal:
 		return o.config.Print(m)
 	}
-	err = o.config.Transport.Deliver(ctx, m)
+	if err = o.config.Transport.Deliver(ctx, m); err == nil {
+		o.config.OnResult(Result{Job: j, To: m.To})
+	}
 	if _, isPermanent := errors.AsType[*mail.PermanentError](err); isPermanent {
 		return job.Permanent(err)
 	}

@@ -36,10 +36,21 @@ type Config struct {
 	Compose func(context.Context, job.Job) (mail.Message, error)
 	// Print, if set, receives the messages for which there is no server. It is meant for development.
 	Print func(mail.Message) error
+	// OnResult is called when a message has been sent or dropped. It must not block.
+	OnResult func(Result)
 	// MemberCount returns the number of cluster members, among which the hourly limit is divided.
 	MemberCount func() int
 	Now         func() time.Time
 	Log         *slog.Logger
+}
+
+// Result is what has become of the message of a job, whose subject is the user.
+type Result struct {
+	Job job.Job
+	// To is the recipient of a message that was sent. Otherwise Failure gives the reason.
+	To        string
+	Failure   string
+	WillRetry bool
 }
 
 const (
@@ -109,7 +120,7 @@ func (o *Outbox) Send(m mail.Message) error {
 	if destination == terminal && m.To != "" {
 		return o.config.Print(m)
 	}
-	j := job.Job{Kind: JourneyEmail, Realm: realm.Name(m.Realm), Destination: destination, Expires: o.config.Now().Add(maxLifetime).UTC()}
+	j := job.Job{Kind: JourneyEmail, Realm: realm.Name(m.Realm), Destination: destination, Subject: m.User, Expires: o.config.Now().Add(maxLifetime).UTC()}
 	if m.Lifetime > 0 {
 		j.Kind = LoginMessage
 		j.Expires = o.config.Now().Add(min(m.Lifetime, maxLifetime)).UTC()
@@ -132,6 +143,7 @@ func (o *Outbox) Send(m mail.Message) error {
 		if o.minutely.ShouldLog("limit") {
 			o.config.Log.Warn("email rate limit reached for a recipient: further emails are blocked for up to an hour", "mails", limit)
 		}
+		o.config.OnResult(Result{Job: j, Failure: "the recipient has reached the hourly limit"})
 		return nil
 	}
 	o.unstored++

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -30,7 +31,14 @@ type fixture struct {
 	mu       sync.Mutex
 	err      error
 	attempts []mail.Message
+	results  []string
 	log      strings.Builder
+}
+
+func (f *fixture) addResult(r Result) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.results = append(f.results, fmt.Sprintf("%s|%s|%s|%t", r.Job.Subject, r.To, r.Failure, r.WillRetry))
 }
 
 type transport struct{ *fixture }
@@ -47,9 +55,9 @@ func (t transport) Deliver(_ context.Context, m mail.Message) error {
 func newFixture(t *testing.T, members int, deliveryErr error, edits ...func(*job.Config)) *fixture {
 	f := &fixture{t: t, err: deliveryErr}
 	log := slog.New(slog.NewTextHandler(&f.log, nil))
-	f.queue = f.store.Start(t, Handlers(func(ctx context.Context, j job.Job) error { return f.Run(ctx, j) }, 0, log), edits...)
+	f.queue = f.store.Start(t, Handlers(func(ctx context.Context, j job.Job) error { return f.Run(ctx, j) }, f.addResult, 0, log), edits...)
 	f.Outbox = New(Config{
-		Jobs: f.queue.Queue, Transport: transport{f}, MemberCount: func() int { return members }, Now: time.Now, Log: log,
+		Jobs: f.queue.Queue, Transport: transport{f}, MemberCount: func() int { return members }, Now: time.Now, Log: log, OnResult: f.addResult,
 		Compose: func(_ context.Context, j job.Job) (mail.Message, error) { return mail.Message{To: j.Subject}, nil },
 	})
 	t.Cleanup(f.Close)
@@ -222,4 +230,26 @@ func TestAnonymousLinksLeaveRoomForTheCodeOfASecondStep(t *testing.T) {
 		}
 		f.send(mail.Message{To: "bob@example.org", Account: "bob", Lifetime: time.Minute})
 	})
+}
+
+func TestResultOfEachMessageIsReported(t *testing.T) {
+	for name, tc := range map[string]struct {
+		err  error
+		want []string
+	}{
+		"sent":     {want: []string{"bob|bob@example.org||false"}},
+		"rejected": {err: &mail.PermanentError{Reason: "550 no mailbox"}, want: []string{"bob||550 no mailbox|false"}},
+		"expired":  {err: errors.New("no route"), want: []string{"bob||no route|true", "bob||expired after this failure: no route|false"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t, 1, tc.err)
+			f.send(mail.Message{To: "bob@example.org", User: "bob", Lifetime: time.Minute})
+			time.Sleep(2 * time.Minute)
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			if !slices.Equal(f.results, tc.want) {
+				t.Errorf("%s: got %q, want %q", name, f.results, tc.want)
+			}
+		})
+	}
 }

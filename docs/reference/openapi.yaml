@@ -928,6 +928,22 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/users/{username}/access:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: username, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Users]
+      operationId: checkUserAccess
+      summary: Check which applications a user can open
+      parameters: [{name: application, in: query, description: Part of an OAuth client's ID or name., schema: {type: string}}]
+      responses:
+        '200':
+          description: The access decisions for up to 10 OAuth clients.
+          content: {application/json: {schema: {$ref: '#/components/schemas/AccessList'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/users/{username}/providers:
     parameters: [{$ref: '#/components/parameters/Realm'}, {name: username, in: path, required: true, schema: {type: string}}]
     get:
@@ -4070,6 +4086,28 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/timeline:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Operations]
+      operationId: getUserTimeline
+      summary: List a user's logins, refusals, emails and account changes
+      parameters:
+        - {name: user, in: query, required: true, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
+      responses:
+        '200':
+          description: The events, newest first.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Page'
+                properties: {result: {items: {$ref: '#/components/schemas/UserEvent'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/sojourn/figures:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -4661,6 +4699,34 @@ components:
         scopes: {type: object, additionalProperties: {type: string}, description: Display text of each granted scope.}
         givenDateTime: {type: string, format: date-time}
         expiryDateTime: {type: [string, 'null'], format: date-time, description: Always null.}
+    AccessList:
+      type: object
+      required: [applications, more]
+      properties:
+        more: {type: boolean, description: Further clients match.}
+        applications:
+          type: array
+          items:
+            type: object
+            required: [_id, name, allowed]
+            properties:
+              _id: {type: string}
+              name: {type: string}
+              allowed: {type: boolean}
+              reason: {type: string, description: 'Why access is refused, or what the login must include.'}
+    UserEvent:
+      type: object
+      required: [time, kind, realm, user, text, failed]
+      properties:
+        time: {type: string, format: date-time}
+        kind: {type: string, enum: [login, refusal, email, change]}
+        realm: {type: string}
+        user: {type: string}
+        text: {type: string, description: What has happened. The wording may change.}
+        failed: {type: boolean}
+        application: {type: string, description: OAuth client ID or site.}
+        author: {type: string, description: Who made a change.}
+        login: {$ref: '#/components/schemas/Login'}
     LinkedProvider:
       type: object
       required: [_id, name]

@@ -287,6 +287,7 @@ reader	GET groups/{name}/members
 admin	PUT groups/{name}/members/{username}
 admin	DELETE groups/{name}/members/{username}
 caller	GET users/{id}/providers
+reader	GET users/{id}/access
 caller	DELETE users/{id}/providers/{name}
 caller	GET users/{id}/devices/2fa/{kind}
 caller	POST users/{id}/devices/2fa/{kind}?check

@@ -135,7 +135,7 @@ func (q Query) Matches(l *Login) bool {
 	return isWithinRealm(l.Realm, q.Within) && (!q.From.IsValid() || isInNetwork(l.Client, q.From)) && (q.Until.IsZero() || !l.Latest.After(q.Until)) &&
 		strings.HasPrefix(l.ID, q.ID) && (q.Realm == "" || q.Realm == l.Realm) && (q.Tree == "" || q.Tree == l.Tree) &&
 		(q.User == "" || matchesUser(l, q.User)) && (q.Text == "" || matchesText(l, q.Text)) &&
-		(!q.Failed || l.Outcome == Failed || l.Outcome == TimedOut || l.Outcome == Refused) && !l.Latest.Before(q.Since) &&
+		(!q.Failed || l.isFailure()) && !l.Latest.Before(q.Since) &&
 		q.MatchesSegment(Segment{l.Version, l.Application}) && q.matchesPath(l)
 }
 

@@ -49,6 +49,8 @@ type Message struct {
 	// with the same address cannot use it up.
 	// A journey sets it only after the account's user has authenticated.
 	Account string
+	// User is the username that a journey had when it sent the message. It is stored as the subject of its job.
+	User string `json:"-"`
 	// Client identifies the IP address from which a journey's message was requested. It is not stored.
 	Client string `json:"-"`
 }

@@ -56,3 +56,8 @@ func WebOrigin(rawURL string) string {
 	}
 	return u.Scheme + "://" + u.Host
 }
+
+// Refusal explains to administrators why Allows has returned false.
+func (a AllowedGroups) Refusal() string {
+	return "the user is in none of the allowed groups: " + strings.Join(a, ", ")
+}

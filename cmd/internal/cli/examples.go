@@ -226,6 +226,8 @@ sojourn users passwd alice --password-stdin --must-change`,
 		"users set": `sojourn users set alice mail=alice@example.com sn=
 sojourn users set alice --group staff`,
 		"users remove-device": `sojourn users remove-device alice oath`,
+		"users timeline":      `sojourn users timeline alice`,
+		"users check-access":  `sojourn users check-access alice wiki`,
 		"users unlink":        `sojourn users unlink alice google`,
 		"users revoke-client": `sojourn users revoke-client alice grafana`,
 		"users rename":        `sojourn users rename alice alice.lee`,

@@ -115,6 +115,7 @@ func tried(o *testServer) [][]string {
 	return [][]string{
 		{"users list", in},
 		{"users show", "anna", in},
+		{"users timeline", "anna", in},
 		{"users add", "eve", "--no-password", in},
 		{"users invite", "eve", "--print-link", in},
 		{"users rename", "eve", "Eve", in},
@@ -191,6 +192,7 @@ func tried(o *testServer) [][]string {
 		{"realms set-logo", "/alpha", o.writeFile("logo.svg", "<svg/>")},
 		{"clients list", in},
 		{"clients show", "grafana", in},
+		{"users check-access", "anna", "grafana", in},
 		{"clients status", in},
 		{"clients errors", "grafana", in},
 		{"clients set", "grafana", "--redirect=https://grafana.example.com/", in},

@@ -37,6 +37,7 @@ func newUsersCommand(env Env) *cobra.Command {
 		newUsersRemoveDeviceCommand(env, member),
 		newUsersPromoteCommand(env, member), newUsersDemoteCommand(env, member), newUsersDeleteCommand(env, member), newUsersImportCommand(env, member), newUsersExportCommand(env, member),
 		newUsersInviteCommand(env, member), newUsersRevokeClientCommand(env, member), newUsersUnlinkCommand(env, member),
+		newUsersTimelineCommand(env, member), newUsersCheckAccessCommand(env, member),
 	)
 }
 

@@ -9,17 +9,21 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/http/api"
+	"sojourn/http/logbook"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userstore"
 )
 
 // recordAccessDenied returns a function that writes a refusal by an application's access rule to the
-// log and the audit log. component is the audit log's name for the endpoint.
+// log, the user's timeline and the audit log. component is the audit log's name for the endpoint.
 func (d *Daemon) recordAccessDenied(component string) func(*api.Request, string, string, realm.AllowedGroups) {
 	return func(r *api.Request, application, username string, allowed realm.AllowedGroups) {
 		r.Logger().LogAttrs(r.Context(), slog.LevelInfo, "denied access to an application, because the user is in none of its allowed groups",
 			slog.String("application", api.Shorten(application)), slog.String("user", username), slog.Any("groups", allowed))
+		d.logins.Events.Add(logbook.Event{
+			Kind: logbook.RefusalEvent, Realm: string(r.Realm), User: username, Application: application, Text: allowed.Refusal(), Failed: true,
+		})
 		d.audit.LogAccessDenied(audit.AccessDenied{
 			Transaction: r.TransactionID(), User: r.Realm.UniversalID(username, d.config.UserSuffix), Application: application,
 			Component: component, ClientIP: r.ClientIP(), Realm: r.Realm,

@@ -236,8 +236,14 @@ func (d *Daemon) requestObserver() api.Observer {
 	return observers
 }
 
-// loginsDir is the subdirectory of the data directory that holds the login history.
-const loginsDir = "logins"
+// The subdirectories of the data directory for the login history, and for the other events of users' timelines.
+const (
+	loginsDir = "logins"
+	eventsDir = "events"
+)
+
+// loginsPerEvent is the ratio between the limits of those two.
+const loginsPerEvent = 4
 
 // openLoginHistory opens this member's login history and serves it to the other members. If
 // storeKey is not nil, the history is encrypted with a key derived from it.
@@ -259,8 +265,15 @@ func (d *Daemon) openLoginHistory(storeKey []byte) error {
 		return err
 	}
 	d.addCleanup(history.Close)
+	cfg.Dir = filepath.Join(c.Data, eventsDir)
+	cfg.MaxLogins = (cfg.MaxLogins + loginsPerEvent - 1) / loginsPerEvent
+	events, err := logins.OpenEvents(cfg)
+	if err != nil {
+		return err
+	}
+	d.addCleanup(events.Close)
 	d.logins = logins.Cluster{
-		History: history, Clients: clientstatus.NewRecorder(d.clock.Now()),
+		History: history, Events: events, Clients: clientstatus.NewRecorder(d.clock.Now()),
 		Self: d.links.ID(), Peers: d.links.LoginPeers(), LocalStatus: d.localStatus, Log: c.componentLog("logins"),
 	}
 	d.links.LoginPeers().Serve(d.logins.ServePeer)

@@ -52,7 +52,7 @@ func (d *Daemon) prepareGroupRemoval(r realm.Name, group string) (token.Put, err
 
 func (d *Daemon) auditGroupChange(c groups.Change) {
 	for _, w := range c.Members {
-		auditAccountChange(d.audit, d.config.UserSuffix, w.Event)
+		d.reportAccountChange(w.Event)
 	}
 	for _, e := range c.Events {
 		d.audit.LogGroupChange(audit.GroupChange{

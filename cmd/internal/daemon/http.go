@@ -236,6 +236,7 @@ func (d *Daemon) newAPIHandler(
 			Sessions: d.sessions,
 			Grants:   d.grants,
 			Client:   d.clients.Client,
+			Clients:  catalog.ActiveClients,
 			Rand:     rand.Reader,
 			Stream:   server.Stream,
 			Exported: d.audit.LogUserExport,

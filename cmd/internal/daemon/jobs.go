@@ -24,7 +24,7 @@ func (d *Daemon) jobHandlers() map[job.Kind]job.Handler {
 		keyRotationKind:        {Run: d.finishKeyRotation},
 		realmDeletionKind:      {Run: realmDeleter{d}.run},
 	}
-	maps.Copy(handlers, outbox.Handlers(d.sendMessage, d.config.Mail.MaxPerMinute, d.config.componentLog("mail")))
+	maps.Copy(handlers, outbox.Handlers(d.sendMessage, d.recordDelivery, d.config.Mail.MaxPerMinute, d.config.componentLog("mail")))
 	if d.config.Mail.Host == "" { // printed notifications keep their order
 		printing := handlers[outbox.Notification]
 		printing.Workers = 1

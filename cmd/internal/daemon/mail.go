@@ -44,6 +44,7 @@ func (d *Daemon) openMailer(nodeServers smtp.AllowlistDialer) (effect.Mailer, er
 		Jobs:        d.jobs,
 		Transport:   sender,
 		Compose:     d.composeEmail,
+		OnResult:    d.recordDelivery,
 		MemberCount: func() int { return len(d.links.View().Members()) },
 		Now:         d.clock.Now,
 		Log:         settings.Log,

@@ -57,17 +57,24 @@ func (d *Daemon) newUserService(users userstore.ByRealm, catalog *catalog.Catalo
 		Store: store, Sessions: d.sessions, Groups: d.groups, Passwords: d.passwords, Describe: d.changes.accountEntries, Notify: d.notifier.Prepare,
 		OnRecordWrite: func(before, after identity.Identity, by account.Actor) {
 			auditRecordWrite(d.audit, d.config.UserSuffix, before, after, requestTrace{By: by.Cause.By, Transaction: by.Transaction})
+			d.recordAccountChange(account.Event{Before: before, After: after, Changes: account.Diff(before, after), Actor: by})
 		},
 	}
 	editor := &account.Editor{
 		Users: users, Hash: users.Default.HashPassword, Directory: users, SetDirectoryMarker: users.MoveDirectoryMarker, Store: writer, Now: d.clock.Now,
 		Recipients: catalog.Recipients,
-		OnChange:   func(_ context.Context, e account.Event) { auditAccountChange(d.audit, d.config.UserSuffix, e) },
+		OnChange:   func(_ context.Context, e account.Event) { d.reportAccountChange(e) },
 	}
 	return &userservice.Service{
 		Store: store, Writer: writer, Editor: editor, Users: users, Directories: d.directories,
 		Hash: d.hashing.Hash, Hashing: d.hashing, KeepImported: d.config.Argon2.KeepImported, Fingerprints: d.userHMACKey(),
 	}, writer
+}
+
+// reportAccountChange passes a stored edit to the audit log and to its user's timeline.
+func (d *Daemon) reportAccountChange(e account.Event) {
+	auditAccountChange(d.audit, d.config.UserSuffix, e)
+	d.recordAccountChange(e)
 }
 
 // openDirectory creates the client for an LDAP directory. It uses defaultTLS unless the directory's

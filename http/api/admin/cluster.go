@@ -74,6 +74,7 @@ func (c Cluster) Mount() (api.RouteTable, error) {
 			Name: "realm-config", Versions: []string{"1.0", "2.0", "3.0"}, LargeBody: true,
 			Operations: []api.Operation{
 				{Method: http.MethodGet, Path: "sojourn/logins", Access: api.Reader, Run: c.listLogins},
+				{Method: http.MethodGet, Path: "sojourn/timeline", Access: api.Reader, Run: c.getTimeline},
 				{Method: http.MethodGet, Path: "sojourn/figures", Access: api.Reader, Run: c.getLoginStats},
 				{Method: http.MethodGet, Path: "sojourn/journeys/{name}/counts", Access: api.Reader, Run: c.getJourneyTraffic},
 			},

@@ -12,6 +12,8 @@ import (
 // Logins queries the history of recent logins on all reachable members.
 type Logins interface {
 	Logins(ctx context.Context, q logbook.Query) ([]logbook.Login, error)
+	// Timeline also returns the events that are not logins.
+	Timeline(ctx context.Context, q logbook.Query) ([]logbook.Event, error)
 	Count(ctx context.Context, q logbook.Query, groupBy logbook.By) ([]logbook.Count, error)
 	// Figures returns the login statistics of a realm and its subrealms.
 	Figures(ctx context.Context, within string) (logbook.Figures, error)
@@ -25,24 +27,11 @@ func (c Cluster) listLogins(r *api.Request) error {
 	if err != nil {
 		return api.BadRequest("The query string is malformed: check its URL encoding")
 	}
-	q, err := logbook.ParseQuery(params)
-	if err != nil {
-		return api.BadRequest(err.Error())
-	}
-	q.Within = string(r.Realm)
-	created, err := c.RealmCreated(r.Context(), r.Realm)
-	if err != nil {
-		return err
-	}
-	if q.Since.Before(created) { // earlier logins belong to a deleted realm of the same name
-		q.Since = created
-	}
-	release, err := c.limiter.acquire(r.Context(), r.CallerID)
+	q, release, err := c.beginQuery(r, params)
 	if err != nil {
 		return err
 	}
 	defer release()
-	r.Query = matchAllQuery
 	if groupBy := params.Get("count"); groupBy != "" {
 		return c.countLogins(r, q, groupBy)
 	}
@@ -51,6 +40,41 @@ func (c Cluster) listLogins(r *api.Request) error {
 		return err
 	}
 	return writeItems(r, all)
+}
+
+// getTimeline responds with the latest events of the user whom the parameter "user" names.
+func (c Cluster) getTimeline(r *api.Request) error {
+	if r.Query.Get("user") == "" {
+		return api.BadRequest("The parameter user is required")
+	}
+	q, release, err := c.beginQuery(r, url.Values{"realm": {string(r.Realm)}, "user": {r.Query.Get("user")}, "limit": {r.Query.Get("limit")}})
+	if err != nil {
+		return err
+	}
+	defer release()
+	events, err := c.Logins.Timeline(r.Context(), q)
+	if err != nil {
+		return err
+	}
+	return writeItems(r, events)
+}
+
+// beginQuery parses a search within the request's realm, and waits for the caller's turn, which release ends.
+func (c Cluster) beginQuery(r *api.Request, params url.Values) (q logbook.Query, release func(), err error) {
+	if q, err = logbook.ParseQuery(params); err != nil {
+		return q, nil, api.BadRequest(err.Error())
+	}
+	q.Within = string(r.Realm)
+	created, err := c.RealmCreated(r.Context(), r.Realm)
+	if err != nil {
+		return q, nil, err
+	}
+	if q.Since.Before(created) { // earlier records belong to a deleted realm of the same name
+		q.Since = created
+	}
+	r.Query = matchAllQuery
+	release, err = c.limiter.acquire(r.Context(), r.CallerID)
+	return q, release, err
 }
 
 // countLogins responds with the number of logins that match q, grouped by a field such as "journey"

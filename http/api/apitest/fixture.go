@@ -137,7 +137,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 			AdmitLogin:        func(context.Context) bool { return true },
 		},
 		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: userService.Editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
-		Users:   users.Config{Service: userService, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
+		Users:   users.Config{Service: userService, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Clients: r.Docs.clients, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
 		Groups:  groups.Config{Groups: groupService, User: userService.Identity, Clients: r.Docs.clients},
 		Admin: admin.Config{
 			Service: r.Service, Attachments: r.Docs, Users: writer, Realms: realmDeleter{r}, Archive: &Backup{}, Logouts: noLogouts{}, Jobs: noJobs{}, Changes: r.Changes, Clients: r.Clients,

@@ -102,6 +102,8 @@ type History struct {
 
 	All   []logbook.Login
 	Stats logbook.Figures
+	// Events holds the other entries of timelines, which every user has.
+	Events []logbook.Event
 	// Traffic holds the counts of journeys by name. The filters of a query do not change them.
 	Traffic map[string]logbook.Traffic
 	// TrafficQuery is the latest query of the counts.
@@ -115,6 +117,14 @@ func (h *History) Logins(_ context.Context, q logbook.Query) ([]logbook.Login, e
 	h.Lock()
 	defer h.Unlock()
 	return slices.DeleteFunc(slices.Clone(h.All), func(l logbook.Login) bool { return !q.Matches(&l) }), h.Err
+}
+
+// Timeline implements admin.Logins.
+func (h *History) Timeline(ctx context.Context, q logbook.Query) ([]logbook.Event, error) {
+	logins, err := h.Logins(ctx, q)
+	h.Lock()
+	defer h.Unlock()
+	return logbook.Timeline(logins, h.Events, q.Limit), err
 }
 
 // Count implements admin.Logins. The console does not use it.

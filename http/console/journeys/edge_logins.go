@@ -36,6 +36,6 @@ func (s screen) showEdgeLogins(r *ui.Request) error {
 	if err != nil {
 		return err
 	}
-	page := edgeLoginsView{view: v, Node: n.Name, Outcome: port.Name, Period: selected.label, Filter: filter, Logins: logins.NewTable(r, found, true)}
+	page := edgeLoginsView{view: v, Node: n.Name, Outcome: port.Name, Period: selected.label, Filter: filter, Logins: logins.NewTable(r, found)}
 	return r.Render(ui.Page{Title: v.Name + " – Journeys", Template: "journey-logins", Data: page, Width: ui.Full})
 }

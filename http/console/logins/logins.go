@@ -28,11 +28,7 @@ func Screen() ui.Screen {
 }
 
 // Table is the data of the template "logins".
-type Table struct {
-	// ShowUsers adds a column for the user, for logins of different users.
-	ShowUsers bool
-	Rows      []Row
-}
+type Table struct{ Rows []Row }
 
 // Row is a login with the URLs of related pages.
 type Row struct {
@@ -42,15 +38,15 @@ type Row struct {
 }
 
 // NewTable returns the table of the given logins.
-func NewTable(r *ui.Request, logins []logbook.Login, showUsers bool) Table {
-	table := Table{ShowUsers: showUsers}
+func NewTable(r *ui.Request, logins []logbook.Login) (table Table) {
 	for _, login := range logins {
-		table.Rows = append(table.Rows, newRow(r, login))
+		table.Rows = append(table.Rows, NewRow(r, login))
 	}
 	return table
 }
 
-func newRow(r *ui.Request, login logbook.Login) Row {
+// NewRow returns a login with its URLs.
+func NewRow(r *ui.Request, login logbook.Login) Row {
 	return Row{
 		Login: login, URL: r.URL("", "login", login.ID), ClientURL: r.URL("", "q", login.Client),
 		UserURL: r.URL("", "user", login.User, "realm", login.Realm),
@@ -82,7 +78,7 @@ func Find(r *ui.Request, id string) (Row, error) {
 	if len(found) == 0 {
 		return Row{}, ui.NotFound("No member has a record of this login", "Old logins are deleted from the history, and the logins that a member handled are missing while it is down.")
 	}
-	return newRow(r, found[0]), nil
+	return NewRow(r, found[0]), nil
 }
 
 // showLogin shows the steps of the login whose ID starts with the login parameter.

@@ -75,7 +75,7 @@ func showOverview(r *ui.Request) error {
 	})
 	wg.Go(func() {
 		failures, _ := r.Client.Logins(r.Context(), logbook.Query{Within: r.RealmPath(), Failed: true, Limit: maxFailures})
-		o.LatestFailures = logins.NewTable(r, failures, true)
+		o.LatestFailures = logins.NewTable(r, failures)
 	})
 	if r.Realm == realm.Root && r.IsAdministrator() {
 		if setup, err := r.Client.Setup(r.Context()); err == nil {

@@ -78,7 +78,7 @@ func showSearch(r *ui.Request) (err error) {
 		return ui.Invalid("", "The time range is invalid: "+err.Error())
 	}
 	found, loginsErr := r.Client.Logins(r.Context(), q)
-	results := &searchResults{Hidden: map[string]string{}, Logins: logins.NewTable(r, found, true)}
+	results := &searchResults{Hidden: map[string]string{}, Logins: logins.NewTable(r, found)}
 	page := ui.Page{Title: searchTitle(len(found), q, term), Template: "search", Data: results}
 	if q.Text != "" {
 		var exactMatches int

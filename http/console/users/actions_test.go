@@ -2,6 +2,7 @@ package users_test
 
 import (
 	"crypto/rand"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"sojourn/http/console/ui"
 	"sojourn/http/console/users"
 	"sojourn/http/logbook"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
@@ -49,6 +51,28 @@ func TestUserPage(t *testing.T) {
 		"10.1.0.7 Firefox on Linux Login", "Safari on iPhone 10.1.0.7 since", "Yubi Passkey, since 1 Jan 2026")
 	reader.Get("?user=chief").Expect(http.StatusOK, "Chief Lee can sign in")
 	reader.Get("?user=annabell").Expect(http.StatusNotFound, "No user named “annabell”", "Similar user names annabel")
+}
+
+func TestUserPageExplainsRefusalsAndEmails(t *testing.T) {
+	s := newServer(t)
+	later := time.Now().Add(time.Minute)
+	s.History.Events = []logbook.Event{
+		{Time: later, Kind: logbook.RefusalEvent, Application: "<i>wiki", Text: "not in staff", Failed: true},
+		{Time: later, Kind: logbook.EmailEvent, Text: "invitation not sent: 550", Failed: true},
+		{Time: later, Kind: logbook.ChangeEvent, Author: "helper", Text: "passkey removed"},
+	}
+	for i := range 12 {
+		body := fmt.Appendf(nil, `{"coreOAuth2ClientConfig":{"redirectionUris":["https://a.example/"]},"sojournConfig":{"allowedGroups":["team%d"]}}`, i)
+		if _, _, err := s.Docs.PutDocument(t.Context(), realm.Document{Kind: realm.KindClient, Realm: "/", ID: fmt.Sprint("app", i), Body: body}, realm.Precondition{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	page := s.SignIn("/", "wall").Get("?user=annabel").
+		Expect(http.StatusOK, "<i>wiki refused the user", "has not arrived (invitation not sent: 550)", "Change by helper passkey removed", "Check")
+	if strings.Contains(page.Text(), "app9") {
+		t.Errorf("the page lists more than ten applications: %s", page.Text())
+	}
+	s.SignIn("/", "wall").Get("?user=annabel&application=app9").Expect(http.StatusOK, "app9 the user is in none of the allowed groups: team9 Refused")
 }
 
 func TestHelpDeskActions(t *testing.T) {

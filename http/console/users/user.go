@@ -9,9 +9,7 @@ import (
 	"sojourn/cts/session"
 	"sojourn/http/client"
 	"sojourn/http/console/groups"
-	"sojourn/http/console/logins"
 	"sojourn/http/console/ui"
-	"sojourn/http/logbook"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
@@ -22,7 +20,7 @@ import (
 type userDetails struct {
 	Summary
 
-	Logins          logins.Table
+	Timeline        timeline
 	Groups          []wire.Membership
 	GroupUsage      wire.GroupUsage
 	Devices         []device
@@ -30,6 +28,7 @@ type userDetails struct {
 	Sessions        []wire.SessionInfo
 	HasMoreSessions bool // the user has more sessions than are listed
 	Applications    []wire.Application
+	Access          wire.AccessList
 
 	CanManage bool // the viewer may perform help desk actions on this user
 	IsViewer  bool // this user is the viewer
@@ -37,11 +36,8 @@ type userDetails struct {
 	Unavailable map[string]bool
 }
 
-// Limits on the lists of a user's page.
-const (
-	maxLoginsPerUser   = 10
-	maxSessionsPerUser = 20
-)
+// maxSessionsPerUser limits the sessions on a user's page.
+const maxSessionsPerUser = 20
 
 // showUser shows whether a user can sign in, with everything that affects it.
 func showUser(r *ui.Request) error {
@@ -71,8 +67,10 @@ func (u *userDetails) loadLists(r *ui.Request) {
 	}
 	ctx, c, realmPath := r.Context(), r.Client, r.RealmPath()
 	var err error
-	u.Logins, err = fetchLogins(r, u.Name)
-	check("logins", err)
+	u.Timeline, err = fetchTimeline(r, u.Name)
+	check("timeline", err)
+	u.Access, err = c.UserAccess(ctx, realmPath, u.Name, r.Query("application"))
+	check("access", err)
 	u.Groups, err = c.UserGroups(ctx, realmPath, u.Name)
 	if check("groups", err); len(u.Groups) > 0 {
 		u.GroupUsage, err = c.UserGroupUsage(ctx, realmPath, u.Name)
@@ -111,22 +109,17 @@ func fetchSessions(r *ui.Request, username string) (sessions []wire.SessionInfo,
 	return sessions, hasMore, nil
 }
 
-func fetchLogins(r *ui.Request, username string) (logins.Table, error) {
-	found, err := r.Client.Logins(r.Context(), logbook.Query{Within: r.RealmPath(), Realm: r.RealmPath(), User: username, Limit: maxLoginsPerUser})
-	return logins.NewTable(r, found, false), err
-}
-
 // showUnknownUser says that no user has the given name, and shows users with similar names and the
-// logins that were attempted with that name.
+// timeline of that name, such as attempted logins or a deletion.
 func showUnknownUser(r *ui.Request, name string) (err error) {
 	var page struct {
-		Similar []Summary
-		Logins  logins.Table
+		Similar  []Summary
+		Timeline timeline
 	}
 	if page.Similar, err = findSimilar(r, name); err != nil {
 		return err
 	}
-	if page.Logins, err = fetchLogins(r, name); err != nil {
+	if page.Timeline, err = fetchTimeline(r, name); err != nil {
 		return err
 	}
 	return r.Render(ui.Page{Title: "No user named “" + name + "”", Template: "unknown-user", Data: page, Status: http.StatusNotFound})
@@ -167,23 +160,6 @@ func (u userDetails) CodeLockEnds() map[string]time.Time {
 		ends[cmp.Or(phrases[authenticator], "one-time codes")], _ = time.Parse(time.RFC3339, end)
 	}
 	return ends
-}
-
-// LastFailure returns the user's most recent login if it failed, and otherwise nil. The page shows
-// it because the cause may be something other than the account's state.
-func (u userDetails) LastFailure() *logins.Row {
-	if len(u.Logins.Rows) == 0 || u.Logins.Rows[0].Reason == "" {
-		return nil
-	}
-	return &u.Logins.Rows[0]
-}
-
-// LastSuccess returns the most recent successful login among those listed, or nil.
-func (u userDetails) LastSuccess() *logins.Row {
-	if i := slices.IndexFunc(u.Logins.Rows, func(row logins.Row) bool { return row.Outcome == logbook.Succeeded }); i >= 0 {
-		return &u.Logins.Rows[i]
-	}
-	return nil
 }
 
 // AllowedApplications names the applications that admit the user because of a group.

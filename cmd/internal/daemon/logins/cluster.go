@@ -27,6 +27,7 @@ type Peers interface {
 // Cluster queries the login histories of all members and merges the results.
 type Cluster struct {
 	History *History
+	Events  *Events
 	// Clients holds this member's records of OAuth clients, which are queried in the same way.
 	Clients *clientstatus.Recorder
 	Self    placement.MemberID
@@ -62,6 +63,8 @@ type peerRequest struct {
 	Clients []clientstatus.Key `json:"clients,omitempty"`
 	// Traffic requests the counts of a journey.
 	Traffic *logbook.TrafficQuery `json:"traffic,omitempty"`
+	// Events requests the entries of timelines that are not logins.
+	Events *logbook.Query `json:"events,omitempty"`
 }
 
 // peerResponse is a member's response to a peerRequest. Only the field that was requested is set.
@@ -72,6 +75,7 @@ type peerResponse struct {
 	Member  *MemberStatus    `json:"member,omitempty"`
 	Clients *clientReport    `json:"clients,omitempty"`
 	Traffic *trafficReport   `json:"traffic,omitempty"`
+	Events  []logbook.Event  `json:"events,omitempty"`
 }
 
 // Logins returns the most recent logins that match q, from all members.
@@ -183,7 +187,7 @@ var errBusy = &unavailable.Error{Reason: "too many concurrent queries of the log
 // The response of another member that fails or times out is left empty.
 func (c Cluster) broadcast(ctx context.Context, req peerRequest) ([]peerResponse, error) {
 	timeout := queryTimeout
-	if req.Logins != nil || req.Filter != nil {
+	if req.Logins != nil || req.Filter != nil || req.Events != nil {
 		timeout = fileQueryTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -232,6 +236,8 @@ func (c Cluster) queryLocal(ctx context.Context, req peerRequest) (resp peerResp
 		resp.Clients = &clientReport{c.Clients.Report(req.Clients, c.History.config.Now()), c.History.config.Member}
 	case req.Traffic != nil:
 		resp.Traffic = &trafficReport{c.History.Traffic.query(*req.Traffic), c.Self}
+	case req.Events != nil:
+		resp.Events, err = c.Events.find(ctx, *req.Events)
 	case req.Member:
 		resp.Member = new(c.LocalStatus())
 	}

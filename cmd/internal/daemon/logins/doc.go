@@ -4,5 +4,6 @@
 // [History] records the login steps that this member has executed: logins in progress in memory,
 // and finished logins in files in the data directory. [RecordingJourneys] also records requests
 // that failed before any step ran. [Cluster] queries all members and merges their results.
+// [Events] holds the other entries of users' timelines.
 // [TrafficCounter] counts how often logins take each outcome of a journey.
 package logins

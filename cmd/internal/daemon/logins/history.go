@@ -191,6 +191,18 @@ func (h *History) addStep(l logbook.Login, s logbook.Step) {
 			h.moveToArchive(other)
 		}
 	}
+	h.wakeWriter()
+}
+
+// enqueue adds a finished record to an archive.
+func (h *History) enqueue(a *archive, l *logbook.Login) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.lost += a.enqueue(l)
+	h.wakeWriter()
+}
+
+func (h *History) wakeWriter() {
 	select {
 	case h.wake <- struct{}{}:
 	default:
