@@ -79,9 +79,9 @@ func (q *Queue) attempt(ctx context.Context, j Job, overLimit bool) error {
 		return notAttemptedError{errors.New("expired before its first attempt")}
 	}
 	if h.Format == nil {
-		var err error
-		if j.Payload, err = q.keys.decrypt(j); err != nil {
-			return notAttemptedError{err}
+		var ok bool
+		if j.Payload, ok = q.keys.Decrypt(j.Payload, associatedData(j)); !ok {
+			return notAttemptedError{errors.New("cannot decrypt the job, because it was queued under another cluster secret")}
 		}
 	}
 	return h.Run(ctx, j)

@@ -1,10 +1,7 @@
 package job
 
 import (
-	"crypto/aes"
-	"crypto/cipher"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -76,38 +73,5 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-// keyRing encrypts payloads with AES-GCM under its first key, and decrypts them with any key. A payload
-// is bound to the ID and kind of its job.
-type keyRing []cipher.AEAD
-
-func newKeyRing(keys [][]byte) (keyRing, error) {
-	if len(keys) == 0 {
-		return nil, errors.New("job: a key is required")
-	}
-	ring := make(keyRing, len(keys))
-	for i, key := range keys {
-		block, err := aes.NewCipher(key)
-		if err == nil {
-			ring[i], err = cipher.NewGCMWithRandomNonce(block)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("job: key %d: %w", i, err)
-		}
-	}
-	return ring, nil
-}
-
-func (r keyRing) encrypt(j Job) []byte {
-	return r[0].Seal(nil, nil, j.Payload, associatedData(j)) //nolint:gosec // the cipher generates a random nonce
-}
-
-func (r keyRing) decrypt(j Job) ([]byte, error) {
-	for _, key := range r {
-		if payload, err := key.Open(nil, nil, j.Payload, associatedData(j)); err == nil {
-			return payload, nil
-		}
-	}
-	return nil, errors.New("cannot decrypt the job, because it was queued under another cluster secret")
-}
-
+// associatedData binds an encrypted payload to the ID and kind of its job.
 func associatedData(j Job) []byte { return slices.Concat(j.ID[:], []byte(j.Kind)) }

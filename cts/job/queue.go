@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"sojourn/cts/token"
+	"sojourn/internal/keyring"
 	"sojourn/internal/ratelimit"
 	"sojourn/internal/telemetry"
 	"sojourn/internal/unavailable"
@@ -52,7 +53,7 @@ type Config struct {
 // Queue stores jobs and runs them. It is safe for concurrent use.
 type Queue struct {
 	config   Config
-	keys     keyRing
+	keys     keyring.Ring
 	idKey    []byte
 	formats  map[token.Kind]Format
 	counters map[Kind]*counters
@@ -72,9 +73,9 @@ const maxCountedLanes = 1024
 
 // New returns a Queue. Call Run to start it, and pass every stored job token to Observe.
 func New(c Config) (*Queue, error) {
-	keys, err := newKeyRing(c.Keys)
+	keys, err := keyring.New(c.Keys)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("job: %w", err)
 	}
 	idKey, err := hkdf.Expand(sha256.New, c.Keys[0], "job ID", sha256.Size)
 	if err != nil {
@@ -127,7 +128,7 @@ func (q *Queue) Prepare(j Job) (token.Put, error) {
 	}
 	j.Destination = shorten(j.Destination)
 	j.Subject = shorten(j.Subject)
-	j.Payload = q.keys.encrypt(j)
+	j.Payload = q.keys.Encrypt(j.Payload, associatedData(j))
 	j.origin = q.config.Self
 	return standardFormat{}.Encode(j, j.Created), nil
 }
