@@ -129,7 +129,7 @@ func (c *backupCounter) countDocument(d realm.Document) {
 	case realm.KindNode, realm.KindScript, realm.KindSettings, realm.KindGlobal, realm.KindEmailTemplate, realm.KindWebhook, realm.KindIdentityProvider, realm.KindGroup:
 		c.forRealm(d.Realm).Others++
 	case realm.KindRegistration: // not configuration
-	case realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindChange: // cluster-internal documents are not counted
+	case realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindACME, realm.KindChange: // cluster-internal documents are not counted
 	}
 }
 

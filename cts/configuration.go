@@ -39,6 +39,16 @@ func (s *Configuration) readDocument(kind realm.DocumentKind, r realm.Name, id s
 	return doc, err
 }
 
+// LastKnownDocument is like Document, but returns this member's copy even without a quorum, at a standby
+// site or during a restore. The result may be outdated, so it must not decide who has access.
+func (s *Configuration) LastKnownDocument(kind realm.DocumentKind, r realm.Name, id string) (doc realm.Document, err error) {
+	err = s.fsm.View(func(v state.View) error {
+		doc, err = documentFromView(v, kind, r, id)
+		return err
+	})
+	return doc, err
+}
+
 func documentFromView(v state.View, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 	value, ok, err := v.Get(record.DocumentKey(kind, r, id))
 	if err != nil {

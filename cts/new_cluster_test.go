@@ -19,7 +19,7 @@ func TestNewClusterFromADataDirectory(t *testing.T) {
 				c.waitUntilFormed(3)
 				old := c.member("a")
 				sess, index := login(t, old, 1)
-				for _, kind := range []realm.DocumentKind{realm.KindKeys, realm.KindRealmKeys, realm.KindScript} {
+				for _, kind := range []realm.DocumentKind{realm.KindKeys, realm.KindRealmKeys, realm.KindACME, realm.KindScript} {
 					if _, _, err := old.PutDocument(t.Context(), realm.Document{Kind: kind, Realm: realm.Root, ID: "x", Body: []byte("{}")}, realm.Precondition{}); err != nil {
 						t.Fatal(err)
 					}
@@ -59,6 +59,9 @@ func TestNewClusterFromADataDirectory(t *testing.T) {
 				}
 				if _, err := m.Document(t.Context(), realm.KindKeys, realm.Root, "x"); errors.Is(err, realm.ErrNoDocument) != isCopy {
 					t.Errorf("read the keys: %v", err)
+				}
+				if _, err := m.Document(t.Context(), realm.KindACME, realm.Root, "x"); errors.Is(err, realm.ErrNoDocument) != isCopy {
+					t.Errorf("read the HTTPS certificate: %v", err)
 				}
 				if _, err := m.Session(t.Context(), sess.ID, index); errors.Is(err, session.ErrNotFound) != isCopy {
 					t.Errorf("read the session: %v", err)

@@ -13,6 +13,8 @@ const (
 	FeatureJobs Feature = 10
 	// FeatureRealmKeys signs the tokens of each realm with keys of its own.
 	FeatureRealmKeys Feature = 10
+	// FeatureACME orders certificates, whose challenges every member must answer.
+	FeatureACME Feature = 10
 )
 
 // The releases that introduced OldestProtocol and Protocol.

@@ -292,6 +292,17 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="SojournCertificateEnds", certificate="http.tlsCert"}', value: 1}
+  - name: one renewal takes ten minutes, and the next one keeps failing
+    interval: 1m
+    input_series:
+      - {series: 'sojourn_certificate_renewal_due{job="sojourn",instance="a"}', values: '1x10 0x50 1x70'}
+    promql_expr_test:
+      - expr: group by (alertname) (max_over_time(ALERTS{alertstate="firing"}[2h]))
+        eval_time: 110m
+        exp_samples: []
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 130m
+        exp_samples: [{labels: '{alertname="SojournCertificateRenewalFails"}', value: 1}]
   - name: one journey of two breaks, hours after the start
     interval: 1m
     input_series:

@@ -116,7 +116,13 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "The disk of {{ $labels.instance }} is predicted to be full within a day"}
 
+      - alert: SojournCertificateRenewalFails
+        expr: max by (job) (sojourn_certificate_renewal_due) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "ACME has failed to get a certificate for an hour: run sojourn doctor"}
+
       - alert: SojournCertificateEnds
         expr: min by (job, instance, certificate) (sojourn_certificate_end_timestamp_seconds) - time() < 14 * 86400
         labels: {severity: warning}
-        annotations: {summary: "The certificate {{ $labels.certificate }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}: replace the file"}
+        annotations: {summary: "The certificate {{ $labels.certificate }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}: renew it"}

@@ -3902,6 +3902,15 @@ paths:
                   administratorMFA: {type: boolean, description: Whether the MFA policy of the top-level realm covers its administrators.}
                   application: {type: boolean, description: Whether any realm has an OAuth client.}
                   lastBackup: {type: [string, 'null'], format: date-time, description: When a backup was last downloaded from any member.}
+                  certificate:
+                    type: object
+                    description: The HTTPS certificate, if the member uses ACME.
+                    required: [due]
+                    properties:
+                      expires: {type: string, format: date-time, description: It is absent before the first certificate is issued.}
+                      due: {type: boolean, description: Whether a certificate must be ordered and is not issued yet.}
+                      nextAttempt: {type: string, format: date-time, description: 'The time of the renewal, or of the retry after a failure.'}
+                      error: {type: string, description: The last failure since a certificate was issued.}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Error'}

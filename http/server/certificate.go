@@ -11,6 +11,19 @@ import (
 	"time"
 )
 
+func newTLSConfig(t TLS, log *slog.Logger) (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: t.GetCertificate, NextProtos: t.ExtraProtocols}
+	if t.GetCertificate != nil {
+		return config, nil
+	}
+	reloader, err := newCertReloader(t, log, time.Now)
+	if err != nil {
+		return nil, err
+	}
+	config.GetCertificate = reloader.getCertificate
+	return config, nil
+}
+
 // certReloader provides the server's TLS certificate, and reloads it when the certificate or key
 // file changes.
 type certReloader struct {

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -53,6 +54,10 @@ type TLS struct {
 	CertFile, KeyFile string
 	// ReadFile reads the certificate and key files. If it is nil, os.ReadFile is used.
 	ReadFile func(name string) ([]byte, error)
+	// GetCertificate, if not nil, is used instead of the files.
+	GetCertificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
+	// ExtraProtocols lists ALPN protocols in addition to HTTP. Their connections end after the handshake.
+	ExtraProtocols []string
 }
 
 // Mount attaches a handler to a URL path.
@@ -191,7 +196,7 @@ func (c Config) validate() error {
 			}
 		}
 	}
-	if c.TLS != nil && (c.TLS.CertFile == "" || c.TLS.KeyFile == "") {
+	if c.TLS != nil && c.TLS.GetCertificate == nil && (c.TLS.CertFile == "" || c.TLS.KeyFile == "") {
 		errs = append(errs, errors.New("TLS needs a certificate file and a key file"))
 	}
 	return errors.Join(errs...)

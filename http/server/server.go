@@ -41,11 +41,9 @@ func Listen(cfg Config) (*Server, error) {
 	}
 	var tlsConfig *tls.Config
 	if cfg.TLS != nil {
-		reloader, err := newCertReloader(*cfg.TLS, cfg.Log, time.Now)
-		if err != nil {
+		if tlsConfig, err = newTLSConfig(*cfg.TLS, cfg.Log); err != nil {
 			return nil, fmt.Errorf("server: %w", err)
 		}
-		tlsConfig = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: reloader.getCertificate}
 	}
 	listener := cfg.Listener
 	if listener == nil {

@@ -15,4 +15,18 @@ type Setup struct {
 	// LastBackup is when a backup was last downloaded from any member, or nil if there is no record
 	// of one.
 	LastBackup *time.Time `json:"lastBackup"`
+	// Certificate is nil unless the member uses ACME.
+	Certificate *Certificate `json:"certificate,omitempty"`
+}
+
+// Certificate describes the HTTPS certificate that a cluster gets by ACME.
+type Certificate struct {
+	// Expires is zero before the first certificate is issued.
+	Expires time.Time `json:"expires,omitzero"`
+	// Due is true from the time at which a certificate must be ordered until it is issued.
+	Due bool `json:"due"`
+	// NextAttempt is the time of the renewal, or of the retry after a failure.
+	NextAttempt time.Time `json:"nextAttempt,omitzero"`
+	// Error describes the last failure since a certificate was issued.
+	Error string `json:"error,omitempty"`
 }

@@ -55,6 +55,8 @@ const (
 	KindBackup DocumentKind = "backup" // when the latest backup was made
 	// KindMigration documents each record that the one-time task with their ID has finished.
 	KindMigration DocumentKind = "migration"
+	// KindACME documents each hold the HTTPS certificate of the domain that is their ID. See package autotls.
+	KindACME DocumentKind = "acme"
 )
 
 // IDs of the settings documents.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/url"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -200,12 +199,8 @@ func buildLocalChecks(c config.Config, serverRunning bool) []doctorCheck {
 		}
 	}
 	if c.HTTP.TLSCert != "" {
-		host := ""
-		if u, err := url.Parse(c.HTTP.PublicURL); err == nil {
-			host = u.Hostname()
-		}
 		checks = append(checks, singleFindingCheck(func(context.Context) doctor.Finding {
-			return checkCertificate("http.tlsCert", c.HTTP.TLSCert, host, textfile.LoadTrustedCAs, c.CA)
+			return checkCertificate("http.tlsCert", c.HTTP.TLSCert, c.HTTP.PublicHost(), textfile.LoadTrustedCAs, c.CA)
 		}))
 	}
 	if c.Cluster.TLSCert != "" {
@@ -273,13 +268,18 @@ func checkLDAPServer(ctx context.Context, directory config.LDAP, server, caFile 
 func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding {
 	var members []wire.ClusterMember
 	var source wire.ConfigSource
+	var setup wire.Setup
 	err := member.WithClient(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		if members, err = c.Members(ctx); err == nil {
 			source, _ = c.ConfigSource(ctx, "/") // without it, there is nothing to report
+			setup, _ = c.Setup(ctx)              // release 0.4.0 has neither this endpoint nor ACME
 		}
 		return err
 	})
 	findings := []doctor.Finding{doctor.CheckSecretMatches(member.URL(), err)}
+	if setup.Certificate != nil {
+		findings = append(findings, doctor.CheckACME(time.Now(), *setup.Certificate))
+	}
 	if source.Errors > 0 {
 		findings = append(findings, doctor.CheckRealmFiles("the server's realmsDir", fmt.Errorf("its log lists %d errors", source.Errors)))
 	}

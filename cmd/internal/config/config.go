@@ -1,6 +1,7 @@
 package config
 
 import (
+	"net/url"
 	"strings"
 	"time"
 
@@ -40,6 +41,7 @@ type Config struct {
 	UserSuffix string `yaml:"userSuffix"`
 
 	HTTP          HTTP          `yaml:"http"`
+	ACME          ACME          `yaml:"acme"`
 	Cookie        Cookie        `yaml:"cookie"`
 	Cluster       Cluster       `yaml:"cluster"`
 	Journeys      Journeys      `yaml:"journeys"`
@@ -92,6 +94,15 @@ type HTTP struct {
 	// TrustTransactionID uses the request header X-ForgeRock-TransactionId as the transaction ID,
 	// like PingAM's TrustTransactionHeader. Default false.
 	TrustTransactionID bool `yaml:"trustTransactionID"`
+}
+
+// PublicHost returns the host name in PublicURL, or "" if that is not set.
+func (h HTTP) PublicHost() string {
+	u, err := url.Parse(h.PublicURL)
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
 }
 
 // UsesHTTPS reports whether clients connect over HTTPS. The scheme of PublicURL decides if
@@ -440,6 +451,7 @@ func Default() Config {
 	return Config{
 		UserSuffix: "ou=am-config",
 		HTTP:       HTTP{Addr: "127.0.0.1:8080", Path: "/am", HSTS: 365 * 24 * time.Hour},
+		ACME:       ACME{Directory: letsEncrypt},
 		Cookie: Cookie{
 			Name:     "iPlanetDirectoryPro",
 			HTTPOnly: true,

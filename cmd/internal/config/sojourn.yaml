@@ -67,6 +67,20 @@ http:
   # and audit events.
   trustTransactionID: false
 
+# Automatic HTTPS with a certificate from Let's Encrypt or another ACME certificate
+# authority (CA). Use the same values on all members.
+acme:
+  # Serve HTTPS with a certificate for the host name in http.publicURL, and renew it
+  # automatically. The CA must reach the members at port 443 of that name.
+  enabled: false
+  # Agree to the CA's terms of service, which acme.enabled requires. Those of
+  # Let's Encrypt are at https://letsencrypt.org/repository/.
+  acceptTerms: false
+  # Directory URL of the CA.
+  directory: https://acme-v02.api.letsencrypt.org/directory
+  # Contact email address, which the CA stores when it creates the account.
+  email: ""
+
 # Session cookie and load balancer cookie.
 cookie:
   # Name of the session cookie.

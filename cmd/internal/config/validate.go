@@ -27,6 +27,7 @@ func (c Config) findProblems() []Problem {
 	v := &validator{}
 	c.validateDataAndSecret(v)
 	c.HTTP.validate(v, c.Dev)
+	c.ACME.validate(v, c.HTTP)
 	c.Cookie.validate(v)
 	c.validateCluster(v)
 	if n := c.Journeys.Replicas; n != 1 && n != 3 && n != 5 {

@@ -31,6 +31,9 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	for _, directory := range d.directories {
 		wg.Go(func() { d.newDirectorySync(directory).run(ctx, isLeader) })
 	}
+	if d.certificate != nil {
+		wg.Go(func() { d.certificate.Run(ctx) })
+	}
 	wg.Go(func() { d.compareClocks(ctx) })
 	listener := d.sessionFeed.Listen()
 	wg.Go(func() { d.auditSessionEvents(ctx, listener) })

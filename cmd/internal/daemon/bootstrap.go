@@ -87,7 +87,7 @@ func (d *Daemon) addAdminCommand() string {
 		host = "127.0.0.1"
 	}
 	base := "http://" + net.JoinHostPort(host, port)
-	if c.HTTP.TLSCert != "" { // the certificate may be valid only for the public host name
+	if c.HTTP.TLSCert != "" || c.ACME.Enabled { // the certificate may be valid only for the public host name
 		base = cmp.Or(c.HTTP.PublicURL, "https://"+net.JoinHostPort(host, port))
 	}
 	command := "sojourn users add " + DemoAdmin + " --admin --password-stdin --server " + shellword.Quote(base+c.HTTP.Path)

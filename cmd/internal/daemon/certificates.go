@@ -63,6 +63,10 @@ func (d *Daemon) watchCertificateExpiry(ctx context.Context) {
 					"certificate", key, "end", expiry.Format(time.DateOnly), "days", int(remaining.Hours()/24))
 			}
 		}
+		if status := d.describeACME(); status != nil && status.Due && !status.Expires.IsZero() {
+			d.config.Log.Warn("certificate expires soon, and ACME has not renewed it: run \"sojourn doctor\"",
+				"certificate", acmeCertificateKey, "end", status.Expires.Format(time.DateOnly), "err", status.Error)
+		}
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():

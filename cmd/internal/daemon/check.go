@@ -134,6 +134,6 @@ func CheckRealms(ctx context.Context, c config.Config) error {
 		return nil
 	}
 	environment := configuration.NewEnvironment(deploymentSettings(c))
-	environment.LookupPlaceholder = configuredValues{dir: c.Scripts.Values, log: slog.New(slog.DiscardHandler), host: publicHost(c.HTTP)}.resolvePlaceholder
+	environment.LookupPlaceholder = configuredValues{dir: c.Scripts.Values, log: slog.New(slog.DiscardHandler), host: c.HTTP.PublicHost()}.resolvePlaceholder
 	return errors.Join(realmdir.Check(ctx, c.RealmsDir, environment)...)
 }

@@ -25,6 +25,7 @@ import (
 	"sojourn/actors/outbox"
 	"sojourn/actors/script/workers"
 	"sojourn/cluster/clock"
+	"sojourn/cmd/internal/autotls"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cmd/internal/daemon/logins"
@@ -114,7 +115,8 @@ type Daemon struct {
 	notifier    *notify.Notifier
 	outbox      *outbox.Outbox
 	journeys    *actors.Journeys
-	server      *server.Server // nil after Run has stopped the HTTP server
+	certificate *autotls.Manager // nil unless ACME is enabled
+	server      *server.Server   // nil after Run has stopped the HTTP server
 
 	logouts *logout.Service // back-channel logout
 	jobs    *job.Queue
@@ -207,7 +209,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	}
 	d.addCleanup(withNilError(d.sessionFeed.Close))
 	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deploymentSettings(c.Config), c.Log, d.clock.Now)
-	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), publicHost(c.HTTP)}
+	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), c.HTTP.PublicHost()}
 	catalog.LookupPlaceholder, catalog.LookupVersionNumber = values.resolvePlaceholder, d.versionNumberLookup(nodes.Builtin())
 	d.changes = d.newChangeHistory(catalog)
 	if c.RealmsDir != "" {
@@ -303,6 +305,9 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	d.addCleanup(withNilError(d.journeys.Close))
 	d.links.ServeJourneys(d.journeys.TryServeInline, d.journeys.Serve)
 
+	if err := d.openACME(); err != nil {
+		return nil, err
+	}
 	if d.metrics, err = metrics.New(d.sampleMetrics); err != nil {
 		return nil, err
 	}

@@ -80,7 +80,7 @@ func (d *Daemon) serverConfig(
 	}
 	return server.Config{
 		Listener:    listener,
-		TLS:         serverTLSFiles(c.HTTP),
+		TLS:         d.serverTLS(),
 		ContextPath: c.HTTP.Path,
 		Mounts: slices.Concat(metricsMounts, wellKnownMounts(oauthHandler), []server.Mount{
 			{Path: "/json/", Handler: handler},

@@ -35,15 +35,11 @@ func (d *Daemon) jobHandlers() map[job.Kind]job.Handler {
 
 // openJobs creates the replicated job queue.
 func (d *Daemon) openJobs() error {
-	var keys [][]byte
-	for _, s := range d.config.Secret.All() {
-		keys = append(keys, s.Derive(secret.Jobs))
-	}
 	var err error
 	d.jobs, err = job.New(job.Config{
 		Store:             d.store.Tokens,
 		Handlers:          d.jobHandlers(),
-		Keys:              keys,
+		Keys:              d.config.Secret.DeriveAll(secret.Jobs),
 		Self:              d.store.ID(),
 		LiveMembers:       d.liveStores,
 		IsLeader:          func() bool { return d.store.Metrics().Leader },

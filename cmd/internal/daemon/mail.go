@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/url"
 	"os"
 	"strings"
 	"sync"
@@ -88,7 +87,7 @@ func printEmail(out io.Writer, m mail.Message) error {
 func loadSMTPConfig(cfg config.Config) (smtp.Config, error) {
 	c := cfg.Mail
 	settings := smtp.Config{Host: c.Host, Port: c.Port, TLS: smtp.TLSMode(c.TLS), User: c.User, From: c.From}
-	settings.HeloName = publicHost(cfg.HTTP)
+	settings.HeloName = cfg.HTTP.PublicHost()
 	rootCAs, err := loadRootCAs(cfg.CA)
 	if err != nil {
 		return settings, err
@@ -129,15 +128,6 @@ func CheckSMTP(ctx context.Context, c config.Config) error {
 		return err
 	}
 	return smtp.Probe(ctx, settings)
-}
-
-// publicHost returns the host name in the http.publicURL setting, or "" if that is not set.
-func publicHost(h config.HTTP) string {
-	u, err := url.Parse(h.PublicURL)
-	if err != nil {
-		return ""
-	}
-	return u.Hostname()
 }
 
 // serverBaseURL returns the URL at which clients reach this server. Without a configured public

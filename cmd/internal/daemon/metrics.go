@@ -35,6 +35,12 @@ func (d *Daemon) sampleMetrics() metrics.Sample {
 		Server: d.monitoring.server.Metrics(), Requests: d.monitoring.server.RouteStats(), Mail: d.outbox.Metrics(),
 		Directories: map[string]ldap.Metrics{}, CertificateExpiry: certificateExpiries(d.config.Config),
 	}
+	if status := d.describeACME(); status != nil {
+		s.CertificateDue = &status.Due
+		if !status.Expires.IsZero() {
+			s.CertificateExpiry[acmeCertificateKey] = status.Expires
+		}
+	}
 	s.Jobs = d.jobs.Metrics()
 	s.RealmFileErrors = d.realmsDir.Errors()
 	s.FeatureLevel = d.store.FeatureLevel()

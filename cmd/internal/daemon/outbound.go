@@ -3,7 +3,6 @@ package daemon
 import (
 	"cmp"
 	"errors"
-	"net/http"
 	"net/url"
 	"os"
 	"slices"
@@ -61,7 +60,7 @@ func (d *Daemon) logIgnoredProxyVariable() {
 
 // transportTo returns a transport for requests to a URL that the operator has configured, which may
 // therefore have any address.
-func transportTo(network outbound.Network, rawURL string) http.RoundTripper {
+func transportTo(network outbound.Network, rawURL string) *outbound.Transport {
 	var hosts []string
 	if u, err := url.Parse(rawURL); err == nil {
 		hosts = []string{u.Hostname()}

@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"time"
 
+	"sojourn/http/wire"
 	"sojourn/internal/textfile"
 )
 
@@ -41,4 +42,26 @@ func CheckCertificate(now time.Time, key string, chainPEM []byte, host string, r
 		return newFinding(check, "%s expires on %s, in %d days", key, expiry, int(remaining.Hours()/24)).withRemedy(Warning, "renew the certificate")
 	}
 	return newFinding(check, "%s is valid until %s", key, expiry)
+}
+
+// CheckACME checks that ACME has issued the certificate, and renews it in time.
+func CheckACME(now time.Time, c wire.Certificate) Finding {
+	const check = "certificates"
+	expiry := c.Expires.Format(time.DateOnly)
+	remedy := "wait for the order, and check that acme.enabled is set on every member"
+	if c.Error != "" {
+		remedy = "fix the cause: " + c.Error
+	}
+	if c.Error != "" && c.NextAttempt.After(now) {
+		remedy += "; the next attempt is at " + c.NextAttempt.Format(time.RFC3339)
+	}
+	switch {
+	case c.Expires.IsZero():
+		return newFinding(check, "ACME has not issued a certificate yet").withRemedy(Failure, remedy)
+	case now.After(c.Expires):
+		return newFinding(check, "the certificate from ACME expired on %s", expiry).withRemedy(Failure, remedy)
+	case c.Due:
+		return newFinding(check, "the certificate from ACME expires on %s, and its renewal is overdue", expiry).withRemedy(Warning, remedy)
+	}
+	return newFinding(check, "the certificate from ACME is valid until %s, and will be renewed on %s", expiry, c.NextAttempt.Format(time.DateOnly))
 }

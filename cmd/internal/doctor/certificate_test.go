@@ -8,8 +8,11 @@ import (
 	"encoding/pem"
 	"math/big"
 	"net"
+	"strings"
 	"testing"
 	"time"
+
+	"sojourn/http/wire"
 )
 
 // signed returns a self-signed certificate for 127.0.0.1 and login.example.com, and a pool that trusts it.
@@ -44,4 +47,22 @@ func TestCertificate(t *testing.T) {
 	expect(t, CheckCertificate(now, "http.tlsCert", ending, "", endingRoots), Warning, "in 12 days; renew the certificate")
 	expect(t, CheckCertificate(now, "http.tlsCert", over, "", nil), Failure, "expired on 2026-02-28")
 	expect(t, CheckCertificate(now, "http.tlsCert", []byte("x"), "", nil), Failure, "no certificate")
+}
+
+func TestCheckACME(t *testing.T) {
+	now := time.Now()
+	tomorrow := now.AddDate(0, 0, 1)
+	for name, tc := range map[string]struct {
+		status wire.Certificate
+		want   Severity
+	}{
+		"not issued":    {wire.Certificate{Due: true}, Failure},
+		"short-lived":   {wire.Certificate{Expires: tomorrow}, OK},
+		"renewal fails": {wire.Certificate{Expires: now.AddDate(0, 0, 29), Due: true, Error: "refused", NextAttempt: tomorrow}, Warning},
+		"expired":       {wire.Certificate{Expires: now.Add(-time.Second), Due: true}, Failure},
+	} {
+		if got := CheckACME(now, tc.status); got.Severity != tc.want || !strings.Contains(got.Remedy, tc.status.Error) {
+			t.Errorf("%s: %+v, want %s", name, got, tc.want)
+		}
+	}
 }

@@ -52,6 +52,7 @@ func libraryOwners() map[string][]string {
 		"github.com/spf13/cobra":            {"cmd/internal/cli", "cmd/internal/cli/*", "cmd/internal/bench", "cmd/internal/chaos"},
 		"github.com/wneessen/go-mail":       {"internal/mail/smtp"},
 		"go.opentelemetry.io/otel":          {"cmd/internal/daemon/traces"},
+		"golang.org/x/crypto/acme":          {"cmd/internal/autotls"},
 		"golang.org/x/oauth2":               {"actors/idp", "internal/mail/smtp"},
 		"modernc.org/libquickjs":            {"actors/script/machine"},
 	}

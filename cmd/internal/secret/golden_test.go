@@ -12,6 +12,8 @@ func fixedKeys() map[Purpose]string {
 		AnswerDigest: "fdfccc9e37ccee5c5c2707546a3b462f3ad8a4fe39cff4ad9c240fa3d3e75976",
 		Operator:     "035a667a0d66e25ce740f0f7df72ab1f5f11517d6ff13910354935512ba4cd11",
 		Jobs:         "375291c575ba18ef69e3f1f8c42405e2cf6b1d2426df87c4dabbb1cbd2b92062",
+		ACME:         "1f339e9264ef545e6be02ba51d4a8ac26b7ec406aa8a97d9a3590991c1ca3fb0",
+		LocalTLS:     "fa1752329608875560c5c7ba5d37f82f7acaf4e6757033a24fb50c185fd4c77b",
 		UserMark:     "3803103d1ad56decd61b4c30f9c5cd7715ab8e793807c2aa634739b635417b8a",
 		AtRest:       "aee79f98209a8e78f752cc5b88cc75c1566cde4cb04305db0acaf6d1f36aace5",
 		Backup:       "f34a63e786b63bbc5904c3519a4aba67d80c83f57d3c4b74b4520acc7854aa8c",

@@ -126,6 +126,14 @@ func (s Secret) All() []Secret {
 	return all
 }
 
+// DeriveAll returns the key for a purpose of each secret in All, in the same order.
+func (s Secret) DeriveAll(p Purpose) (keys [][]byte) {
+	for _, version := range s.All() {
+		keys = append(keys, version.Derive(p))
+	}
+	return keys
+}
+
 // Original returns the secret that the cluster had before any rotation. Keys that must never change
 // are derived from it.
 func (s Secret) Original() Secret {

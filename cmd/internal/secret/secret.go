@@ -179,6 +179,8 @@ const (
 	MemberCA     Purpose = "sojourn/1/member-ca"
 	UserMark     Purpose = "sojourn/1/user-mark"
 	Jobs         Purpose = "sojourn/1/job-payload"
+	ACME         Purpose = "sojourn/1/acme"
+	LocalTLS     Purpose = "sojourn/1/local-tls"
 )
 
 // Derive returns the key for a purpose. The key has Size bytes and is always the same for the same

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/cmd/internal/autotls"
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/textfile"
 )
@@ -34,6 +35,7 @@ type localServer struct {
 	secretFile     string
 	secretShared   bool
 	caFile         string
+	usesACME       bool
 	certificate    *x509.Certificate // nil without TLS, or if the file is unreadable
 	certificateErr error
 	err            error // why the configuration file could not be loaded
@@ -65,9 +67,11 @@ func newLocalServer(c config.Config, file string) *localServer {
 		scheme = "https"
 		s.certificate, s.certificateErr = readLeafCertificate(resolvePath(c.HTTP.TLSCert, file))
 	}
-	if public, err := url.Parse(c.HTTP.PublicURL); err == nil {
-		s.publicHost = public.Hostname()
+	if c.ACME.Enabled {
+		scheme = "https"
+		s.usesACME = true
 	}
+	s.publicHost = c.HTTP.PublicHost()
 	host, port, err := net.SplitHostPort(c.HTTP.Addr)
 	if host == "" || net.ParseIP(host).IsUnspecified() {
 		host = "127.0.0.1" // a wildcard listener accepts both IPv4 and IPv6
@@ -209,9 +213,13 @@ func (m *Member) checkConfig() error {
 }
 
 // TLS returns the settings for verifying the server's certificate. With a configuration file,
-// the certificate in http.tlsCert is trusted too, unless --ca was passed.
+// the certificate in http.tlsCert is trusted too, unless --ca was passed. A server that uses ACME is
+// verified with the cluster secret, because it may have no valid certificate.
 func (m *Member) TLS() (*tls.Config, error) {
 	local := m.localServer()
+	if local.usesACME && local.listensAt(m.URL()) && m.hasSecret() && !m.usesService() {
+		return m.localTLS()
+	}
 	roots, err := textfile.LoadTrustedCAs(cmp.Or(m.CAFile, m.Env.Getenv(envCA)))
 	if err != nil {
 		return nil, fmt.Errorf("read the CA certificates of --ca or %s: %w", envCA, err)
@@ -233,6 +241,16 @@ func (m *Member) TLS() (*tls.Config, error) {
 		settings.ServerName = local.tlsServerName(u.Hostname())
 	}
 	return settings, nil
+}
+
+// localTLS returns the settings for verifying the certificate that a server derives from the cluster secret.
+func (m *Member) localTLS() (*tls.Config, error) {
+	clusterSecret, err := m.Secret()
+	if err != nil {
+		return nil, err
+	}
+	roots, err := autotls.LocalRoots(clusterSecret)
+	return &tls.Config{RootCAs: roots, ServerName: autotls.LocalName, MinVersion: tls.VersionTLS12}, err
 }
 
 // withCertificate adds certificate to roots and returns the pool. If roots is nil, it starts from

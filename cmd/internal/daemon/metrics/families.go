@@ -325,6 +325,11 @@ func miscFamilies() []family {
 				r.addValue(float64(cur.CertificateExpiry[key].Unix()), key)
 			}
 		}},
+		{"sojourn_certificate_renewal_due", "1 from the time at which a certificate must be ordered by ACME until it is issued, otherwise 0. Absent without ACME.", gauge, nil, func(r *rowSet, cur, _ *Sample) {
+			if cur.CertificateDue != nil {
+				r.addValue(boolToFloat(*cur.CertificateDue))
+			}
+		}},
 		{"sojourn_node_events_total", "Events counted by Meter and Timer nodes, by metric name. Limited to the first 1,000 names.", counter, []string{"metric"}, func(r *rowSet, cur, _ *Sample) {
 			for _, key := range slices.Sorted(maps.Keys(cur.Meters)) {
 				r.addCount(nonNegative(cur.Meters[key].Count), key)

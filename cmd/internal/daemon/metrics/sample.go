@@ -51,6 +51,8 @@ type Sample struct {
 	Directories map[string]ldap.Metrics
 	// CertificateExpiry holds the expiry time of each configured certificate, by configuration key.
 	CertificateExpiry map[string]time.Time
+	// CertificateDue reports whether ACME has yet to issue or renew the certificate. It is nil without ACME.
+	CertificateDue *bool
 	// Meters holds the measurements of Meter and Timer nodes, by metric name. MetersDropped counts
 	// the measurements that were dropped because there were too many names.
 	Meters        map[string]effect.Measurement

@@ -21,7 +21,7 @@ func fullSample(routes ...string) Sample {
 	}
 	counts := h.Snapshot()
 	s := Sample{
-		Version: "1", ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 9, Failed: 1}}, LoginMedian: new(0.04), AuditDropped: new(int64), CertificateExpiry: map[string]time.Time{"http.tlsCert": time.Unix(1, 0)}, Directories: map[string]ldap.Metrics{"/alpha": {Busy: 1}},
+		Version: "1", ByJourney: []logbook.Count{{Realm: "/", Name: "Login", Succeeded: 9, Failed: 1}}, LoginMedian: new(0.04), AuditDropped: new(int64), CertificateDue: new(true), CertificateExpiry: map[string]time.Time{"http.tlsCert": time.Unix(1, 0)}, Directories: map[string]ldap.Metrics{"/alpha": {Busy: 1}},
 		Jobs:      map[job.Kind]job.Metrics{},
 		Meters:    map[string]effect.Measurement{"logins": {Count: 2, Total: time.Second}},
 		StoreWork: cts.WorkStats{LeaseRemaining: time.Second, RoundTrip: time.Millisecond, Tables: []int{1, 2}, TableBytes: []int64{3, 4}, QueueLatency: counts, Sweeps: counts, Flushes: counts},
