@@ -67,6 +67,10 @@ In a cluster, both lines also have the field "cluster". Until a member is ready,
 for the other members and responds to requests with 503. A standby member becomes ready only
 after its site is promoted.
 
+After a failure, the exit code is 1. So that a service manager can avoid restarts with an
+invalid configuration, the variable RESTART_EXIT_STATUS sets another code for all other
+failures.
+
 To bootstrap a cluster, start its members with --join and --expect. The value of --expect
 must be the same on all initial members, and more than half of the planned cluster size. To
 add a member to an existing cluster, pass --join without --expect.`,
@@ -78,7 +82,7 @@ add a member to an existing cluster, pass --join without --expect.`,
 		if err != nil {
 			return err
 		}
-		return serve(cmd.Context(), env, loaded.Config)
+		return markRestartable(env, serve(cmd.Context(), env, loaded.Config))
 	}
 	return cmd
 }

@@ -4,11 +4,27 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"strconv"
+
+	"sojourn/cmd/internal/cli/command"
 )
 
 // envNotifySocket is the environment variable in which systemd passes its notification socket to a
 // service with Type=notify.
 const envNotifySocket = "NOTIFY_SOCKET"
+
+// envRestartExitStatus is the environment variable in which a service manager can name the exit code for
+// failures that a restart may fix. Without it, they exit with 1 like an invalid configuration.
+const envRestartExitStatus = "RESTART_EXIT_STATUS"
+
+// markRestartable gives a failure of the server the exit code in envRestartExitStatus, if that is set.
+func markRestartable(env command.Env, err error) error {
+	code, _ := strconv.ParseUint(env.Getenv(envRestartExitStatus), 10, 7)
+	if err == nil || code == 0 {
+		return err
+	}
+	return command.WithExitCode(int(code), err)
+}
 
 // State messages that the server sends to systemd. The protocol is described in sd_notify(3).
 const (
