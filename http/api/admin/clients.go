@@ -8,6 +8,7 @@ import (
 	"sojourn/http/api"
 	"sojourn/http/service/config"
 	"sojourn/http/wire"
+	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -69,7 +70,7 @@ func (h documentHandler) patchClient(r *api.Request) error {
 		if d.Stored == nil {
 			return nil, realm.ErrNoDocument
 		}
-		d.Body = applyMergePatch(d.Stored, d.Body)
+		d.Body = amjson.MergePatch(d.Stored, d.Body)
 		return config.PrepareClient(d, oldSecretExpiry)
 	}
 	return h.put(r)

@@ -41,7 +41,7 @@ func renderProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 		return nil, err
 	}
 	if transform, _ := wire.Member(rendered, "transform"); transform == "" || transform == realm.Unset { // the frodo tool expects every provider to name a transform script
-		rendered = applyMergePatch(rendered, []byte(`{"transform":"`+script.DefaultProfileScriptID+`"}`))
+		rendered = amjson.MergePatch(rendered, []byte(`{"transform":"`+script.DefaultProfileScriptID+`"}`))
 	}
 	return api.WithMeta(rendered, d.ID, d.Rev, nil)
 }

@@ -258,36 +258,12 @@ func (h settingsHandler) patch(r *api.Request) error {
 		if current == nil && h.isOptional() {
 			return nil, realm.ErrNoDocument
 		}
-		return applyMergePatch(current, patch), nil
+		return amjson.MergePatch(current, patch), nil
 	})
 	if err != nil {
 		return err
 	}
 	return h.writeSettings(r, false)
-}
-
-// applyMergePatch applies a JSON merge patch (RFC 7396) to a document. Objects are merged
-// recursively, null removes a field, and any other value replaces the existing one.
-func applyMergePatch(document, patch json.RawMessage) json.RawMessage {
-	var fields, changes map[string]json.RawMessage
-	if json.Unmarshal(patch, &changes) != nil || changes == nil {
-		return patch
-	}
-	if json.Unmarshal(document, &fields) != nil || fields == nil {
-		fields = map[string]json.RawMessage{}
-	}
-	for name, change := range changes {
-		if string(change) == "null" {
-			delete(fields, name)
-			continue
-		}
-		fields[name] = applyMergePatch(fields[name], change)
-	}
-	body, err := amjson.Marshal(fields)
-	if err != nil {
-		panic(err) // cannot happen, because all values were just parsed as JSON
-	}
-	return body
 }
 
 // reset deletes the stored settings document, so that global or default values apply again, and
