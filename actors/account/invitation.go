@@ -29,6 +29,9 @@ type Invitation struct {
 	// BySupport is true if support staff issued the invitation. The invitation is then valid only while
 	// the account has no role.
 	BySupport bool `json:"bySupport,omitempty"`
+	// Setup is true for the link that "sojourn init" prints, which is valid only while the installation has no
+	// other administrator.
+	Setup bool `json:"setup,omitempty"`
 	// Account is a hash of the account's state when the invitation was stored. Editor sets it.
 	Account identity.Digest `json:"account"`
 }

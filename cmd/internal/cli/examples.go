@@ -36,6 +36,8 @@ sojourn serve --config sojourn.yaml
 sojourn serve --data data --secret secret --cluster 10.0.0.1:7946 --join 10.0.0.1:7946,10.0.0.2:7946,10.0.0.3:7946 --expect 2`,
 
 		"init": `sojourn init
+sojourn init --package --domain login.example.com --accept-terms
+sojourn init --domain login.example.com --proxy 127.0.0.1
 sojourn init --yes --http 0.0.0.0:8080 --public-url https://login.example.com
 sojourn init --yes --cluster 10.0.0.1:7946 --join 10.0.0.1:7946,10.0.0.2:7946,10.0.0.3:7946`,
 

@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,6 +20,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon"
+	"sojourn/internal/shellword"
 )
 
 // initWizard holds the state of "sojourn init": the path of the new configuration file, and the
@@ -28,6 +30,8 @@ type initWizard struct {
 	file   string
 	values map[string]string
 	input  *bufio.Reader // reads the user's replies; nil with --yes, which disables prompts
+
+	isForPackage bool
 }
 
 // initQuestion is a required or commonly used configuration key that "sojourn init" takes from a
@@ -85,9 +89,15 @@ func newInitCommand(env command.Env) *cobra.Command {
 that starts it. The command prompts for each value that you do not pass as a flag. With
 --yes, it uses the defaults instead.
 
-Existing files are never changed: the command fails if the configuration file exists, and
-reuses an existing cluster secret. To add a member to a cluster, copy the secret to the new
-machine first.
+With --domain, the server gets its certificate from Let's Encrypt, whose terms of service
+(https://letsencrypt.org/repository/) you accept with --accept-terms. If a reverse proxy has
+the certificate, pass --proxy instead. The command then prints a link with which the first
+administrator sets up a passkey, or a password and an authenticator app. The link works once,
+for 24 hours, and only while there is no other administrator.
+
+The command fails if the configuration file exists, except that --package replaces the
+package's unchanged file before the first start. It reuses an existing cluster secret. To add
+a member to a cluster, copy the secret to the new machine first.
 
 The generated configuration enables encryption at rest, unless the data directory already
 exists and is unencrypted.`,
@@ -98,13 +108,16 @@ exists and is unencrypted.`,
 	fs.StringVar(&w.file, "config", "sojourn.yaml", "configuration `file` to create")
 	secretFile := fs.String("secret", "secret", "cluster secret `file`; created if it does not exist")
 	yes := fs.Bool("yes", false, "do not prompt; use the defaults")
+	forPackage := fs.Bool("package", false, "configure the systemd service of the deb or rpm package")
+	var domain domainFlags
+	domain.addTo(fs)
 	for _, q := range initQuestions() {
 		fs.String(q.flag, "", q.usage)
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		terminal, ok := env.Stdin.(*os.File)
 		switch {
-		case *yes:
+		case *yes || domain.domain != "":
 		case ok && term.IsTerminal(int(terminal.Fd())):
 			w.input = bufio.NewReader(terminal)
 		default:
@@ -115,15 +128,36 @@ exists and is unencrypted.`,
 				w.values[q.key] = cmd.Flag(q.flag).Value.String()
 			}
 		}
-		return w.run(*secretFile)
+		if err := domain.apply(w.values); err != nil {
+			return err
+		}
+		if !*forPackage {
+			return w.run(*secretFile)
+		}
+		if slices.ContainsFunc([]string{"config", "secret", "data"}, fs.Changed) {
+			return command.UsageErrorf("--package uses the package's paths: omit --config, --secret and --data")
+		}
+		return w.runForPackage(installedPackage())
 	}
 	return cmd
+}
+
+// runForPackage is like run, but replaces the configuration that the package has installed.
+func (w *initWizard) runForPackage(p packagePaths) error {
+	if err := p.checkUnused(); err != nil {
+		return err
+	}
+	w.isForPackage = true
+	w.file = p.config
+	w.values["data"] = p.data
+	w.values["audit.folder"] = p.audit
+	return w.run(p.secret)
 }
 
 // run prompts for the missing values, validates the resulting configuration, and writes the
 // configuration file and the cluster secret. It fails if the configuration file already exists.
 func (w *initWizard) run(secretFile string) error {
-	if _, err := os.Stat(w.file); err == nil {
+	if _, err := os.Stat(w.file); err == nil && !w.isForPackage {
 		return fmt.Errorf("%s already exists: start the server with \"sojourn serve --config %s\", or choose another file with --config", w.file, w.file)
 	}
 	for _, q := range initQuestions() {
@@ -148,15 +182,23 @@ func (w *initWizard) run(secretFile string) error {
 		}
 		w.values[key] = path
 	}
-	w.values["audit.folder"] = w.values["data"] + "-audit" // the data directory must not contain unrelated files
+	w.values["audit.folder"] = cmp.Or(w.values["audit.folder"], w.values["data"]+"-audit") // the data directory must not contain unrelated files
 	if !daemon.HasUnencryptedStore(w.values["data"]) {
 		w.values["encryption.enabled"] = "true"
+	}
+	link, err := newSetupLink(w.values)
+	if err != nil {
+		return err
 	}
 	loaded := w.loadConfig()
 	if err := loaded.Check(daemon.Check, validateSecret); err != nil {
 		return formatConfigError(err)
 	}
-	return w.writeFiles(loaded)
+	if err := w.writeFiles(loaded); err != nil {
+		return err
+	}
+	w.printNextSteps(link)
+	return nil
 }
 
 // askQuestion prompts for the value of q until the user enters a valid one. If prompts are
@@ -214,8 +256,7 @@ func (w *initWizard) loadConfig() config.Loaded {
 	return loaded
 }
 
-// writeFiles creates the configuration file and, unless it exists, the cluster secret file. It then
-// prints the command that starts the server.
+// writeFiles creates the configuration file and, unless it exists, the cluster secret file.
 func (w *initWizard) writeFiles(c config.Loaded) error {
 	secretFile := w.values["secretFile"]
 	secretNote := "created " + secretFile + ": keep a copy, because backups cannot be restored without it"
@@ -224,7 +265,11 @@ func (w *initWizard) writeFiles(c config.Loaded) error {
 	} else if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(w.file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) //nolint:gosec // the configuration file contains no secrets
+	mode := os.O_CREATE | os.O_EXCL
+	if w.isForPackage {
+		mode = os.O_TRUNC
+	}
+	f, err := os.OpenFile(w.file, os.O_WRONLY|mode, 0o644) //nolint:gosec // the configuration file contains no secrets
 	if err != nil {
 		return fmt.Errorf("write the configuration: %w", err)
 	}
@@ -236,8 +281,24 @@ func (w *initWizard) writeFiles(c config.Loaded) error {
 	if len(c.Config.Cluster.Join) > 0 {
 		fmt.Fprintln(w.env.Stderr, "the other members need the same secret: copy the secret file to each machine before you run \"sojourn init\" there")
 	}
-	fmt.Fprintf(w.env.Stderr, "\nStart the server with:\n\n  sojourn serve --config %s\n", w.file)
 	return nil
+}
+
+// printNextSteps prints the command that starts the server, and the setup link if there is one. Only the
+// link goes to standard output.
+func (w *initWizard) printNextSteps(link string) {
+	start := "sojourn serve --config " + w.file
+	if w.isForPackage {
+		start = "sudo systemctl enable --now sojourn"
+	}
+	fmt.Fprintf(w.env.Stderr, "\nStart the server with:\n\n  %s\n", start)
+	if link == "" {
+		return
+	}
+	name := w.values["setup.administrator"]
+	fmt.Fprintf(w.env.Stderr, "\nThen open this link within 24 hours to set up the administrator %s. Keep it secret.\n\n", name)
+	fmt.Fprintln(w.env.Stdout, link)
+	fmt.Fprintf(w.env.Stderr, "\nFor a new link, run: sojourn users invite %s --config %s\n", shellword.Quote(name), w.file)
 }
 
 // formatYAML returns the content of the new configuration file. The file contains only the
@@ -264,7 +325,9 @@ func (w *initWizard) formatYAML(c config.Loaded) string {
 		switch v.Key {
 		case "cluster.join":
 			value = "[" + strings.Join(quoteAll(c.Config.Cluster.Join), ", ") + "]"
-		case "cluster.expect", "cookie.secure", "encryption.enabled":
+		case "http.proxies":
+			value = "[" + strings.Join(quoteAll(c.Config.HTTP.Proxies), ", ") + "]"
+		case "cluster.expect", "cookie.secure", "encryption.enabled", "acme.enabled", "acme.acceptTerms":
 			value = v.Value
 		}
 		fmt.Fprintf(&b, "%s%s: %s\n", indent, name, value)

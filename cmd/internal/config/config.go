@@ -58,6 +58,7 @@ type Config struct {
 	Metrics       Metrics       `yaml:"metrics"`
 	Traces        Traces        `yaml:"traces"`
 	Logins        Logins        `yaml:"logins"`
+	Setup         Setup         `yaml:"setup"`
 	LDAP          []LDAP        `yaml:"ldap"`
 
 	// Dev enables development mode: loopback listeners only, a demo user, sample journeys and a

@@ -381,6 +381,17 @@ traces:
   # Sampling rate in percent, for requests that are not already part of a trace.
   share: 100
 
+# The link for the first administrator. "sojourn init --domain" writes these keys.
+# They have an effect only at the first start of a new cluster, so you can remove
+# them afterwards.
+setup:
+  # Username of the first administrator.
+  administrator: ""
+  # Hash of the link's secret. It does not reveal the link.
+  linkHash: ""
+  # Time at which the link expires.
+  expires: ""
+
 # LDAP directories, such as OpenLDAP or Active Directory. Each replaces the built-in
 # user store of one realm. You can set these keys only in the configuration file.
 ldap: []

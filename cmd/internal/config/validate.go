@@ -51,6 +51,7 @@ func (c Config) findProblems() []Problem {
 	}
 	c.Limits.validate(v)
 	c.Audit.validate(v)
+	c.Setup.validate(v)
 	if c.Logins.Retention < 0 {
 		v.addProblem("logins.keep", "%v is negative: use a duration such as 30d", c.Logins.Retention)
 	}

@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"sojourn/cmd/internal/config"
@@ -26,6 +25,12 @@ const bootstrapTimeout = 30 * time.Second
 // If that start fails, for example on a port conflict, the next start installs the journey.
 func bootstrapMarkerPath(c config.Config) string { return filepath.Join(c.Data, "unfounded") }
 
+// HasStore reports whether a member may have stored data in a data directory.
+func HasStore(dataDir string) bool {
+	_, err := os.Stat(filepath.Join(dataDir, storeDir))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
 // createBootstrapMarker creates a marker file which records that a new cluster still needs its
 // default journey, so that the installation is retried if the first start fails. It does so only if
 // this member has no stored data yet and may bootstrap a cluster. It must be called before the
@@ -33,7 +38,7 @@ func bootstrapMarkerPath(c config.Config) string { return filepath.Join(c.Data, 
 func createBootstrapMarker(c config.Config) error {
 	expect, join := c.BootstrapRole()
 	joinsOnly := c.Cluster.Standby || c.Cluster.Addr != "" && join && expect == 1
-	if _, err := os.Stat(filepath.Join(c.Data, "store")); c.Dev || joinsOnly || !errors.Is(err, fs.ErrNotExist) {
+	if c.Dev || joinsOnly || HasStore(c.Data) {
 		return nil
 	}
 	err := os.MkdirAll(c.Data, 0o700)
@@ -46,7 +51,7 @@ func createBootstrapMarker(c config.Config) error {
 	return nil
 }
 
-// finishBootstrap installs the default journey in a newly bootstrapped cluster and logs how to add
+// finishBootstrap installs the default journey and the setup link in a new cluster, and logs how to add
 // an administrator. It acts only if the marker file from createBootstrapMarker exists, and removes
 // that file on success. If several members try at once, only one installs the journey. Nothing is
 // installed if realms are loaded from files (realmsDir).
@@ -62,17 +67,21 @@ func (d *Daemon) finishBootstrap(ctx context.Context) {
 		installed, err = d.installDefaultJourney(ctx)
 	}
 	if err == nil {
+		err = d.inviteFirstAdministrator(ctx)
+	}
+	if err == nil {
 		err = os.Remove(marker)
 	}
 	if err != nil {
-		d.config.Log.Warn("cannot install the default journey: the next start will try again", "err", err)
+		d.config.Log.Warn("cannot install the default journey or the setup link: the next start will try again", "err", err)
 		return
 	}
 	name := realm.DefaultSettings().DefaultTree
-	usesLDAP := slices.ContainsFunc(d.config.LDAP, func(c config.LDAP) bool { return c.Realm == string(realm.Root) })
 	switch {
-	case installed && usesLDAP: // no command can add an administrator to an LDAP directory
+	case installed && d.config.UsesLDAPAtTopLevel(): // no command can add an administrator to an LDAP directory
 		d.config.Log.Info("new cluster: installed the default journey", "tree", name)
+	case installed && d.config.Setup.Administrator != "":
+		d.config.Log.Info("new cluster: installed the default journey; open the link that \"sojourn init\" printed", "tree", name)
 	case installed:
 		d.config.Log.Info("new cluster: installed the default journey; add the first administrator with this command", "tree", name, "command", d.addAdminCommand())
 	}

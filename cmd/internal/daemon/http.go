@@ -221,7 +221,8 @@ func (d *Daemon) newAPIHandler(
 			Sealer:            d.keys.Codec(),
 			AdmitLogin:        server.AdmitNewWork,
 
-			SessionIgnoringCutoff: d.sessions.SessionIgnoringCutoff,
+			SessionIgnoringCutoff:   d.sessions.SessionIgnoringCutoff,
+			RevokeObsoleteSetupLink: d.revokeObsoleteSetupLink,
 		},
 		session.Config{
 			Store:       d.sessions,

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -108,6 +109,34 @@ func TestPackage(t *testing.T) {
 	if left := rests(); left != "" {
 		t.Errorf("files or accounts remain after the purge:\n%s", left)
 	}
+}
+
+// TestInitForADomain runs the two commands of the production tutorial, with a CA that is down. It then checks
+// which failures systemd restarts the service after.
+func TestInitForADomain(t *testing.T) {
+	s := newSystem(t)
+	s.install(t, oldVersion)
+	const configuration = "/etc/sojourn/sojourn.yaml"
+	s.run(t, "sojourn", "init", "--package", "--domain", "login.sojourn.test", "--accept-terms", "--acme-directory", "https://127.0.0.1:1/dir")
+	s.run(t, "systemctl", "enable", "--now", "sojourn")
+	s.run(t, "sojourn", "users", "invite", "amadmin", "--status", "--config", configuration) // at port 443
+
+	valid := s.read(t, configuration)
+	restartWith := func(line, wantState string) {
+		t.Helper()
+		s.write(t, configuration, valid+line)
+		s.run(t, "chmod", "644", configuration)
+		s.run(t, "systemctl", "restart", "--no-block", "sojourn")
+		eventually(t, "the service is in the state "+wantState, func() (string, bool) {
+			state := s.run(t, "systemctl", "show", "--value", "--property=SubState", "sojourn")
+			return state, strings.TrimSpace(state) == wantState
+		})
+	}
+	restartWith("misspelled: true\n", "failed")
+	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:9443")
+	must(t, err)
+	defer taken.Close()
+	restartWith("metrics: {addr: '127.0.0.1:9443', withoutPassword: true}\n", "auto-restart")
 }
 
 // TestRPM installs, upgrades and removes the RPM package. No RPM-based system is available, so rpm installs into

@@ -129,6 +129,11 @@ func (h *handler) resumeSuspended(r *api.Request, id journey.SuspendedID) error 
 // startInvitation begins the login in which a user accepts the invitation with the given token. The token
 // arrives as a suspendedId, so that login pages and SDKs handle it like any other emailed link.
 func (h *handler) startInvitation(r *api.Request, token string) error {
+	if h.RevokeObsoleteSetupLink != nil {
+		if err := h.RevokeObsoleteSetupLink(r.Context(), r.Settings, r.Realm, token); err != nil {
+			return err
+		}
+	}
 	req := buildNodeRequest(r, nil, api.FilterOptions{})
 	req.Headers = maps.Clone(req.Headers)
 	req.Headers[node.InvitationHeader] = []string{token}

@@ -55,6 +55,8 @@ type Config struct {
 	// AuthorizeService checks that a request has an OAuth client's own access token with the scope,
 	// and returns the client's ID. If it is nil, the back channel accepts no access tokens.
 	AuthorizeService func(r *api.Request, scope string) (clientID string, err error)
+	// RevokeObsoleteSetupLink is called with the token of each invitation before it is opened. It may be nil.
+	RevokeObsoleteSetupLink func(ctx context.Context, settings *realm.Settings, r realm.Name, token string) error
 	// Phones processes the responses of phones to push authentication messages.
 	Phones Phones
 	// AuthIDKeys returns the current keys for signing and verifying authIds. It is called for each
