@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
-	"net/url"
 	"time"
 
 	"sojourn/http/api"
@@ -36,11 +35,13 @@ func (r *Request) authenticate() error {
 	if err != nil {
 		return err
 	}
+	r.Viewer = viewer
 	role, err := r.Raw.AdministrativeRole(viewer)
 	if api.LacksSecondFactor(err) {
-		return stepUpError{realm: viewer.Principal.Realm}
+		return errMissingFactor
 	}
 	if err != nil {
+		r.needsNewLogin = api.IsWeakLogin(err)
 		return explainMissingRole(err)
 	}
 	trigger := api.UserAction
@@ -53,7 +54,8 @@ func (r *Request) authenticate() error {
 	if r.Client, err = r.newClient(trigger); err != nil {
 		return err
 	}
-	r.Viewer, r.role, r.Realm = viewer, role, viewer.Principal.Realm
+	r.role = role
+	r.Realm = viewer.Principal.Realm
 	r.Raw.CallerID = viewer.Principal.UniversalID
 	if r.Raw.HTTP.Header.Get(refreshHeader) != refreshIdle {
 		r.Raw.Touch(viewer)
@@ -64,17 +66,7 @@ func (r *Request) authenticate() error {
 	return nil
 }
 
-// stepUpError means that the viewer must add a second factor to a session of the realm.
-type stepUpError struct{ realm realm.Name }
-
-func (stepUpError) Error() string { return "the session lacks a second factor" }
-
-// redirectToStepUp sends the browser to the login page, which asks only for the missing factor. The
-// login applies the realm's MFA policy by itself.
-func (r *Request) redirectToStepUp(realmName realm.Name) {
-	r.Raw.Writer.Header().Set("Location", r.signInURL(string(realmName))+"&requireMfa=enrolled")
-	r.Raw.Writer.WriteHeader(http.StatusFound)
-}
+var errMissingFactor = errors.New("the session lacks a second factor")
 
 func (r *Request) newClient(trigger api.Trigger) (*client.Client, error) {
 	// The transport replaces the scheme and host with those of the browser's request.
@@ -123,33 +115,4 @@ func (r *Request) selectRealm() error {
 
 func (r *Request) mayUse(route Route) bool {
 	return r.Has(route.Role) && (!route.Global || r.SeesCluster())
-}
-
-// redirectToSignIn sends the browser to the login page of the realm that its user most likely
-// belongs to.
-func (r *Request) redirectToSignIn() {
-	realmName := r.readCookie(homeRealmCookie)
-	selected, err := realm.Parse(r.Query("realm"))
-	isElsewhere := realmName == "" || err == nil && r.Query("realm") != "" && !selected.IsWithin(realm.Name(realmName))
-	if isElsewhere && r.Query("user") == "" { // on a user's page, the realm is that of the displayed user
-		realmName = r.Query("realm")
-	}
-	r.Raw.Writer.Header().Set("Location", r.signInURL(realmName))
-	r.Raw.Writer.WriteHeader(http.StatusFound)
-}
-
-// signInURL returns the URL of a realm's login page that leads back to the current page.
-func (r *Request) signInURL(realmName string) string {
-	returnURL := r.Raw.Base + Path
-	if r.route.Get != nil {
-		returnURL += r.route.Path
-		if query := r.Raw.HTTP.URL.RawQuery; query != "" {
-			returnURL += "?" + query
-		}
-	}
-	query := url.Values{"goto": {returnURL}}
-	if realmName != "" {
-		query.Set("realm", realmName)
-	}
-	return r.Raw.Base + "/XUI/?" + query.Encode()
 }

@@ -133,13 +133,13 @@ func (r *Request) selectMethod() (func(*Request) error, error) {
 
 // renderError responds with a page that explains err, or with a redirect to the login page.
 func (r *Request) renderError(err error) {
-	if stepUp, ok := errors.AsType[stepUpError](err); ok {
-		r.redirectToStepUp(stepUp.realm)
+	if errors.Is(err, errMissingFactor) {
+		r.askToSignIn(missingFactor)
 		return
 	}
 	problem := r.Explain(err)
 	if problem.Status == http.StatusUnauthorized {
-		r.redirectToSignIn()
+		r.askToSignIn(noSession)
 		return
 	}
 	if errors.Is(err, errRender) {

@@ -102,9 +102,6 @@ func (r *Request) Render(page Page) error {
 // IsSignedIn reports whether the viewer has a session and a role. It is false only on error pages.
 func (v View) IsSignedIn() bool { return v.Client != nil }
 
-// SignInURL returns the URL at which the viewer can sign in again after the session has expired.
-func (l layout) SignInURL() string { return l.signInURL(string(l.HomeRealm())) }
-
 // tabs returns the links to the screens that the viewer may open.
 func (r *Request) tabs() (tabs []Link) {
 	for _, screen := range r.handler.screens {

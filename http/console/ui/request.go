@@ -34,7 +34,7 @@ type Request struct {
 	role      realm.Role // the viewer's role, which applies to the viewer's realm and its sub-realms
 	query     url.Values
 	fromFiles *bool // the result of FromFiles, once it is known
-	// needsNewLogin is true once Explain has seen the API ask for a recent login.
+	// needsNewLogin is true once the API has refused the viewer's login as too old or too weak.
 	needsNewLogin bool
 }
 
