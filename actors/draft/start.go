@@ -15,7 +15,8 @@ import (
 	"sojourn/internal/amjson"
 )
 
-// NewPasswordLogin returns a journey that asks for a username and password, and verifies them.
+// NewPasswordLogin returns a journey that asks for a username and password, and verifies them. A user who has
+// a temporary password chooses a new one.
 func NewPasswordLogin(name string, types *node.Registry, random io.Reader) (tree.Journey, error) {
 	e := Editor{Types: types, Random: random, Journey: tree.Journey{
 		Tree: &tree.Tree{Name: name, Enabled: true, Nodes: map[tree.NodeID]tree.Vertex{}}, Nodes: map[tree.NodeID]tree.Config{},
@@ -23,11 +24,13 @@ func NewPasswordLogin(name string, types *node.Registry, random io.Reader) (tree
 	page, pageErr := e.AddNode(tree.PageType)
 	_, usernameErr := e.AddToPage(page, "UsernameCollectorNode")
 	_, passwordErr := e.AddToPage(page, "PasswordCollectorNode")
-	check, checkErr := e.AddNode("DataStoreDecisionNode")
+	check, checkErr := e.AddNode("IdentityStoreDecisionNode")
 	return e.Journey, errors.Join(pageErr, usernameErr, passwordErr, checkErr,
 		e.Rename(page, "Sign in"), e.Rename(check, "Check password"),
 		e.Connect(Outlet{}, page), e.Connect(Outlet{page, node.Next}, check),
-		e.Connect(Outlet{check, "true"}, tree.Success), e.Connect(Outlet{check, "false"}, tree.Failure),
+		e.Connect(Outlet{check, "TRUE"}, tree.Success), e.Connect(Outlet{check, "FALSE"}, tree.Failure),
+		e.Connect(Outlet{check, "LOCKED"}, tree.Failure), e.Connect(Outlet{check, "CANCELLED"}, tree.Failure),
+		e.Connect(Outlet{check, "EXPIRED"}, tree.Failure),
 	)
 }
 

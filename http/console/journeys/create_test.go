@@ -84,3 +84,16 @@ func TestDeleteIsRefused(t *testing.T) {
 		t.Error("the list offers to delete journeys that are managed from files")
 	}
 }
+
+func TestNewJourneyAsksForANewPassword(t *testing.T) {
+	_, chief := newServer(t)
+	createDraft(chief, "Staff", "")
+	const file = `
+journey: Staff
+users: {ann: {password: Given-123, pwdReset: "TRUE"}}
+cases:
+  - name: temporary password
+    steps: [[ann, Given-123], [Given-123, Chosen-456, Chosen-456]]
+    stored: {ann: {password: Chosen-456}}`
+	chief.Get("/journeys/tests?name=Staff&draft=1").Submit("Save and run", url.Values{"text": {file}}).Expect(http.StatusOK, "1 of 1 test passed")
+}
