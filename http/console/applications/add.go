@@ -77,7 +77,7 @@ func newAddDialog(r *ui.Request, preset clients.Preset) (ui.Dialog, error) {
 			Type: ui.URL, Name: "url", Label: "URL of " + preset.Title, Placeholder: preset.ExampleURL, Required: true, Help: "The redirect URIs are derived from it.",
 		})
 	case preset.NeedsRedirect():
-		fields = append(fields, redirectField(nil, true))
+		fields = append(fields, redirectField(nil, true), logoutRedirectField(nil))
 		if !preset.Public {
 			fields = append(fields, backchannelField(""))
 		}

@@ -256,3 +256,10 @@ func TestSelfRegisteredApplicationsAreMarked(t *testing.T) {
 	form.Submit("Delete application", nil).Expect(http.StatusOK, "was deleted", "No self-registered applications")
 	form.Submit("Delete application", nil).Expect(http.StatusOK, "already been deleted")
 }
+
+func TestNewWebApplicationHasAPostLogoutURI(t *testing.T) {
+	f := newFixture(t)
+	fields := url.Values{"id": {"wiki"}, "redirect": {"https://wiki.example/callback"}, "logout-redirect": {"https://wiki.example/"}}
+	f.chief.Get("/applications/add?preset=web").Expect(http.StatusOK, "Post-logout redirect URIs").
+		Submit("Add application", fields).Expect(http.StatusOK, "--logout-redirect https://wiki.example/")
+}

@@ -165,7 +165,7 @@ func newSignInFields(r *ui.Request, app clients.Client) ([]ui.Field, error) {
 		{Type: ui.Heading, Label: "URLs"},
 		{Type: ui.URL, Name: "url", Label: "Start page", Value: app.URL, Code: true, Help: "Optional. Users' list of applications links to it."},
 		redirectField(app.Redirects, len(app.Redirects) > 0),
-		listField("logout-redirect", "Post-logout redirect URIs", "Optional. Where the application may send users after they sign out, one on each line.", app.LogoutRedirects),
+		logoutRedirectField(app.LogoutRedirects),
 		backchannelField(app.BackchannelLogout),
 		{Type: ui.Checkbox, Name: "backchannel-logout-on-timeout", Label: "Also call it when a session times out", Checked: app.BackchannelLogoutOnTimeout},
 	}, err

@@ -33,6 +33,10 @@ func redirectField(uris []string, required bool) ui.Field {
 	return field
 }
 
+func logoutRedirectField(uris []string) ui.Field {
+	return listField("logout-redirect", "Post-logout redirect URIs", "One on each line. Needed if the application has users sent back to it after they sign out, as most libraries do.", uris)
+}
+
 func scopeField(scopes []string) ui.Field {
 	return ui.Field{Name: "scope", Label: "Scopes", Value: strings.Join(scopes, " "), Code: true, Help: "The scopes that the application may request, separated by spaces."}
 }
