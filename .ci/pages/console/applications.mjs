@@ -55,15 +55,17 @@ export default async ({ base, page, open, check, press, api, expect }) => {
   await check('setup');
 
   await press('Edit');
-  await api('PATCH', `${clients}/grafana`, { sojournConfig: { requireMfa: false } });
+  await api('PATCH', `${clients}/grafana`, { coreOAuth2ClientConfig: { clientName: ['Their name'] } });
+  await page.getByLabel('Name', { exact: true }).fill('Grafana dashboards');
   await press('Save changes');
+  await shows('Stored value: Their name');
   await check('edit conflict');
   await press('Save changes');
   await shows('Your changes have been saved.');
   await press('Delete');
   await check('delete');
   await press('Delete application');
-  await shows('Grafana was deleted.');
+  await shows('Grafana dashboards was deleted.');
 
   await api('PATCH', 'realm-config/services/oauth-oidc', { clientDynamicRegistrationConfig: { allowDynamicRegistration: true } });
   await page.request.post(`${base}/oauth2/register`, { data: { client_name: 'Editor', redirect_uris: ['http://127.0.0.1/callback'], token_endpoint_auth_method: 'none' } });

@@ -107,10 +107,10 @@ export default async ({ base, page, open, press, check, expect }) => {
   await page.getByLabel('Source code').fill('action.goTo("true");');
   await page.context().clearCookies();
   await page.getByRole('button', { name: 'Apply to the draft' }).click();
-  await page.getByRole('alert').getByText('Your session has expired').waitFor();
+  await page.getByText('Your session has expired').waitFor();
   await check('expired session');
   await page.context().addCookies(cookies);
-  await page.getByRole('button', { name: 'Apply to the draft' }).click();
+  await page.getByRole('button', { name: 'Send the form again' }).click();
   await panel.getByRole('link', { name: 'Edit the script' }).click();
   expect('a script survives an expired session', await page.getByLabel('Source code').inputValue() === 'action.goTo("true");');
 

@@ -100,17 +100,20 @@ func TestEditWritesOnlyChangedSettings(t *testing.T) {
 	f.chief.Get(edit).Submit("Save changes", url.Values{"redirect": {""}}).Expect(http.StatusBadRequest, "Enter at least one value")
 }
 
-func TestConflictingEditIsRefused(t *testing.T) {
+func TestEditRetainsAnotherChange(t *testing.T) {
 	f := newFixture(t)
 	stale, staleDelete := f.chief.Get(edit), f.chief.Get("/applications/delete?name=grafana")
 	f.chief.Get(edit).Submit("Save changes", url.Values{"require-mfa": {"true"}})
 	staleDelete.Submit("Delete application", nil).Expect(http.StatusPreconditionFailed)
 	stale.Submit("Save changes", url.Values{"revision": {""}, "name": {"Mine"}}).Expect(http.StatusPreconditionFailed)
-	conflict := stale.Submit("Save changes", url.Values{"name": {"Mine"}}).Expect(http.StatusPreconditionFailed, "Stored value: Grafana", "Stored value: on")
-	if c := f.stored("grafana"); c.Name[""] != "Grafana" || !c.RequireMFA {
+	stale.Submit("Save changes", url.Values{"name": {"Mine"}}).Expect(http.StatusOK, "sojourn clients set grafana --name Mine ")
+	conflict := stale.Submit("Save changes", url.Values{"name": {"Late"}}).Expect(http.StatusPreconditionFailed, "Stored value: Mine")
+	if c := f.stored("grafana"); c.Name[""] != "Mine" || !c.RequireMFA {
 		t.Errorf("stored after the conflict: %+v", c)
 	}
-	conflict.Submit("Save changes", url.Values{"require-mfa": {"true"}}).Expect(http.StatusOK, "sojourn clients set grafana --name Mine ")
+	if conflict.Submit("Save changes", nil).Expect(http.StatusOK, "--name Late "); !f.stored("grafana").RequireMFA {
+		t.Error("saving again has reverted the other change")
+	}
 }
 
 func TestLogoIsUploadedAndRemoved(t *testing.T) {
@@ -139,8 +142,10 @@ func TestLogoIsUploadedAndRemoved(t *testing.T) {
 func TestRotationThatIsSentTwiceKeepsBothSecrets(t *testing.T) {
 	f := newFixture(t)
 	form := f.chief.Get("/applications/rotate-secret?name=grafana")
+	otherTab := f.chief.Get(form.Path)
 	rotated := form.Submit("Rotate secret", nil).Expect(http.StatusOK, "stays valid for 1 day", "--keep-old 1d")
-	form.Submit("Rotate secret", nil).Expect(http.StatusPreconditionFailed, "was not rotated")
+	form.Submit("Rotate secret", nil).Expect(http.StatusConflict, "already sent")
+	otherTab.Submit("Rotate secret", nil).Expect(http.StatusPreconditionFailed, "was not rotated")
 	if c := f.stored("grafana"); !c.VerifySecret(secretOn(f.added), time.Now()) || !c.VerifySecret(secretOn(rotated), time.Now()) {
 		t.Error("the old or the new secret is invalid")
 	}

@@ -2,10 +2,9 @@ package applications
 
 import (
 	"bytes"
-	"net/http"
+	"cmp"
 	"slices"
 
-	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/clients"
 	"sojourn/http/manage/logo"
@@ -29,12 +28,14 @@ func editApplication(r *ui.Request) error {
 		Title: "Edit " + view.Row.Name, Form: ui.Form{Fields: fields, Submit: "Save changes", Cancel: view.Row.Link},
 		Commands: []string{clientCommand(r, "set", app.ID, "--name", app.Name)},
 	}
+	conflict := dialog.Form.Merge(r)
 	if !r.IsPost() {
 		return r.RenderDialog(dialog, nil)
 	}
 	changed := findChangedFields(r, fields)
 	options := readOptions(r, changed)
 	logoFile, err := readLogo(r, &options)
+	err = cmp.Or(conflict, err)
 	if err == nil && len(changed) == 0 && (options.Logo == nil || *options.Logo == view.Row.Logo) { // the form may have been sent twice
 		return r.Redirect(view.Row.Link, ui.Notice{Text: "The application already has these settings."})
 	}
@@ -43,7 +44,10 @@ func editApplication(r *ui.Request) error {
 		notes, err = saveOptions(r, app, options)
 	}
 	if err != nil {
-		return rejectEdit(r, dialog, changed, logoFile, err)
+		if logoFile != "" {
+			dialog.Form.Fields[slices.IndexFunc(fields, func(field ui.Field) bool { return field.Type == ui.File })].Error = "Choose the file again."
+		}
+		return r.RenderDialog(dialog, err)
 	}
 	return r.Redirect(view.Row.Link, ui.Notice{
 		Text: "Your changes have been saved.", Warnings: warningsOf(notes), Command: clientCommand(r, "set", app.ID, options.Flags(logoFile)...),
@@ -73,47 +77,6 @@ func saveOptions(r *ui.Request, app clients.Client, options clients.Options) ([]
 	}
 	notes, err := clients.ChangeRevision(r.Context(), r.Client, r.RealmPath(), app.ID, submittedRevision(r), options)
 	return notes, explain(err)
-}
-
-// rejectEdit shows the form again with what was typed. After a conflict, it marks the fields that
-// differ from the stored settings, and lets the viewer save them deliberately.
-func rejectEdit(r *ui.Request, dialog ui.Dialog, changed []ui.Field, logoFile string, err error) error {
-	isConflict := client.IsStatus(err, http.StatusPreconditionFailed)
-	if isConflict {
-		err = conflict("Someone else changed this application after you opened the form, so nothing was saved. " +
-			"The marked fields differ from the stored settings. Save again to replace those, or cancel.")
-	}
-	stored := dialog.Form.Fields
-	status := dialog.Form.Reject(r, err)
-	if status == http.StatusUnauthorized {
-		return err
-	}
-	for i := range stored {
-		switch field := &dialog.Form.Fields[i]; {
-		case field.Name == "logo" && logoFile != "" && field.Error == "":
-			field.Error = "Choose the file again."
-		case isConflict && field.Name == "revision":
-			field.Value = stored[i].Value
-		case isConflict && slices.ContainsFunc(changed, func(other ui.Field) bool { return other.Name == field.Name }):
-			field.Error = "Stored value: " + describeValue(stored[i])
-		}
-	}
-	return r.Render(ui.Page{Title: dialog.Title, Template: "dialog", Data: dialog, Status: status, Width: ui.Narrow, Commands: dialog.Commands})
-}
-
-// describeValue returns the value of a field as text.
-func describeValue(field ui.Field) string {
-	values := ui.SplitLines(append([]string{field.Value}, field.Values...)...)
-	i := slices.IndexFunc(field.Options, func(option ui.Option) bool { return option.Value == field.Value && option.Label != "" })
-	switch {
-	case field.Type == ui.Checkbox:
-		return map[bool]string{true: "on", false: "off"}[field.Checked]
-	case i >= 0:
-		return field.Options[i].Label
-	case len(values) == 0:
-		return "none"
-	}
-	return ui.List(values)
 }
 
 // newEditFields returns the fields for an application, filled with its settings.

@@ -1,7 +1,6 @@
 package applications
 
 import (
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -51,9 +50,7 @@ func reviewRedirect(r *ui.Request) error {
 	if err == nil {
 		return r.Redirect(app.Row.Link, ui.Notice{Text: "The URI was registered.", Warnings: warningsOf(notes), Command: clientCommand(r, "set", app.Client.ID, options.Flags("")...)})
 	}
-	if page.Status = view.Form.Reject(r, err); page.Status == http.StatusUnauthorized {
-		return err
-	}
+	page.Status = view.Form.Reject(r, err)
 	return r.Render(page)
 }
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"html/template"
 	"io/fs"
-	"net/http"
 	"strings"
 
 	"sojourn/http/console/ui"
@@ -78,11 +77,6 @@ func explain(err error) error {
 		return errNotFound
 	}
 	return err
-}
-
-// conflict returns the error for a form that was made from an earlier revision.
-func conflict(message string) error {
-	return &ui.Error{Status: http.StatusPreconditionFailed, Message: message}
 }
 
 // revisionField carries the revision of the client that a form was made from.

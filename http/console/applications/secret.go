@@ -31,7 +31,10 @@ func rotateSecret(r *ui.Request) error {
 	keepOld := time.Duration(seconds) * time.Second //nolint:gosec // seconds has at most 31 bits
 	app, err := clients.RotateSecret(r.Context(), r.Client, r.RealmPath(), view.Client.ID, submittedRevision(r), keepOld)
 	if client.IsStatus(err, http.StatusPreconditionFailed) {
-		err = conflict("The secret was not rotated, because the application has changed since you opened this page, or the form was sent twice. Cancel and start again.")
+		err = &ui.Error{
+			Status:  http.StatusPreconditionFailed,
+			Message: "The secret was not rotated, because the application has changed since you opened this page, or the form was sent twice. Cancel and start again.",
+		}
 	}
 	if err != nil {
 		return r.RenderDialog(dialog, explain(err))

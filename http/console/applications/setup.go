@@ -81,5 +81,5 @@ type credentialsView struct {
 // renderCredentials shows a new secret. It is the response to the form itself, because a redirect
 // would have to store the secret.
 func renderCredentials(r *ui.Request, view credentialsView, command string) error {
-	return r.Render(ui.Page{Title: view.Title, Template: "credentials", Data: view, Commands: []string{command}})
+	return r.Render(ui.Page{Title: view.Title, Template: "credentials", Data: view, Commands: []string{command}, ShowsSecret: true})
 }

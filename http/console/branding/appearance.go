@@ -35,14 +35,14 @@ func editAppearance(r *ui.Request) error {
 	if err != nil {
 		return err
 	}
-	var failure error
-	if r.IsPost() {
+	page := appearancePage{
+		editor: editor{Sections: listSections(r, "/branding"), PreviewURL: r.URL("/branding/preview"), Form: ui.Form{Fields: appearanceFields(current)}},
+	}
+	failure := page.Form.Merge(r)
+	if r.IsPost() && failure == nil {
 		if failure = saveChange(r, current, readAppearance, r.URL("/branding")); failure == nil {
 			return nil
 		}
-	}
-	page := appearancePage{
-		editor: editor{Sections: listSections(r, "/branding"), PreviewURL: r.URL("/branding/preview"), Form: ui.Form{Fields: appearanceFields(current)}},
 	}
 	status := page.prepare(r, failure)
 	upload, fileName, _ := readUpload(r) // the form already reports an invalid file

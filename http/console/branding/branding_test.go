@@ -75,6 +75,7 @@ func TestAppearance(t *testing.T) {
 	expectHTML(t, form.Submit("Save changes", changes).Expect(http.StatusOK, "have been saved", "sojourn realms set / sojourn", "'pages.accent=#8a1c4a'", "contrast of 8."))
 	form.Submit("Save changes", changes).Expect(http.StatusOK, "already have these settings")
 	expectHTML(t, form.Submit("Save changes", url.Values{"name": {"Late"}}).Expect(http.StatusPreconditionFailed, "Someone else"), `value="Late"`)
+	form.Submit("Save changes", nil).Expect(http.StatusOK, "already have these settings")
 	expectFrame(t, b.Get("/branding/preview"), "--accent:#8a1c4a")
 }
 

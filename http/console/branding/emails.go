@@ -83,14 +83,18 @@ func (e email) url(r *ui.Request, action, tag string) string {
 	return r.URL("/branding/emails/"+action, "name", e.Name, "language", tag)
 }
 
-// selectText returns the email text in the submitted form, or else the stored text. If the template
-// lacks the selected language, it returns the text of the default language, as a start for a
-// translation.
+// storedText returns the email's text in the selected language. If the template lacks that language, it returns
+// the text of the default language, as a start for a translation.
+func (e email) storedText(r *ui.Request) emails.Text {
+	return cmp.Or(e.Text(e.selectLanguage(r)), e.Text(e.DefaultLanguage()))
+}
+
+// selectText returns the email text in the submitted form, or else the stored text.
 func (e email) selectText(r *ui.Request) emails.Text {
 	if r.Fields("body") != nil { // a read-only form submits no text
 		return emails.Text{Subject: r.Field("subject"), Body: r.RawField("body"), Button: r.Field("button")}
 	}
-	return cmp.Or(e.Text(e.selectLanguage(r)), e.Text(e.DefaultLanguage()))
+	return e.storedText(r)
 }
 
 // emailPage is the form for one email in one language.
@@ -104,12 +108,14 @@ type emailPage struct {
 
 func editEmail(r *ui.Request, e email) error {
 	tag := e.selectLanguage(r)
-	page := emailPage{Email: e, editor: editor{PreviewURL: e.url(r, "preview", tag), Form: ui.Form{Fields: e.fields(e.selectText(r))}}}
-	var failure error
+	page := emailPage{Email: e, editor: editor{PreviewURL: e.url(r, "preview", tag), Form: ui.Form{Fields: e.fields(e.storedText(r))}}}
+	failure := page.Form.Merge(r)
 	switch {
+	case failure != nil:
 	case r.Checked("test"): // the form is shown again without a redirect, which would lose the unsaved text
 		page.Sent, failure = sendTestEmail(r, e)
-		page.Unsaved, page.Form.Fields[0].Value = true, r.Field(revisionField)
+		page.Unsaved = true
+		page.Form.Fill(r)
 	case r.IsPost():
 		if failure = saveEmail(r, e); failure == nil {
 			return nil
@@ -127,7 +133,6 @@ func editEmail(r *ui.Request, e email) error {
 	})
 }
 
-// fields returns the form's fields, of which the first is the revision.
 func (e email) fields(text emails.Text) []ui.Field {
 	body := ui.Field{
 		Type: ui.TextArea, Name: "body", Label: "Body", Value: text.Body, Rows: 13, Required: true,

@@ -82,18 +82,18 @@ func editTexts(r *ui.Request) error {
 		return err
 	}
 	selected := languages.Negotiate(r.Query("language"))
-	var failure error
-	if r.IsPost() {
-		if failure = saveChange(r, current, readTexts, r.URL("/branding/texts", "language", selected.Tag)); failure == nil {
-			return nil
-		}
-	}
 	page := textsPage{editor: editor{Sections: listSections(r, "/branding/texts"), PreviewURL: r.URL("/branding/texts/preview", "language", selected.Tag)}}
 	for _, l := range languages.All {
 		page.Languages = append(page.Languages, ui.Link{Text: l.Name, URL: r.URL("/branding/texts", "language", l.Tag), Current: l == selected})
 	}
 	prominent, others := textFields(flattenTexts(selected.Texts), flattenTexts(current.Texts[selected.Tag]))
 	page.Form.Fields = slices.Concat(prominent, others, []ui.Field{{Type: ui.Hidden, Name: revisionField, Value: current.revision}})
+	failure := page.Form.Merge(r)
+	if r.IsPost() && failure == nil {
+		if failure = saveChange(r, current, readTexts, r.URL("/branding/texts", "language", selected.Tag)); failure == nil {
+			return nil
+		}
+	}
 	status := page.prepare(r, failure)
 	page.Prominent, page.Others = page.Form.Fields[:len(prominent)], page.Form.Fields[len(prominent):]
 	return r.Render(ui.Page{Title: "Texts", Template: "texts", Data: page, Status: status, Commands: []string{getCommand(r)}})

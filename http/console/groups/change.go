@@ -64,8 +64,8 @@ func editGroup(r *ui.Request, g group) error {
 		Title: "Edit " + g.Name, Commands: []string{r.CommandOn("groups set", []string{g.Name}, "--description", g.Description)},
 		Form: ui.Form{Submit: "Save group", Cancel: groupURL(r, g.Name), Fields: []ui.Field{descriptionField(g.Description), revisionField(g)}},
 	}
-	if !r.IsPost() {
-		return r.RenderDialog(dialog, nil)
+	if err := dialog.Form.Merge(r); err != nil || !r.IsPost() {
+		return r.RenderDialog(dialog, err)
 	}
 	description := r.Field("description")
 	if description != g.Description { // otherwise the form may have been sent twice

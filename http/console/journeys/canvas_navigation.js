@@ -116,7 +116,7 @@ async function sendForm (action, fields) {
     return response.ok
   }
   for (const name of sentFields) unappliedFields.add(name)
-  if (response?.ok) showAlert('Your session has expired, so your change was not applied. Sign in again in another tab, and then repeat it.')
+  if (response?.status === 401) showAlert('Your session has expired, so your change was not applied. Sign in again in another tab, and then repeat it.')
   else showAlert(page?.querySelector('main .empty p')?.textContent ?? 'The server did not respond, so your change may not have been applied. Try again.')
   return false
 }

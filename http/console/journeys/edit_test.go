@@ -143,6 +143,18 @@ func TestApplyingAgainRetainsConcurrentSettings(t *testing.T) {
 	}
 }
 
+func TestScriptFormRetainsAnotherChange(t *testing.T) {
+	p := newPublishFixture(t)
+	path := "/journeys/script?name=Staff&draft=1&node=" + nodeID("Staff risk")
+	mine := p.admin.Get(path)
+	p.admin.Get(path).Submit("Apply to the draft", url.Values{"source": {"outcome = 'theirs';"}})
+	mine.Submit("Apply to the draft", url.Values{"title": {"Mine"}}).Expect(http.StatusOK)
+	mine.Submit("Apply to the draft", url.Values{"source": {"outcome = 'mine';"}}).Expect(http.StatusPreconditionFailed, "Stored value: outcome = 'theirs';")
+	if got := p.readDraft("Staff").Journey().Scripts[riskScriptID]; got.Name != "Mine" || got.Text != "outcome = 'theirs';" {
+		t.Errorf("the script is %+v", got)
+	}
+}
+
 func TestDraftWithoutChangesFollowsThePublishedJourney(t *testing.T) {
 	s, chief := newServer(t)
 	stale := chief.Get(editorPath("Factor", "Restart")).Submit("Remove", nil).Submit("Undo", nil)

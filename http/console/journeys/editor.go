@@ -3,7 +3,6 @@ package journeys
 import (
 	"cmp"
 	"html/template"
-	"net/http"
 	"slices"
 
 	"sojourn/actors/diagram"
@@ -55,14 +54,17 @@ func (s screen) showEditor(r *ui.Request, failure error) error {
 	data.SVG = template.HTML(v.Diagram.Element()) //nolint:gosec // package diagram escapes all text
 	page := ui.Page{Title: "Draft of " + v.Name + " – Journeys", Template: "journey-editor", Data: data, Width: ui.Full}
 	switch {
-	case failure == nil:
-	case r.Explain(failure).Status == http.StatusUnauthorized:
-		return failure
-	case form != nil && slices.Contains(r.Fields(actionField), form.action):
-		page.Status = form.reject(r, failure)
+	case form == nil:
+	case slices.Contains(r.Fields(actionField), form.action):
+		page.Status = form.prepare(r, failure)
+		return r.Render(page)
 	default:
+		form.prepare(r, nil)
+	}
+	if failure != nil {
 		problem := r.Explain(failure)
-		page.Status, page.Alert = problem.Status, problem.Message
+		page.Status = problem.Status
+		page.Alert = problem.Message
 	}
 	return r.Render(page)
 }

@@ -127,7 +127,7 @@ func listTargets(d *diagram.Diagram) []ui.Option {
 
 // newTargetField returns the drop-down list that selects the next node after an outcome, which port represents.
 func newTargetField(name string, port *diagram.Port, targets []ui.Option) ui.Field {
-	field := ui.Field{Type: ui.Select, Name: name, Label: port.Name, Value: string(port.Target), Options: targets}
+	field := ui.Field{Type: ui.Select, Name: name, Label: port.Name, Value: string(port.Target), Options: targets, Dependent: true} // attributes can change the outcomes
 	if !slices.ContainsFunc(targets, func(o ui.Option) bool { return o.Value == field.Value }) {
 		field.Options = append([]ui.Option{{Value: field.Value, Label: "Missing node"}}, targets...)
 	}

@@ -203,9 +203,7 @@ func (p *reviewPage) render(failure error) error {
 	r, page := p.request, ui.Page{Title: "Review " + p.Name + " – Journeys", Template: "journey-review", Data: p}
 	if failure != nil {
 		fresh := p.Form.Fields
-		if page.Status = p.Form.Reject(r, failure); page.Status == http.StatusUnauthorized {
-			return failure
-		}
+		page.Status = p.Form.Reject(r, failure)
 		page.Alert, p.Form.Error = p.Form.Error, ""
 		for i, field := range fresh {
 			if field.Type != ui.Text && !p.isFormCurrent() { // an acknowledgment applies only to the review that it was given for

@@ -124,15 +124,16 @@ func (s screen) editScript(r *ui.Request) error {
 	form := ui.Form{Submit: "Apply to the draft", Cancel: v.NodeURL(e.selected), Fields: []ui.Field{
 		{Name: "title", Label: "Name", Value: script.Name, Required: true},
 		{Type: ui.TextArea, Name: "source", Label: "Source code", Value: script.Text, Code: true, Rows: 24},
+		{Type: ui.Hidden, Name: "rev", Value: v.Draft.Token()},
 	}}
-	token := v.Draft.Token()
-	if r.IsPost() {
+	if err = form.Merge(r); err == nil && r.IsPost() {
 		if err = e.changeScript(*script); err == nil {
 			return r.Redirect(form.Cancel, ui.Notice{})
 		}
+	}
+	if err != nil {
 		page.Status = form.Reject(r, err)
 	}
-	form.Fields = append(form.Fields, ui.Field{Type: ui.Hidden, Name: "rev", Value: token})
 	page.Data = struct {
 		Journey, Node string
 		Form          ui.Form

@@ -147,11 +147,12 @@ func (s screen) editTests(r *ui.Request) error {
 	}
 	data := &testsView{view: v, Form: newTestsForm(v, tests)}
 	page := ui.Page{Title: "Tests of " + v.Name + " – Journeys", Template: "journey-tests", Data: data, Width: ui.Full}
-	if r.IsPost() {
-		err := v.saveTestsForm(tests)
-		if err == nil {
+	if err = data.Form.Merge(r); err == nil && r.IsPost() {
+		if err = v.saveTestsForm(tests); err == nil {
 			return r.Redirect(v.URL(testsPath), ui.Notice{Text: "The test file was saved."})
 		}
+	}
+	if err != nil {
 		page.Status = data.Form.Reject(r, err)
 	}
 	if report, err := s.runTests(v, tests.text); err != nil {

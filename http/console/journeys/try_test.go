@@ -177,7 +177,7 @@ func TestEditTheTestFile(t *testing.T) {
 	saved := save(empty, text).Expect(http.StatusOK, "1 of 1 test passed", "take 0 of")
 	save(empty, text).Expect(http.StatusOK)
 	save(empty, text+"\n# mine").Expect(http.StatusPreconditionFailed, "Someone else changed", "# mine")
-	save(empty, "").Expect(http.StatusPreconditionFailed)
+	save(empty, "").Expect(http.StatusOK, "1 of 1 test passed")
 	browser.Get(tryURL).Expect(http.StatusOK, "ours Secret1!")
 	save(saved, " ").Expect(http.StatusOK, "This journey has no tests")
 }

@@ -49,7 +49,7 @@ if ($('.yaml')) {
       const response = await fetch(form().getAttribute('action'), { method: 'POST', body: new URLSearchParams(new FormData(form())) })
       const page = new DOMParser().parseFromString(await response.text(), 'text/html')
       if (page.querySelector('.yaml')) return showResponse(page, sent, response.ok)
-      const reason = response.ok ? 'You were signed out. Sign in in another tab, and apply again.' : page.querySelector('main [role=alert], main .empty p')?.textContent
+      const reason = response.status === 401 ? 'You were signed out. Sign in in another tab, and apply again.' : page.querySelector('main [role=alert], main .empty p')?.textContent
       showState(`Not applied. ${reason ?? 'Try again in a moment.'}`)
     } catch {
       showState('The server did not respond. Try again in a moment.')

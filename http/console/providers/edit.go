@@ -50,10 +50,6 @@ func (e editor) render(r *ui.Request, failure error) error {
 	status := http.StatusOK
 	if failure != nil {
 		status = e.Form.Reject(r, e.explain(failure))
-		secret := &e.Form.Fields[slices.IndexFunc(e.Form.Fields, func(f ui.Field) bool { return f.Name == secretField })]
-		if secret.Value = ""; r.Field(secretField) != "" {
-			secret.Help, secret.Required = "Enter it again, because it is never sent back to the browser.", true
-		}
 	}
 	if !r.CanConfigure() {
 		e.Form.Submit = ""
@@ -136,8 +132,8 @@ func edit(r *ui.Request, p providers.Provider) error {
 	e := newEditor(r, revisionInput(p), slices.Concat(basicSettings(p.IdentityProvider), syncSettings(p.IdentityProvider), protocolSettings(p)))
 	e.Title, e.command = "Edit "+p.DisplayName(), r.CommandOn("providers show", []string{p.Name})
 	e.Form.Submit, e.Form.Cancel = "Save changes", providerURL(r, p.Name)
-	if !r.IsPost() {
-		return e.render(r, nil)
+	if err := e.Form.Merge(r); err != nil || !r.IsPost() {
+		return e.render(r, err)
 	}
 	options, flags := e.readChanges(r)
 	if len(flags) == 0 {

@@ -107,12 +107,13 @@ func TestConcurrentChangesConflict(t *testing.T) {
 	addOffice(b, "office")
 	edit, deletion := b.Get("/providers/edit?name=office"), b.Get("/providers/delete?name=office")
 	b.Get("/providers/disable?name=office").Submit("Disable", nil).Expect(http.StatusOK, "is disabled")
+	edit.Submit("Save changes", url.Values{"title": {"First"}}).Expect(http.StatusOK, "is disabled")
 	if page := edit.Submit("Save changes", url.Values{"title": {"Typed"}}).Expect(http.StatusPreconditionFailed, "Someone else"); !strings.Contains(page.HTML, `value="Typed"`) {
 		t.Error("the typed value was lost")
 	}
 	deletion.Submit("Delete", nil).Expect(http.StatusPreconditionFailed, "Someone else")
 	b.Get("/providers/show?name=office").Submit("Enable", nil).Expect(http.StatusOK, "is enabled")
-	if p := stored(t, s, "office"); p.Disabled || p.DisplayName() != "office" {
+	if p := stored(t, s, "office"); p.Disabled || p.DisplayName() != "First" {
 		t.Errorf("stored %+v", p)
 	}
 }

@@ -116,7 +116,7 @@ func tenantSetting(p *realm.IdentityProvider) setting {
 
 // secretSetting returns the client secret's field, which is always empty.
 func secretSetting(p *realm.IdentityProvider) setting {
-	field := ui.Field{Type: ui.Password, Name: secretField, Label: "Client secret", Help: "It is never shown again."}
+	field := ui.Field{Type: ui.Password, Name: secretField, Label: "Client secret", Secret: true, Help: "It is never shown again."}
 	if p.Type == realm.TypeApple {
 		field.Type, field.Label, field.Code, field.Help = ui.TextArea, "Private key", true, "The content of Apple's .p8 file. It is never shown again."
 	}

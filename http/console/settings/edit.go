@@ -46,18 +46,24 @@ func (s scope) edit(r *ui.Request) error {
 	if err != nil {
 		return err
 	}
+	view := e.view()
+	if view.Save != nil {
+		if err := view.Save.Merge(r); err != nil {
+			return e.renderRefusal(view, err)
+		}
+	}
 	if !r.IsPost() {
-		return e.render(e.view(), http.StatusOK)
+		return e.render(view, http.StatusOK)
 	}
 	value := json.RawMessage("null")
 	if !r.Checked(resetField) {
 		if value, err = e.setting.readValue(r); err != nil {
-			return e.renderRefusal(err)
+			return e.renderRefusal(view, err)
 		}
 	}
 	patch := toMergePatch(e.setting.current.Value, value)
 	if err := e.write(patch); err != nil && (!client.IsStatus(err, http.StatusPreconditionFailed) || !e.hasValue(value)) {
-		return e.renderRefusal(err)
+		return e.renderRefusal(view, err)
 	}
 	notice := ui.Notice{Text: e.setting.Path + " was saved.", Command: e.command(patch)}
 	if r.Checked(resetField) {
@@ -163,13 +169,13 @@ func (e editor) view() editView {
 }
 
 // renderRefusal shows the page again with what was typed, and the reason why it was not saved.
-func (e editor) renderRefusal(err error) error {
-	view, problem := e.view(), *e.r.Explain(err)
+func (e editor) renderRefusal(view editView, err error) error {
+	problem := *e.r.Explain(err)
 	form := view.Save
 	if e.r.Checked(resetField) && view.Reset != nil {
 		form = view.Reset
 	}
-	if form == nil || problem.Status == http.StatusUnauthorized {
+	if form == nil {
 		return err
 	}
 	switch problem.Status {
@@ -177,17 +183,11 @@ func (e editor) renderRefusal(err error) error {
 		if cause := problem.Cause; cause.Field == e.setting.Path && cause.Problem != "" {
 			problem = *e.r.Explain(ui.Invalid(valueField, cause.Problem))
 		}
-	case http.StatusPreconditionFailed:
-		problem.Message = "Someone else changed these settings after you opened the page, so your change was not saved. " +
-			"The current value is " + e.setting.Value() + ". To replace it, send the form again."
 	case http.StatusUnprocessableEntity:
 		view.Risk, problem.Message, form.Destructive = problem.Message, "", true
 		form.Fields = append(form.Fields, ui.Field{Type: ui.Checkbox, Name: confirmField, Label: "I accept the risk", Required: true})
 	}
 	form.Reject(e.r, &problem)
-	if problem.Status == http.StatusPreconditionFailed {
-		form.Fields[0].Value = e.revision // the viewer has now seen the other change
-	}
 	return e.render(view, problem.Status)
 }
 

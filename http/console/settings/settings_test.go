@@ -120,11 +120,13 @@ func TestListsAndObjects(t *testing.T) {
 func TestConflict(t *testing.T) {
 	s, chief := newServer(t)
 	first, second := chief.Get(idleTime), chief.Get(idleTime)
+	otherSetting := chief.Get("/settings/edit?service=session&name=dynamic.maxSessionTime")
 	first.Submit("Save", value("15"))
-	refused := second.Submit("Save", value("20")).Expect(http.StatusPreconditionFailed, "The current value is 15 minutes")
+	refused := second.Submit("Save", value("20")).Expect(http.StatusPreconditionFailed, "Stored value: 15")
 	s.wantStored("session", `{"dynamic":{"maxIdleTime":15}}`)
 	refused.Submit("Save", nil).Expect(http.StatusOK)
-	s.wantStored("session", `{"dynamic":{"maxIdleTime":20}}`)
+	otherSetting.Submit("Save", value("90")).Expect(http.StatusOK)
+	s.wantStored("session", `{"dynamic":{"maxIdleTime":20,"maxSessionTime":90}}`)
 }
 
 func TestLockoutWarning(t *testing.T) {

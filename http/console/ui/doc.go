@@ -3,8 +3,8 @@
 //
 //	Handler.Serve
 //	  findRoute        selects the Route by path, method and query
-//	  checkOrigin      refuses forms that another site has sent
-//	  authenticate     loads the viewer's session and role, or redirects to the login page
+//	  csrf.Check       refuses forms that another site has sent
+//	  authenticate     loads the viewer's session and role, or asks the viewer to sign in (sign_in.go)
 //	  selectRealm      reads the realm parameter and checks the Route's role in that realm
 //	  parseForm        reads the body of a POST request, up to the Route's limit
 //	  Route.Handle     calls the REST API through Request.Client, then renders or redirects
@@ -26,6 +26,14 @@
 //		}
 //		return r.Redirect(r.URL("/groups"), ui.Notice{Text: "The group was added."})
 //	}
+//
+// Forms survive three interruptions:
+//
+//   - A reload. A form redirects after it succeeds. If it must respond with a secret instead, set
+//     Page.ShowsSecret, and the console refuses to repeat it (reload.go).
+//   - Another administrator's change. A form that edits an object has its revision in a hidden field,
+//     and calls Form.Merge. A confirmation has only the revision, so that any change refuses it.
+//   - An expired session. The console holds the input of any form while the viewer signs in (unsent.go).
 //
 // In a screen's template, dot is a View. The shared templates are in parts.html, and console.css
 // describes the shared classes.

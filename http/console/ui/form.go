@@ -45,8 +45,16 @@ type Field struct {
 	Code     bool // the value is shown in a monospace font
 	Required bool
 	Disabled bool
-	Error    string
+	// Secret makes a TextArea behave like a Password field.
+	Secret bool
+	// Dependent is true if the meaning of the value depends on other fields. Form.Merge then reports a change of
+	// the field as a conflict if someone else has changed anything.
+	Dependent bool
+	Error     string
 }
+
+// IsSecret reports whether the field's value must never be sent back to the browser.
+func (f Field) IsSecret() bool { return f.Type == Password || f.Secret }
 
 // Option is one choice of a Field. An empty Label shows the Value.
 type Option struct{ Value, Label, Help string }
@@ -79,18 +87,33 @@ func (f Form) IsMultipart() bool {
 	return slices.ContainsFunc(f.Fields, func(field Field) bool { return field.Type == File })
 }
 
+// Fill replaces the form's values with the submitted ones, except secrets.
+func (f *Form) Fill(r *Request) {
+	f.Fields = slices.Clone(f.Fields)
+	for i := range f.Fields {
+		if field := &f.Fields[i]; !field.Disabled && !field.IsSecret() {
+			field.Value = r.RawField(field.Name)
+			field.Values = r.Fields(field.Name)
+			field.Checked = r.Checked(field.Name)
+		}
+	}
+}
+
 // Reject prepares the form to be shown again after its submission failed with err: it fills in what
-// the viewer has typed, except passwords, and adds the reason. It returns the page's HTTP status.
+// the viewer has typed, except secrets, and adds the reason. It returns the page's HTTP status.
 func (f *Form) Reject(r *Request, err error) int {
 	problem := r.Explain(err)
-	f.Fields, f.Error = slices.Clone(f.Fields), problem.Message
+	r.showsInput = true
+	f.Fill(r)
+	f.Error = problem.Message
 	for i := range f.Fields {
-		field := &f.Fields[i]
-		if !field.Disabled && field.Type != Password {
-			field.Value, field.Values, field.Checked = r.RawField(field.Name), r.Fields(field.Name), r.Checked(field.Name)
-		}
-		if problem.Field != "" && field.Name == problem.Field && field.Type != Hidden {
-			field.Error, f.Error = problem.Message, ""
+		switch field := &f.Fields[i]; {
+		case problem.Field != "" && field.Name == problem.Field && field.Type != Hidden:
+			field.Error = problem.Message
+			f.Error = ""
+		case field.IsSecret() && r.RawField(field.Name) != "":
+			field.Help = "Enter it again, because it is never sent back to the browser."
+			field.Required = true
 		}
 	}
 	return problem.Status
@@ -129,9 +152,7 @@ type Dialog struct {
 func (r *Request) RenderDialog(dialog Dialog, failure error) error {
 	status := http.StatusOK
 	if failure != nil {
-		if status = dialog.Form.Reject(r, failure); status == http.StatusUnauthorized {
-			return failure
-		}
+		status = dialog.Form.Reject(r, failure)
 	}
 	return r.Render(Page{Title: dialog.Title, Template: "dialog", Data: dialog, Status: status, Width: Narrow, Commands: dialog.Commands})
 }

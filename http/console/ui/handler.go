@@ -64,8 +64,8 @@ func (h *Handler) Serve(raw *api.Request, routingErr error) {
 	if err == nil {
 		err = h.dispatch(r)
 	}
-	if err != nil {
-		r.renderError(err)
+	if err != nil && r.renderError(err) != nil {
+		raw.Writer.WriteHeader(http.StatusInternalServerError)
 	}
 }
 
@@ -94,6 +94,9 @@ func (h *Handler) dispatch(r *Request) error {
 	if r.IsPost() {
 		if err := r.parseForm(); err != nil {
 			return err
+		}
+		if r.isFormSpent() {
+			return r.renderSpentForm()
 		}
 	}
 	return handle(r)
@@ -131,21 +134,14 @@ func (r *Request) selectMethod() (func(*Request) error, error) {
 	return nil, &Error{Status: http.StatusMethodNotAllowed, Title: "This page does not accept the request method", Message: "Choose a page from the navigation."}
 }
 
-// renderError responds with a page that explains err, or with a redirect to the login page.
-func (r *Request) renderError(err error) {
+// renderError responds with a page that explains err, or asks the viewer to sign in.
+func (r *Request) renderError(err error) error {
 	if errors.Is(err, errMissingFactor) {
-		r.askToSignIn(missingFactor)
-		return
-	}
-	problem := r.Explain(err)
-	if problem.Status == http.StatusUnauthorized {
-		r.askToSignIn(noSession)
-		return
+		return r.askToSignIn(missingFactor)
 	}
 	if errors.Is(err, errRender) {
 		r.screen = r.handler.fallback
 	}
-	if r.Render(Page{Title: problem.Title, Template: "error", Data: problem, Status: problem.Status}) != nil {
-		r.Raw.Writer.WriteHeader(http.StatusInternalServerError)
-	}
+	problem := r.Explain(err)
+	return r.Render(Page{Title: problem.Title, Template: "error", Data: problem, Status: problem.Status})
 }

@@ -36,6 +36,9 @@ type Page struct {
 	// AutoRefresh makes the console's JavaScript reload the content every few seconds while it is
 	// visible. Such a page must not contain text fields.
 	AutoRefresh bool
+	// ShowsSecret is true if the submitted form has created a secret that the page shows once. The console then
+	// refuses that form, so that a reload does not replace the secret.
+	ShowsSecret bool
 	// Alert is an error message that is shown above the content.
 	Alert string
 	// Commands are the command lines that are equivalent to the page.
@@ -68,8 +71,15 @@ type Link struct {
 
 var errRender = errors.New("render a console page")
 
-// Render responds with page.
+// Render responds with page. If its status is 401, it asks the viewer to sign in instead.
 func (r *Request) Render(page Page) error {
+	if page.Status == http.StatusUnauthorized {
+		return r.askToSignIn(noSession)
+	}
+	return r.renderPage(page)
+}
+
+func (r *Request) renderPage(page Page) error {
 	templates, err := r.screen.templates()
 	if err != nil {
 		return fmt.Errorf("%w: %w", errRender, err)
@@ -79,12 +89,15 @@ func (r *Request) Render(page Page) error {
 	if err := templates.ExecuteTemplate(&content, page.Template, view); err != nil {
 		return fmt.Errorf("%w: %w", errRender, err)
 	}
-	frame := layout{View: view, Content: template.HTML(content.String()), Style: r.screen.style, Script: r.screen.script} //nolint:gosec // html/template has escaped the content
+	frame := layout{View: view, Content: template.HTML(r.addFormTokens(content.String())), Style: r.screen.style, Script: r.screen.script} //nolint:gosec // html/template has escaped the content
 	if frame.IsSignedIn() {
 		frame.Notice, frame.Tabs, frame.Realms = r.takeNotice(), r.tabs(), r.realmLinks()
 	}
 	if err := templates.ExecuteTemplate(&body, "layout", frame); err != nil {
 		return fmt.Errorf("%w: %w", errRender, err)
+	}
+	if page.ShowsSecret {
+		r.spendFormTokens()
 	}
 	h := r.Raw.Writer.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")

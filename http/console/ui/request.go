@@ -36,6 +36,8 @@ type Request struct {
 	fromFiles *bool // the result of FromFiles, once it is known
 	// needsNewLogin is true once the API has refused the viewer's login as too old or too weak.
 	needsNewLogin bool
+	// showsInput is true once Form.Reject has put the viewer's input into the page.
+	showsInput bool
 }
 
 // Context returns the request's context.

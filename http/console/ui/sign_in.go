@@ -73,9 +73,13 @@ func (r *Request) returnURL() string {
 }
 
 // askToSignIn responds to a request whose session is missing or insufficient.
-func (r *Request) askToSignIn(reason signInReason) {
+func (r *Request) askToSignIn(reason signInReason) error {
+	if r.IsPost() && r.Raw.HTTP.ContentLength != 0 {
+		return r.renderUnsentForm(reason)
+	}
 	r.Raw.Writer.Header().Set("Location", r.signInURL(reason, r.returnURL()))
 	r.Raw.Writer.WriteHeader(http.StatusFound)
+	return nil
 }
 
 // SignInURL returns the URL at which the viewer can sign in again after the session has expired.
@@ -84,11 +88,17 @@ func (v View) SignInURL() string { return v.signInURL(noSession, v.returnURL()) 
 // NewLoginURL returns the URL at which the viewer authenticates again, or "" unless the request was refused because
 // the login is too old or too weak.
 func (v View) NewLoginURL() string {
-	if !v.needsNewLogin {
+	switch {
+	case !v.needsNewLogin:
 		return ""
+	case v.showsInput:
+		return v.signInURL(weakLogin, v.Raw.Base+Path)
 	}
 	return v.signInURL(weakLogin, v.returnURL())
 }
+
+// ShowsInput reports whether the page has input that would be lost if the viewer left it to sign in.
+func (v View) ShowsInput() bool { return v.showsInput }
 
 // SignOutURL returns the URL that ends the session. It leads back to the console, which selects the next login.
 func (v View) SignOutURL() string {

@@ -114,5 +114,5 @@ type secret struct {
 
 func showSecret(r *ui.Request, username string, page secret, commands ...string) error {
 	page.BackURL = userURL(r, username)
-	return r.Render(ui.Page{Title: page.Title, Template: "user-secret", Width: ui.Narrow, Data: page, Commands: commands})
+	return r.Render(ui.Page{Title: page.Title, Template: "user-secret", Width: ui.Narrow, Data: page, Commands: commands, ShowsSecret: true})
 }

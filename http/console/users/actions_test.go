@@ -126,6 +126,16 @@ func TestHelpDeskTargets(t *testing.T) {
 	}
 }
 
+func TestReloadDoesNotResetThePasswordAgain(t *testing.T) {
+	s := newServer(t)
+	page := s.SignIn("/", "helper").Get("?user=annabel")
+	page.Submit("Create a temporary password", nil).Expect(http.StatusOK, "Temporary password for annabel")
+	hash := storedUser(s, "annabel").Hash
+	if page.Submit("Create a temporary password", nil).Expect(http.StatusConflict, "already sent"); storedUser(s, "annabel").Hash != hash {
+		t.Error("the password was replaced")
+	}
+}
+
 func TestOldLoginIsLedThroughANewOne(t *testing.T) {
 	s := newServer(t)
 	s.Realms["/"].Administrators.MaxAuthAge = time.Minute

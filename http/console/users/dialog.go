@@ -30,6 +30,8 @@ func withUser(handle func(*ui.Request, Summary) error) func(*ui.Request) error {
 type userForm struct {
 	ui.Dialog
 
+	// merges is true if the form accepts a user that someone else has changed, as ui.Form.Merge describes.
+	merges bool
 	// selfRisk is the warning for administrators who use the form on their own account. If it is set,
 	// they must acknowledge it.
 	selfRisk string
@@ -45,6 +47,11 @@ func (f userForm) serve(r *ui.Request, user Summary) error {
 	f.Form.Fields = append(f.Form.Fields, ui.Field{Type: ui.Hidden, Name: "rev", Value: user.Rev})
 	if isRisky {
 		f.Form.Fields = append(f.Form.Fields, ui.Acknowledgment("This is your own account. "+f.selfRisk))
+	}
+	if f.merges {
+		if err := f.Form.Merge(r); err != nil {
+			return r.RenderDialog(f.Dialog, err)
+		}
 	}
 	switch {
 	case !r.IsPost():

@@ -111,7 +111,8 @@ func TestStaleUnlockDoesNotEnable(t *testing.T) {
 
 func TestAddUser(t *testing.T) {
 	s := newServer(t)
-	form := s.SignIn("/", "chief").Get("/users/add")
+	chief := s.SignIn("/", "chief")
+	form := chief.Get("/users/add")
 	for field, value := range map[string]string{"name": "ANNA", "mail": "bob", "password": "short", "role": "king", "otherGroups": "a\tb"} {
 		changes := url.Values{"name": {"bob"}, "sn": {"Typed"}, field: {value}}
 		if page := form.Submit("Add user", changes); !regexp.MustCompile(`id="notes-`+field+`"><p class="bad"`).MatchString(page.HTML) || !strings.Contains(page.HTML, `value="Typed"`) {
@@ -124,6 +125,8 @@ func TestAddUser(t *testing.T) {
 	if !bob.MustChangePassword() || !bob.InGroup("staff") || bob.Role(realm.RoleGroups{}) != realm.Support {
 		t.Errorf("bob is %+v", bob)
 	}
+	form.Submit("Add user", fields).Expect(http.StatusConflict, "already sent")
+	form = chief.Get("/users/add")
 	if form.Submit("Add user", fields).Expect(http.StatusConflict, "already exists"); storedUser(s, "bob").Hash != bob.Hash {
 		t.Error("a repeated form replaced the password")
 	}
@@ -147,11 +150,15 @@ func TestInviteUser(t *testing.T) {
 		})
 		chief := s.SignIn("/", "chief")
 		form, fields := chief.Get("/users/invite"), url.Values{"name": {"bob"}, "mail": {"bob@example.com"}, "otherGroups": {"staff"}}
-		for range 2 { // a repeated form replaces the invitation
+		for range 2 { // a new form replaces the invitation
 			page := form.Submit("Invite user", fields).Expect(http.StatusOK, map[bool]string{true: "was sent to bob@example.com", false: "has no SMTP server"}[hasSMTP])
 			if strings.Contains(page.HTML, "invite-") == hasSMTP {
 				t.Errorf("with SMTP %t: %s", hasSMTP, page.Text())
 			}
+			if !hasSMTP {
+				form.Submit("Invite user", fields).Expect(http.StatusConflict, "already sent")
+			}
+			form = chief.Get("/users/invite")
 		}
 		form.Submit("Invite user", url.Values{"name": {"bob"}, "mail": {"other@example.com"}}).Expect(http.StatusConflict, "already exists")
 		form.Submit("Invite user", url.Values{"name": {"wall"}, "mail": {"wall@example.com"}, "otherGroups": {"staff"}}).Expect(http.StatusConflict, "already exists")
@@ -182,6 +189,15 @@ func TestEditProfile(t *testing.T) {
 	if want := "map[apiKey:[hidden] cn:[Bob Lee] mail:[bob@example.com b@example.com] note:[two\nlines] sn:[Ray] sojournRole:[reader] sojournUnverifiedMail:[bob@example.com]]"; got != want {
 		t.Errorf("stored %s", got)
 	}
+}
+
+func TestEditProfileRetainsAnotherChange(t *testing.T) {
+	s := newServer(t)
+	s.AddUser("/", "bob", "", withAttribute("sojournUnverifiedMail", "bob@example.com"))
+	form := s.SignIn("/", "chief").Get("/users/edit?user=bob")
+	s.AddUser("/", "bob", "", withAttribute("mail", "other@example.com"), withAttribute("sojournUnverifiedMail", "other@example.com"))
+	form.Submit("Save profile", url.Values{"verified": {"true"}}).Expect(http.StatusPreconditionFailed, "Stored value: off")
+	form.Submit("Save profile", url.Values{"sn": {"Ray"}}).Expect(http.StatusOK, "sojourn users set bob sn=Ray ", "other@example.com", "not verified")
 }
 
 // Each form refuses a stale revision, other roles and an unconfirmed change of the viewer's own account.

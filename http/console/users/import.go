@@ -219,9 +219,6 @@ func runStep(r *ui.Request, p progress) error {
 	}
 	if err != nil {
 		problem := r.Explain(err)
-		if problem.Status == http.StatusUnauthorized {
-			return err
-		}
 		page.Status, page.Alert, p.Repeated = problem.Status, "The import has stopped. "+problem.Message, true
 		if problem.Status == http.StatusServiceUnavailable {
 			page.Alert = "The server is busy or unavailable. It is safe to continue the import."

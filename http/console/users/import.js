@@ -8,8 +8,8 @@ $('[data-max-bytes]')?.addEventListener('change', ({ target, currentTarget: { da
 // An import continues by itself. Each step is safe to repeat, so a failed request is sent again.
 const importRetryDelay = 2000
 const runImportStep = async (form) => {
-  const response = await fetch(form.action, { method: 'POST', body: new URLSearchParams(new FormData(form)), redirect: 'manual' })
-  if (response.type === 'opaqueredirect') return location.assign(form.action) // the session has ended
+  const response = await fetch(form.action, { method: 'POST', body: new URLSearchParams(new FormData(form)) })
+  if (response.status === 401) return location.assign(form.action) // the session has ended
   const page = new DOMParser().parseFromString(await response.text(), 'text/html')
   if (response.status >= 502) throw new Error(response.statusText)
   $('main').replaceChildren(...page.querySelector('main').childNodes)

@@ -47,7 +47,9 @@ func editProfile(r *ui.Request, user Summary) error {
 			field.Value, field.Disabled = values[0], !isEditable(field.Name, values)
 		}
 		if fields = append(fields, field); field.Name == identity.AttributeEmail && !user.IsLDAP() {
-			fields = append(fields, ui.Field{Name: "verified", Label: "The email address is verified", Type: ui.Checkbox, Checked: user.profile().EmailVerified(user.Email())})
+			fields = append(fields, ui.Field{
+				Name: "verified", Label: "The email address is verified", Type: ui.Checkbox, Checked: user.profile().EmailVerified(user.Email()), Dependent: true,
+			})
 		}
 	}
 	dialog := ui.Dialog{
@@ -60,7 +62,7 @@ func editProfile(r *ui.Request, user Summary) error {
 	if user.IsLDAP() {
 		dialog.Intro = "This user is stored in an LDAP directory. Changes are saved there, unless Sojourn may only read it."
 	}
-	return userForm{Dialog: dialog, submit: func(rev string) (string, ui.Notice, error) { return saveProfile(r, user, rev) }}.serve(r, user)
+	return userForm{Dialog: dialog, merges: true, submit: func(rev string) (string, ui.Notice, error) { return saveProfile(r, user, rev) }}.serve(r, user)
 }
 
 // formatOtherAttributes returns a NAME=VALUE line for each editable value that has no field of its own.
