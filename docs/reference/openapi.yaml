@@ -5446,7 +5446,21 @@ components:
         minutes: {type: array, items: {$ref: '#/components/schemas/Minute'}, description: 'The last 60 minutes, oldest first.'}
         reasons: {type: [object, 'null'], additionalProperties: {type: integer}, description: Number of failures by reason.}
         journeys: {type: array, items: {$ref: '#/components/schemas/LoginCount'}}
+        health: {type: array, items: {$ref: '#/components/schemas/JourneyHealth'}}
         waiting: {type: integer, description: Logins in progress.}
+    JourneyHealth:
+      type: object
+      required: [realm, journey, succeeded, errors]
+      properties:
+        realm: {type: string}
+        journey: {type: string, description: Empty for the realm's login requests that were refused because of an outage.}
+        succeeded: {type: integer, description: Successful logins in the last 5 minutes.}
+        errors: {type: integer, description: Server errors in the last 5 minutes.}
+        lastSuccess: {type: string, format: date-time}
+        latestErrors:
+          type: array
+          description: Up to 3 server errors of the last hour, newest first.
+          items: {type: object, required: [at, reason], properties: {at: {type: string, format: date-time}, reason: {type: string}}}
     RestoreCounts:
       type: object
       required: [back, changed, gone]

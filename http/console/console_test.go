@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"sojourn/http/api/apitest"
 	"sojourn/http/console"
 	"sojourn/http/console/consoletest"
+	"sojourn/http/logbook"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
 	"sojourn/internal/users/identity"
@@ -47,6 +49,17 @@ func TestOverviewShowsOnlyTheViewersRealms(t *testing.T) {
 			if strings.Contains(page.Text(), text) {
 				t.Errorf("%s sees %q", tc.viewer, text)
 			}
+		}
+	}
+}
+
+func TestOverviewLinksAFailingJourneyToItsRollback(t *testing.T) {
+	s := newServer(t)
+	s.History.Stats.Health = []logbook.Health{{Realm: "/alpha", Journey: "Shop", LatestErrors: slices.Repeat([]logbook.ServerError{{At: time.Now(), Reason: "x is not defined"}}, 3)}}
+	for viewer, want := range map[string]bool{"chief": true, "wall": false} {
+		page := s.SignIn("/", viewer).Get("").Expect(http.StatusOK, "Logins with the journey Shop in the realm /alpha fail", "x is not defined")
+		if got := strings.Contains(page.HTML, "/journeys/history?name=Shop&amp;realm=%2Falpha"); got != want {
+			t.Errorf("%s sees the link: %t", viewer, got)
 		}
 	}
 }

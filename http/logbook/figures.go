@@ -18,6 +18,9 @@ type Figures struct {
 	// Journeys holds the numbers of successful and failed logins for each journey, with the most
 	// failures first. Members that run older releases do not report it.
 	Journeys []Count `json:"journeys,omitempty"`
+	// Health holds the recent server errors and successes of each journey. Members that run older releases do not
+	// report it.
+	Health []Health `json:"health,omitempty"`
 	// Waiting is the number of logins that are currently waiting for user input.
 	Waiting int `json:"waiting"`
 }
@@ -74,6 +77,11 @@ func (f *Figures) Add(other Figures) {
 		journeys.Add(j)
 	}
 	f.Journeys = journeys.List(MaxJourneys + 1)
+	health := healthByJourney{}
+	for _, h := range slices.Concat(f.Health, other.Health) {
+		health.add(groupKey{realm: h.Realm, name: h.Journey}, h)
+	}
+	f.Health = health.list()
 }
 
 // Most returns up to limit failure reasons with their counts, most frequent first.
@@ -108,6 +116,7 @@ type journeyTotals struct {
 	Minute
 
 	reasons reasonCounts
+	health  Health
 }
 
 // totalsFor returns a journey's login counters for the minute of the given time. It first resets
@@ -133,6 +142,7 @@ func (t *Tally) Ended(l *Login) {
 	c := t.totalsFor(l.Latest, groupKey{l.Realm, l.Tree})
 	if l.Outcome == Succeeded {
 		c.Succeeded++
+		c.health.add(Health{Succeeded: 1, LastSuccess: l.Latest})
 		return
 	}
 	c.Failed++
@@ -142,7 +152,7 @@ func (t *Tally) Ended(l *Login) {
 // Figures returns the login statistics of a realm and its subrealms for the hour up to the given
 // time.
 func (t *Tally) Figures(now time.Time, realmPath string) Figures {
-	var f Figures
+	f := Figures{Health: t.health(now, realmPath)}
 	last := now.Unix() / 60
 	journeys := Counts{Most: MaxJourneys}
 	for _, c := range t.minutes {
@@ -151,7 +161,7 @@ func (t *Tally) Figures(now time.Time, realmPath string) Figures {
 			continue
 		}
 		for key, e := range c.journeys {
-			if !isWithinRealm(key.realm, realmPath) {
+			if e.Minute == (Minute{}) || !isWithinRealm(key.realm, realmPath) {
 				continue
 			}
 			f.Minutes[Hour-1-age].add(e.Minute)

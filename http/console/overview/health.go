@@ -18,7 +18,7 @@ type healthLevel string
 const (
 	levelOK      healthLevel = "ok"
 	levelWarning healthLevel = "warning" // logins work, but something needs an operator's attention
-	levelDown    healthLevel = "down"    // logins are unavailable
+	levelDown    healthLevel = "down"    // logins are unavailable, or those of a journey fail
 )
 
 // healthSummary is the status banner at the top of the overview.
@@ -36,6 +36,10 @@ type healthInput struct {
 	// Members lists the cluster's members. It is empty if the viewer may not see them.
 	Members []wire.ClusterMember
 	Minutes []logbook.Minute // login counts for each complete minute, oldest first
+	// Unhealthy lists the journeys with server errors, the worst first.
+	Unhealthy []unhealthyJourney
+	// LacksFigures is true if the login statistics could not be loaded.
+	LacksFigures bool
 }
 
 // assessHealth summarizes the cluster's health for the overview, with the most important problem as
@@ -47,14 +51,21 @@ func assessHealth(input healthInput) healthSummary {
 	if isLeaderless(input.Members) {
 		return healthSummary{levelDown, "Logins are unavailable: the cluster is electing a leader.", nil}
 	}
-	warnings := slices.Concat(loginFailureWarnings(input.Minutes), unreachableWarnings(input.Members, input.Now), clockWarnings(input.Members), diskWarnings(input.Members))
+	loginWarnings := loginFailureWarnings(input.Minutes)
+	if len(input.Unhealthy) > 0 { // the overview lists the others with their errors
+		loginWarnings = slices.Insert(loginWarnings, 0, input.Unhealthy[0].Summary())
+	}
+	warnings := slices.Concat(loginWarnings, unreachableWarnings(input.Members, input.Now), clockWarnings(input.Members), diskWarnings(input.Members))
 	s := healthSummary{levelOK, "Logins work.", nil}
 	switch aliveCount := countAlive(input.Members); {
+	case len(input.Unhealthy) > 0 && input.Unhealthy[0].IsFailing():
+		s = healthSummary{Level: levelDown, Title: warnings[0], Notes: warnings[1:]}
+	case len(loginWarnings) > 0:
+		s = healthSummary{Level: levelWarning, Title: warnings[0], Notes: warnings[1:]}
+	case input.LacksFigures:
+		s = healthSummary{Level: levelWarning, Title: "It is unknown whether logins work.", Notes: warnings}
 	case len(warnings) > 0:
-		s = healthSummary{levelWarning, "Logins work. " + warnings[0], warnings[1:]}
-		if len(loginFailureWarnings(input.Minutes)) > 0 {
-			s.Title = warnings[0]
-		}
+		s = healthSummary{Level: levelWarning, Title: "Logins work. " + warnings[0], Notes: warnings[1:]}
 	case aliveCount > 1:
 		s.Title += fmt.Sprintf(" All %d members are up.", aliveCount)
 	}

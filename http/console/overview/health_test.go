@@ -29,6 +29,8 @@ func TestAssessHealth(t *testing.T) {
 	dead, nameless := member("d", wire.MemberDead), member("", wire.MemberUnknown)
 	failing := slices.Repeat([]logbook.Minute{{Failed: 7}}, 59)
 	recovering := append(slices.Clone(failing[:58]), logbook.Minute{Succeeded: 1, Failed: 7})
+	erratic := unhealthyJourney{logbook.Health{Realm: "/shop", Journey: "Buy", Errors: 3, Succeeded: 9}}
+	broken := unhealthyJourney{logbook.Health{Realm: "/", Journey: "Login", LatestErrors: slices.Repeat([]logbook.ServerError{{At: now}}, 3)}}
 	for _, tc := range []struct {
 		name string
 		k    healthInput
@@ -54,6 +56,17 @@ func TestAssessHealth(t *testing.T) {
 		{"not ready", healthInput{NotReadyReason: "it starts", Members: []wire.ClusterMember{a}}, healthSummary{levelDown, "Logins are unavailable on this member: it starts.", nil}},
 		{"all fail", healthInput{Minutes: failing}, healthSummary{levelWarning, "All 35 logins of the last 5 minutes failed.", nil}},
 		{"one succeeds", healthInput{Minutes: recovering}, healthSummary{levelOK, "Logins work.", nil}},
+		{"no statistics", healthInput{LacksFigures: true}, healthSummary{levelWarning, "It is unknown whether logins work.", nil}},
+		{
+			"a broken journey",
+			healthInput{Members: []wire.ClusterMember{a, nameless}, Unhealthy: []unhealthyJourney{broken, erratic}},
+			healthSummary{levelDown, "Logins with the journey Login fail with a server error.", []string{"id- is unreachable."}},
+		},
+		{
+			"frequent errors",
+			healthInput{Unhealthy: []unhealthyJourney{erratic}},
+			healthSummary{levelWarning, "3 of 12 logins with the journey Buy in the realm /shop had a server error in the last 5 minutes.", nil},
+		},
 		{"few fail", healthInput{Minutes: slices.Repeat([]logbook.Minute{{Failed: 1}}, 59)}, healthSummary{levelOK, "Logins work.", nil}},
 	} {
 		tc.k.Now = now

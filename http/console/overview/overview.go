@@ -39,6 +39,7 @@ type overview struct {
 	Figures        logbook.Figures
 	HasFigures     bool   // false if the login statistics could not be loaded
 	FailureSummary string // sentence that states how many of the last hour's logins failed
+	Unhealthy      []unhealthyJourney
 	Reasons        []failureReason
 	Journeys       []logbook.Count
 	LatestFailures logins.Table
@@ -83,7 +84,10 @@ func showOverview(r *ui.Request) error {
 		}
 	}
 	wg.Wait()
+	o.Unhealthy = listUnhealthyJourneys(&o.Figures)
+	input.Unhealthy = o.Unhealthy
 	input.Minutes = o.completeMinutes()
+	input.LacksFigures = !o.HasFigures
 	o.healthSummary = assessHealth(input)
 	o.summarize(input.Members)
 	return r.Render(ui.Page{Title: o.Title, Template: "overview", Data: o, AutoRefresh: true, Commands: []string{r.Command("logins", "list", "--failed")}})

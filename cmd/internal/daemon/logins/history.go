@@ -2,6 +2,7 @@ package logins
 
 import (
 	"cmp"
+	"errors"
 	"io"
 	"log/slog"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"sojourn/actors/node"
 	"sojourn/cts/session"
 	"sojourn/http/logbook"
+	"sojourn/internal/unavailable"
 )
 
 // Config specifies where a History stores logins and how many it retains.
@@ -125,7 +127,17 @@ func (h *History) RecordStep(r actors.Report) {
 	if r.Rejected != "" {
 		h.recordFailedAttempt(l, s, r.Rejected)
 	}
+	if r.FailureReason == node.InternalError {
+		h.countServerError(l.Realm, l.Tree, s.Reason)
+	}
 	h.addStep(l, s)
+}
+
+// countServerError counts against the health of a journey or, for an empty name, of the whole realm.
+func (h *History) countServerError(realmPath, journey, reason string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.tally.CountServerError(realmPath, journey, logbook.ServerError{At: h.config.Now(), Reason: cloneTruncated(reason, maxReasonBytes)})
 }
 
 // setRequestInfo copies the request's transaction ID and client IP into the step, and returns a
@@ -269,6 +281,9 @@ func (h *History) RecordRefusal(l logbook.Login, r *node.Request, err error) {
 	}
 	if l.Began.IsZero() {
 		l.Began = s.At
+	}
+	if _, isOutage := errors.AsType[*unavailable.Error](err); isOutage {
+		h.countServerError(l.Realm, "", s.Reason)
 	}
 	h.addStep(l, s)
 }

@@ -39,6 +39,9 @@ func (j RecordingJourneys) Start(ctx context.Context, r journey.StartRequest) (j
 			l.User = cloneTruncated(*r.Username, maxNameBytes)
 		}
 		j.History.RecordRefusal(l, &r.Request, err)
+		if r.Tree == "" && r.Goal == nil && errors.Is(err, journey.ErrNoTree) { // the default journey cannot run
+			j.History.countServerError(l.Realm, "", describeError(err))
+		}
 	} else if !reply.Existing { // no login starts if the client already has a session
 		j.OnStart(reply.Ref.Store)
 	}
