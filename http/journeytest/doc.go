@@ -8,6 +8,7 @@
 //
 // A [Runner] uses the same environment inside a server, with limits on time and concurrency. It runs
 // stored test files, and interactive logins ([Runner.Try]) that can be recorded as test cases.
+// [Runner.CompareSignIns] signs the test users in by itself, to find out whom a change of a journey stops.
 //
 // docs/guides/testing-journeys.md describes the file format.
 package journeytest

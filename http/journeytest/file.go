@@ -24,6 +24,8 @@ type File struct {
 	users              map[string]userSpec
 	providers          []string
 	variables, secrets map[string]string
+	// onGap, if set, is called when a login needs something that only a server has.
+	onGap func(gap string)
 }
 
 // Case is one test case: a single login and its expected results. Anything that the case does not

@@ -27,6 +27,7 @@ type localDriver struct {
 	visits       []journey.Visit
 	effectCount  int
 	hasSucceeded bool
+	failure      string // why the login has failed, as the login history would say
 }
 
 // newLocalDriver returns a driver that runs the journey of test case c in this process, with a fake
@@ -154,6 +155,8 @@ func (d *localDriver) runStep(ctx context.Context, step func() (journey.State, j
 		end := reply{result: resultFailure, message: done.Message, cause: done.Err}
 		if done.Success {
 			end.result, end.sessionProperty = resultSuccess, done.Session.Property
+		} else {
+			d.failure = done.ExplainFailure(state.Visits()).Text
 		}
 		return end, nil
 	}

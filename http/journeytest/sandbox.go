@@ -70,7 +70,7 @@ func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog, ru
 		}
 	}
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{
-		SendRequest: sb.Call, Tokens: tokenStore{}, Key: []byte("a case"), Variable: lookupIn(f.variables), Secret: lookupIn(f.secrets),
+		SendRequest: sb.Call, Tokens: tokenStore{}, Key: []byte("a case"), Variable: f.lookupIn(f.variables), Secret: f.lookupIn(f.secrets),
 		CookieName: "iPlanetDirectoryPro", Run: runScript, Log: logger, Now: now, Rand: sb.random,
 	})
 	if err != nil {
@@ -82,21 +82,28 @@ func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog, ru
 	}
 	sb.runner, err = effect.New(effect.Config{
 		Editor: account.Editor{Hash: hashAsPlaintext, Now: now, Recipients: programs.Recipients},
-		Users:  sb.users, Suffix: "ou=am-config", Host: loginHost, Meter: &effect.Meters{}, Cookies: sb.cookies, Mail: sb, Documents: sb, LookupPlaceholder: lookupIn(f.variables), Scripts: scripts, Logger: logger,
-		Providers: fakeProviders{}, Pushes: sb.pushes, LoadScript: programs.LoadScript, Directories: fakeDirectory{sb.users}, AnswerHasher: plaintextHasher{},
+		Users:  sb.users, Suffix: "ou=am-config", Host: loginHost, Meter: &effect.Meters{}, Cookies: sb.cookies, Mail: sb, Documents: sb, LookupPlaceholder: f.lookupIn(f.variables), Scripts: scripts, Logger: logger,
+		Providers: fakeProviders{}, Pushes: sb.pushes, LoadScript: programs.LoadScript, Directories: fakeDirectory{userStore: sb.users, file: f}, AnswerHasher: plaintextHasher{},
 	})
 	return sb, err
 }
 
 // lookupIn returns a function that looks a name up in each of the maps in turn.
-func lookupIn(sources ...map[string]string) func(name string) (string, bool) {
+func (f *File) lookupIn(sources ...map[string]string) func(name string) (string, bool) {
 	return func(name string) (string, bool) {
 		for _, values := range sources {
 			if value, ok := values[name]; ok {
 				return value, true
 			}
 		}
+		f.reportGap("the sandbox has no value for " + truncate(name, maxTextBytes))
 		return "", false
+	}
+}
+
+func (f *File) reportGap(gap string) {
+	if f.onGap != nil {
+		f.onGap(gap)
 	}
 }
 

@@ -165,9 +165,14 @@ func (u userStore) Create(_ context.Context, user identity.Identity, password id
 }
 
 // fakeDirectory replaces every LDAP directory that a node names with the test users.
-type fakeDirectory struct{ userStore }
+type fakeDirectory struct {
+	userStore
+
+	file *File
+}
 
 func (d fakeDirectory) WithRepository(_ identity.Directory, f func(identity.DirectoryRepository) error) error {
+	d.file.reportGap("the sandbox does not connect to the node's LDAP directory")
 	return f(d)
 }
 

@@ -30,6 +30,7 @@ type reviewPage struct {
 	// NewFindings and OldFindings divide the findings by whether the published version has them too.
 	NewFindings, OldFindings []journeys.Finding
 	Tests                    testReport
+	SignIns                  signInReport
 	Guard                    lockoutGuard
 	Form                     ui.Form
 
@@ -77,9 +78,16 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 		problem := r.Explain(err)
 		p.Tests.Problem, p.areTestsUnavailable = problem.Message, problem.Status == http.StatusServiceUnavailable
 	}
+	if p.Review.Problems.Err() == nil && !p.IsRedundant {
+		if p.SignIns, err = s.compareSignIns(p); err != nil {
+			problem := r.Explain(err)
+			p.SignIns.Problem = problem.Message
+			p.areTestsUnavailable = p.areTestsUnavailable || problem.Status == http.StatusServiceUnavailable
+		}
+	}
 	lockout := p.Review.Lockout
 	p.Guard = v.guardLockout(lockout, r.CommandOn("journeys import", []string{v.Name + ".json"}))
-	p.Guard.IsProven = p.Tests.SignsIn && len(lockout.Problems) == 0 && slices.Equal(lockout.Journeys, []string{v.Name})
+	p.Guard.IsProven = p.Tests.SignsIn && !p.SignIns.StopsAll() && len(lockout.Problems) == 0 && slices.Equal(lockout.Journeys, []string{v.Name})
 	p.Form = p.newForm()
 	return p, nil
 }
@@ -146,17 +154,18 @@ func (p *reviewPage) listAcknowledgments() (fields []ui.Field) {
 }
 
 func (p *reviewPage) newForm() ui.Form {
-	return ui.Form{Action: p.URL(publishPath), Submit: "Publish", Fields: slices.Concat(
-		[]ui.Field{{Name: "note", Label: "Note", Help: "Optional. The history shows it with the new version."}},
-		p.listAcknowledgments(), p.listBindings(),
-	)}
+	fields := []ui.Field{{Name: "note", Label: "Note", Help: "Optional. The history shows it with the new version."}}
+	if p.SignIns.StopsAll() {
+		fields = append(fields, p.newOverrideField())
+	}
+	return ui.Form{Action: p.URL(publishPath), Submit: "Publish", Destructive: p.SignIns.StopsAll(), Fields: slices.Concat(fields, p.listAcknowledgments(), p.listBindings())}
 }
 
 // listBindings returns the hidden fields that tie the form to the draft, and to the risks that the page shows.
 // The risks also depend on other journeys, tests and settings.
 func (p *reviewPage) listBindings() []ui.Field {
 	hash := sha256.New()
-	fmt.Fprintf(hash, "%q %q %#v %t", p.Review.AffectedJourneys, p.Review.Warnings, p.Review.Lockout, p.HasFailingTests())
+	fmt.Fprintf(hash, "%q %q %#v %t %d", p.Review.AffectedJourneys, p.Review.Warnings, p.Review.Lockout, p.HasFailingTests(), p.SignIns.verdict())
 	_ = json.NewEncoder(hash).Encode(p.Review.Objects) //nolint:errchkjson // they were decoded from JSON
 	for _, result := range p.Tests.Results {
 		if len(result.Failures) > 0 {
@@ -195,7 +204,7 @@ func (p *reviewPage) checkForm() error {
 			return ui.Invalid(field.Name, "Check this box to continue.")
 		}
 	}
-	return nil
+	return p.checkOverride()
 }
 
 // render responds with the review. failure, if not nil, is the reason why the submitted form was refused.
@@ -206,7 +215,7 @@ func (p *reviewPage) render(failure error) error {
 		page.Status = p.Form.Reject(r, failure)
 		page.Alert, p.Form.Error = p.Form.Error, ""
 		for i, field := range fresh {
-			if field.Type != ui.Text && !p.isFormCurrent() { // an acknowledgment applies only to the review that it was given for
+			if field.Name != "note" && !p.isFormCurrent() { // an acknowledgment applies only to the review that it was given for
 				p.Form.Fields[i] = field
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
 	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
@@ -152,10 +153,34 @@ func (e *edit) changeScript(script tree.Script) error {
 	// A browser changes all line endings, which alone is no edit.
 	if source := e.request.RawField("source"); source != strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(script.Text) {
 		script.Text = source
+		if err := checkSyntax(e.request, script, "source"); err != nil {
+			return err
+		}
 	}
 	e.Scripts[script.ID] = script
 	if err := e.commit(func() (string, error) { return "Edit the script of " + e.findName(e.selected), nil }); err != nil {
 		return err
 	}
 	return e.view.saveDraft()
+}
+
+// checkSyntax returns an error for a form field if the script does not compile.
+func checkSyntax(r *ui.Request, s tree.Script, field string) error {
+	syntaxErr, err := journeys.FindSyntaxError(r.Context(), r.Client, r.RealmPath(), s)
+	if syntaxErr != nil {
+		return ui.Invalid(field, "Nothing was applied, because a script does not compile: "+syntaxErr.Error())
+	}
+	return err
+}
+
+// checkChangedScripts returns an error if a script that j adds to the draft or changes does not compile.
+func (v *view) checkChangedScripts(j tree.Journey) error {
+	for _, id := range slices.Sorted(maps.Keys(j.Scripts)) {
+		if j.Scripts[id].Text != v.journey.Scripts[id].Text {
+			if err := checkSyntax(v.request, j.Scripts[id], ""); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

@@ -142,6 +142,9 @@ func (s screen) commitYAML(v *view, text string) error {
 	if len(shortform.ListErrors(err)) > 0 {
 		return err
 	}
+	if err := v.checkChangedScripts(j); err != nil {
+		return err
+	}
 	var document shortform.Document
 	if err == nil {
 		document, err = shortform.Render(text, j, s.types) // removes any secret that was typed

@@ -22,18 +22,31 @@ func FetchWithDependencies(ctx context.Context, c *client.Client, realmPath stri
 	if err != nil {
 		return nil, err
 	}
-	content.Set = content.Set.WithExport(tree.Export{Journeys: []tree.Journey{j}})
-	maps.Copy(content.Scripts, j.Scripts)
-	maps.Copy(content.Templates, j.EmailTemplates)
+	return content.withJourney(j).bundleWithDependencies(j.Tree.Name), nil
+}
 
-	var all []tree.Journey
-	dependencies, _ := content.Set.Dependencies(j.Tree.Name)
-	for _, name := range dependencies.Trees {
-		if name != j.Tree.Name && content.Set.Trees[name] != nil {
-			all = append(all, content.bundleJourney(name))
+// withJourney returns the content after j has been stored.
+func (c Content) withJourney(j tree.Journey) Content {
+	c.Set = c.Set.WithExport(tree.Export{Journeys: []tree.Journey{j}})
+	c.Scripts = maps.Clone(c.Scripts)
+	c.Templates = maps.Clone(c.Templates)
+	maps.Copy(c.Scripts, j.Scripts)
+	maps.Copy(c.Templates, j.EmailTemplates)
+	return c
+}
+
+// bundleWithDependencies returns the inner journeys of a journey followed by itself, or nil if it does not exist.
+func (c Content) bundleWithDependencies(name string) (all []tree.Journey) {
+	if c.Set.Trees[name] == nil {
+		return nil
+	}
+	dependencies, _ := c.Set.Dependencies(name)
+	for _, inner := range dependencies.Trees {
+		if inner != name && c.Set.Trees[inner] != nil {
+			all = append(all, c.bundleJourney(inner))
 		}
 	}
-	return append(all, content.bundleJourney(j.Tree.Name)), nil
+	return append(all, c.bundleJourney(name))
 }
 
 // bundleJourney returns an existing journey without secrets, and with the libraries and email

@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
+	"sojourn/http/wire"
 )
 
 // kindReplacedScript is the kind of the warning that a draft may overwrite a newer version of a script.
@@ -24,8 +25,11 @@ type Review struct {
 	// Problems holds the journey's errors and warnings, and a warning for each caller if it is disabled.
 	Problems tree.Report
 	Findings []Finding
+	// Settings are those of the realm.
+	Settings []wire.SettingInForce
 
-	journey tree.Journey // without the scripts that the realm already has
+	journey       tree.Journey // without the scripts that the realm already has
+	before, after Content
 }
 
 // ReviewJourney returns the effects of publishing j, whose stored secrets may be null. It stores nothing.
@@ -37,15 +41,14 @@ func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tr
 	export := tree.Export{Journeys: []tree.Journey{withStoredSecrets(j, stored.Set)}}
 	r := &Review{
 		Problems: slices.Concat(tree.ValidateImport(stored.Set, export, nodes.Builtin())[0].Report, ValidateReferences(j, nil, &stored.Resources), validateCallers(stored.Set, export)),
-		Findings: AnalyzeCredentials(stored, export), journey: j,
+		Findings: AnalyzeCredentials(stored, export), journey: j, before: stored, after: stored.withJourney(j),
 	}
 	r.journey.Scripts = maps.Clone(j.Scripts)
 	maps.DeleteFunc(r.journey.Scripts, stored.hasScript)
-	skippedFactor, err := validateSecondFactor(ctx, c, realmPath, stored.Set.WithExport(export), j.Tree.Name)
-	if err != nil {
-		return nil, err
+	if r.Settings, err = c.SettingsInForce(ctx, realmPath); err != nil {
+		return nil, fmt.Errorf("read the realm's settings: %w", err)
 	}
-	r.Problems = slices.Concat(r.Problems, skippedFactor, validateReplacedScripts(stored, r.journey))
+	r.Problems = slices.Concat(r.Problems, validateSecondFactor(r.Settings, r.after.Set, j.Tree.Name), validateReplacedScripts(stored, r.journey))
 	body, err := encodeJourney(r.journey)
 	if err == nil {
 		r.Preview, err = c.PreviewJourney(ctx, realmPath, j.Tree.Name, body, client.JourneyOptions{Force: true, Prune: true})
@@ -53,7 +56,31 @@ func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tr
 	if err != nil && (!client.IsStatus(err, http.StatusBadRequest) || r.Problems.Err() == nil) {
 		return nil, err
 	}
+	if err := r.addSyntaxErrors(ctx, c, realmPath); err != nil {
+		return nil, err
+	}
 	return r, nil
+}
+
+// addSyntaxErrors turns the preview's warnings about scripts that do not compile into errors. A broken journey can
+// still be disabled, unless that also changes a script, which other journeys may share.
+func (r *Review) addSyntaxErrors(ctx context.Context, c *client.Client, realmPath string) error {
+	if len(r.Warnings) == 0 || !r.journey.Tree.Enabled && len(r.journey.Scripts) == 0 {
+		return nil
+	}
+	complete, _ := r.after.Journey(r.journey.Tree.Name)
+	report, err := validateSyntax(ctx, c, realmPath, complete)
+	r.Problems = append(report, r.Problems...)
+	r.Warnings = slices.DeleteFunc(r.Warnings, func(warning string) bool {
+		return slices.ContainsFunc(report, func(p tree.Problem) bool { return p.Text == warning })
+	})
+	return err
+}
+
+// Versions returns any journey of the realm before and after the publication, in the form of FetchWithDependencies.
+// before is nil for a new journey.
+func (r *Review) Versions(name string) (before, after []tree.Journey) {
+	return r.before.bundleWithDependencies(name), r.after.bundleWithDependencies(name)
 }
 
 // Publish stores the reviewed journey, and deletes the nodes that it leaves unused. base is the revision that

@@ -1,14 +1,11 @@
 package journeys
 
 import (
-	"context"
-	"fmt"
 	"slices"
 
 	"sojourn/actors/analysis"
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
-	"sojourn/http/client"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 )
@@ -18,22 +15,18 @@ const kindSkippedFactor tree.Kind = "skipped-factor"
 
 // validateSecondFactor warns if users who have a second factor can complete the named journey without it. It
 // warns only if the realm's mfa.mode is builtIn, and the journey is not built in.
-func validateSecondFactor(ctx context.Context, c *client.Client, realmPath string, set *tree.Set, name string) (tree.Report, error) {
+func validateSecondFactor(settings []wire.SettingInForce, set *tree.Set, name string) tree.Report {
 	if t := set.Trees[name]; t.BuiltIn() || t.NoSession || !analysis.CanSkipSecondFactor(set, name, nodes.Builtin()) {
-		return nil, nil
-	}
-	settings, err := c.SettingsInForce(ctx, realmPath)
-	if err != nil {
-		return nil, fmt.Errorf("read the setting mfa.mode: %w", err)
+		return nil
 	}
 	if !slices.ContainsFunc(settings, func(s wire.SettingInForce) bool {
 		return s.Document == realm.DocumentSojourn && s.Setting == "mfa.mode" && string(s.Value) == `"builtIn"`
 	}) {
-		return nil, nil
+		return nil
 	}
 	return tree.Report{{
 		Severity: tree.Warning, Kind: kindSkippedFactor, Tree: name,
 		Text: "users who have a second factor can sign in without it, because this is not a built-in journey: " +
 			"add a node for each kind of second factor, or set the realm's mfa.mode to enrolled",
-	}}, nil
+	}}
 }
