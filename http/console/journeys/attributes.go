@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,6 +76,9 @@ func (c *attributeControl) selectFieldType() {
 		c.Type, c.Checked = ui.Checkbox, c.shown != ""
 	case c.notation == asLines:
 		c.Type, c.Help = ui.TextArea, c.Help+" Enter one value on each line."
+	case c.isLocalized():
+		c.Type = ui.TextArea
+		c.Help += ` Enter the English text, and each translation on its own line, such as "de: Hallo".`
 	case c.notation == asEntries:
 		c.Type, c.Help = ui.TextArea, c.Help+` Enter "name: value" on each line.`
 	case c.notation == asJSON:
@@ -185,6 +189,25 @@ func parseEntries(text string) (json.RawMessage, error) {
 	return amjson.Marshal(entries)
 }
 
+// isLocalized reports whether the attribute is a text with its translations. Only its description says so.
+func (c *attributeControl) isLocalized() bool {
+	return c.notation == asEntries && strings.Contains(c.Help, "by locale")
+}
+
+var localePattern = regexp.MustCompile(`^[a-z]{2,3}([-_][A-Za-z0-9]{2,8})*\s*:`)
+
+// addDefaultLocale marks each line of text as English, unless it starts with a locale or with a stored entry's name.
+func (c *attributeControl) addDefaultLocale(text string) string {
+	stored, _ := amjson.Object(c.stored) // an unset attribute has no entries
+	lines := ui.SplitLines(text)
+	for i, line := range lines {
+		if name, _, _ := strings.Cut(line, ":"); stored[name] == nil && !localePattern.MatchString(line) {
+			lines[i] = "en: " + line
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 // newRemovalField returns the checkbox that removes the control's secret.
 func (c *attributeControl) newRemovalField() ui.Field {
 	return ui.Field{Type: ui.Checkbox, Name: "remove-" + c.property.Name, Label: "Remove the value of " + c.Label}
@@ -199,6 +222,9 @@ func (c *attributeControl) readValue(r *ui.Request) (_ json.RawMessage, isChange
 	text := r.RawField(c.Name)
 	if text == c.shown {
 		return nil, false, nil
+	}
+	if c.isLocalized() {
+		text = c.addDefaultLocale(text)
 	}
 	value, err := parseAttribute(c.notation, text)
 	if err != nil {

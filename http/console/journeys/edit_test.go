@@ -155,6 +155,18 @@ func TestScriptFormRetainsAnotherChange(t *testing.T) {
 	}
 }
 
+func TestLocalizedTextNeedsNoLocale(t *testing.T) {
+	s, chief := newServer(t)
+	s.storeJourney("Ask", true, node{"Say", "MessageNode", `"message":{"DE":"Hallo"},`, nil})
+	for _, tc := range [][2]string{
+		{"Tell us more\nDE: Mehr", `{"DE":"Mehr","en":"Tell us more"}`},
+		{"Step 2: your details\npt-BR: Passo 2: dados", `{"en":"Step 2: your details","pt-BR":"Passo 2: dados"}`},
+	} {
+		chief.Get(editorPath("Ask", "Say")).Submit("Apply", url.Values{"attribute-message": {tc[0]}}).Expect(http.StatusOK)
+		s.expectAttributes("Ask", "Say", map[string]string{"message": tc[1]})
+	}
+}
+
 func TestDraftWithoutChangesFollowsThePublishedJourney(t *testing.T) {
 	s, chief := newServer(t)
 	stale := chief.Get(editorPath("Factor", "Restart")).Submit("Remove", nil).Submit("Undo", nil)
