@@ -3,6 +3,7 @@ package journeys
 import (
 	"html/template"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"sojourn/actors/diagram"
@@ -10,6 +11,7 @@ import (
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/journeys"
+	"sojourn/internal/realm"
 )
 
 // view is the data of the pages that show one journey. Their parameters are:
@@ -199,3 +201,19 @@ func (s screen) addDiagram(v *view, path string) (err error) {
 
 // IsPublished reports whether the journey has a published version.
 func (v *view) IsPublished() bool { return v.Draft == nil || v.Draft.Base != "" }
+
+// LoginURL returns the path of the login page that runs the journey, or "" if no login can start with it.
+func (d diagramView) LoginURL() string {
+	if !d.Enabled || d.InnerOnly || d.Transactional {
+		return ""
+	}
+	return d.request.Base() + "/XUI/?" + url.Values{"realm": {d.request.RealmPath()}, "service": {d.Name}}.Encode()
+}
+
+// MakeDefaultURL returns the URL of the setting for the realm's default journey, or "" if there is nothing to change.
+func (d diagramView) MakeDefaultURL() string {
+	if d.IsDefault || !d.request.CanConfigure() {
+		return ""
+	}
+	return d.request.URL("/settings/edit", "service", realm.DocumentAuthentication, "name", "core.orgConfig")
+}
