@@ -2,7 +2,7 @@
 // The diagram is an ordinary scrolling element with links. This script adds zooming, dragging and a search for nodes.
 const canvas = $('.canvas')
 const zoomStep = 1.25, minZoom = 0.05, maxZoom = 2
-const minReadableZoom = 0.55
+const minReadableZoom = 0.85 // at which the smallest text has about 10 px
 const dragThreshold = 4 // in pixels; a shorter movement is a click
 
 // The zoom factor is the ratio of the SVG's size to that of its viewBox.
