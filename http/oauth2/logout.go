@@ -29,7 +29,7 @@ func (s *Server) endSession(r *api.Request) error {
 	}
 	redirectURI, err := s.logout(r, params)
 	switch {
-	case errors.Is(err, errLogoutNeedsUser) && isBrowser:
+	case isBrowser && (errors.Is(err, errLogoutNeedsUser) || errors.Is(err, errUnregisteredReturn)):
 		redirectToLogoutPage(r, "")
 	case err != nil && isBrowser:
 		s.showErrorPage(r, err, paramsForResubmit(params))
@@ -142,6 +142,8 @@ func (s *Server) checkMayEndSession(r *api.Request, clientID string) error {
 	return err
 }
 
+var errUnregisteredReturn = newOAuthError(codeRedirectMismatch, "The post logout redirection URI provided does not match a pre-registered value.")
+
 // checkPostLogoutRedirect returns an error unless redirectURI is empty or is a registered
 // post-logout redirect URI of the client.
 func (s *Server) checkPostLogoutRedirect(r *api.Request, clientID, redirectURI string) error {
@@ -153,7 +155,7 @@ func (s *Server) checkPostLogoutRedirect(r *api.Request, clientID, redirectURI s
 		return err
 	}
 	if err != nil || !slices.Contains(c.PostLogoutRedirectURIs, redirectURI) {
-		return newOAuthError(codeRedirectMismatch, "The post logout redirection URI provided does not match a pre-registered value.")
+		return errUnregisteredReturn
 	}
 	return nil
 }

@@ -122,6 +122,10 @@ func TestLogoutShowsPagesToBrowsers(t *testing.T) {
 	if out := ask("id_token_hint=x"); !strings.HasPrefix(out.Body.String(), "fault: ") {
 		t.Errorf("with an invalid ID token: got %s, want the error page", out.Body)
 	}
+	unregistered := "id_token_hint=" + got.IDToken + "&post_logout_redirect_uri=https://app.example.com/other"
+	if to := ask(unregistered).Header().Get("Location"); to != page || !s.isSessionValid(token) {
+		t.Errorf("with an unregistered return URI: redirected to %q, want the logout page and a valid session", to)
+	}
 	if to := ask("id_token_hint=" + got.IDToken).Header().Get("Location"); to != page || s.isSessionValid(token) {
 		t.Errorf("with a valid ID token: redirected to %s, want the logout page and an ended session", to)
 	}
