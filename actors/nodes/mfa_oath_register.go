@@ -57,7 +57,7 @@ func readAppRegistrationConfig(c *node.Config) appRegistrationConfig {
 // readAppRegistrationConfig reads.
 func describeAppRegistrationAttributes() map[string]string {
 	return map[string]string{
-		"issuer":                "The service name that the authenticator app shows.",
+		"issuer":                "The service name that the authenticator app shows. The realm's `pages.name` replaces the server's host name.",
 		"bgColor":               "The background color of the account in the app, as a hex RGB value. Not all apps use it.",
 		"imgUrl":                "The URL of a logo for the account in the app. Not all apps use it.",
 		"generateRecoveryCodes": recoveryCodesHelp,
@@ -197,6 +197,7 @@ func (n oathRegistration) startRegistration(c *node.Context) (node.Action, error
 	if err != nil {
 		return nil, err
 	}
+	n.issuer = siteName(c, n.issuer)
 	uri := n.otpauthURI(secret, cmp.Or(firstAttributeValue(found.Identity, n.accountNameAttribute), found.Identity.Name, c.User()))
 	next := callback.NewConfirmation(callback.Information, []string{"Next"}, 0, 0)
 	if n.postponeStorage && isFollowedByVerifier(c) {

@@ -44,7 +44,7 @@ func describeWebAuthnRegistration() node.Help {
 		Category: node.CategoryMFA,
 		Purpose:  "Registers a passkey or security key (WebAuthn, FIDO2) for the user. Attestation certificates are not verified.",
 		Attributes: node.MergeMaps(describeWebAuthnAttributes(), map[string]string{
-			"relyingPartyName":      "The service name that the browser shows.",
+			"relyingPartyName":      "The service name that the browser shows. The realm's `pages.name` replaces the server's host name.",
 			"attestationPreference": "Must be `NONE`. PingAM's values `INDIRECT` and `DIRECT` are rejected, because attestation is not verified.",
 			"acceptedSigningAlgorithms": "The accepted signature algorithms, in order of preference. " +
 				"Each is one of `ES256`, `ES384`, `ES512`, `RS256`, `RS384`, `RS512`, `RS1` and `EdDSA` (or `EDDSA`).",
@@ -171,7 +171,8 @@ func (n webAuthnRegistration) requestCredential(c *node.Context, devices []facto
 	}
 	user := c.User()
 	options["userName"], options["displayName"], options["userId"] = user, cmp.Or(c.State.GetString(n.displayNameKey), user), passkey.UserHandle(user)
-	options["relyingPartyName"], options["attestationPreference"] = n.relyingPartyName, "none"
+	options["relyingPartyName"] = siteName(c, n.relyingPartyName)
+	options["attestationPreference"] = "none"
 	options["_authenticatorSelection"], options["authenticatorSelection"] = selection, jsonLiteral(selection)
 	options["_pubKeyCredParams"], options["pubKeyCredParams"] = algorithms, "[ "+strings.Join(jsSources, ", ")+" ]"
 	options["_excludeCredentials"], options["excludeCredentials"] = credentialDescriptors(devices)

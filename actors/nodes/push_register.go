@@ -142,7 +142,7 @@ func (n pushRegistration) startRegistration(c *node.Context) (node.Action, error
 // promptForScan shows the URI with the given prefix and parameters as a QR code, and makes the
 // client poll.
 func (n pushRegistration) promptForScan(c *node.Context, prefix string, user identity.Identity, params [][2]string) (node.Action, error) {
-	uri := buildRegistrationURI(prefix, n.issuer, cmp.Or(firstAttributeValue(user, n.accountNameAttribute), user.Name), params)
+	uri := buildRegistrationURI(prefix, siteName(c, n.issuer), cmp.Or(firstAttributeValue(user, n.accountNameAttribute), user.Name), params)
 	return n.promptWithQRCode(c, uri, callback.NewPollingWait(registrationPollInterval.Milliseconds(), defaultWaitMessage))
 }
 
@@ -158,6 +158,7 @@ func (n pushRegistration) challengePhone(c *node.Context, username string) ([][2
 		return nil, err
 	}
 	phone.Secret = factor.Secret(base64.StdEncoding.EncodeToString(random[:32]))
+	n.issuer = siteName(c, n.issuer)
 	pushed := node.Do(c, node.Push{Message: factor.PushMessage{
 		IsRegistration: true, User: username, Device: phone.WithExtraField(factor.FieldIssuer, n.issuer), Challenge: random[32:], Until: c.Now.Add(n.timeout),
 	}})

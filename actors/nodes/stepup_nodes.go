@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -105,11 +104,11 @@ func storedOATHVerifierType() node.Type {
 	return t
 }
 
-// appEnrollment is an OATH Registration node that uses the server's host name as the issuer.
+// appEnrollment is an OATH Registration node whose issuer is the realm's name, or else the server's.
 type appEnrollment struct{ oathRegistration }
 
 // appEnrollmentType returns the node type that enrolls an authenticator app during step-up
-// authentication. The app shows the server's host name as the issuer.
+// authentication.
 func appEnrollmentType() node.Type {
 	t := oathRegistrationType()
 	newRegistration := t.New
@@ -122,11 +121,10 @@ func appEnrollmentType() node.Type {
 	return t
 }
 
-// Process enrolls an authenticator app by showing a QR code that names the server's host as the
-// issuer. The outcome reports success or failure.
+// Process enrolls an authenticator app by showing a QR code. The outcome reports success or failure.
 func (n appEnrollment) Process(c *node.Context) (node.Action, error) {
 	if len(c.Answers) == 0 {
-		n.issuer = cmp.Or(node.Do(c, node.ReadValue{Name: "am.server.fqdn"}), "Account")
+		n.issuer = serverName(c)
 	}
 	return n.oathRegistration.Process(c)
 }

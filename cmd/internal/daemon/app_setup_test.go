@@ -1,8 +1,12 @@
 package daemon
 
 import (
+	"html"
+	"net/url"
 	"strings"
 	"testing"
+
+	"sojourn/internal/realm"
 )
 
 // The built-in journey tells the login page that it may show the QR code and the code field together.
@@ -12,5 +16,37 @@ func TestAppSetupAnnouncesItsCode(t *testing.T) {
 	s.addWithEmail("ann", "ann@example.com")
 	if step := s.requireOK(s.loginAs("AuthenticatorApp", "ann", firstPassword)); !strings.Contains(step.text, `{"name":"codeFollows","value":true}`) {
 		t.Errorf("the step with the QR code: %s", step.text)
+	}
+}
+
+const enrollmentPage = "?realm=/alpha&service=Login&requireMfa=true"
+
+// enrollmentURI signs a user in at a page that asks for an authenticator app, and returns what the QR code holds.
+func (b *formBrowser) enrollmentURI(name string) url.Values {
+	b.s.t.Helper()
+	b.open(enrollmentPage).submit("IDToken1", "IDToken1", name, "IDToken2", firstPassword).want("otpauth://")
+	_, uri, _ := strings.Cut(b.page, "otpauth://")
+	uri, _, _ = strings.Cut(uri, `"`)
+	_, query, _ := strings.Cut(html.UnescapeString(uri), "?")
+	values, err := url.ParseQuery(query)
+	if err != nil {
+		b.s.t.Fatal(err)
+	}
+	return values
+}
+
+func TestAppListsTheAccountUnderTheRealmsName(t *testing.T) {
+	t.Parallel()
+	s, _ := newPrintingServer(t, nil)
+	s.addWithEmail("ann", "ann@example.com")
+	if issuer := s.visit(enrollmentPage).enrollmentURI("ann").Get("issuer"); issuer != "login.example.com" {
+		t.Errorf("without a name, the issuer is %q", issuer)
+	}
+	s.set(realm.DocumentSojourn, `{"pages":{"name":"Shop"}}`)
+	if issuer := s.visit(enrollmentPage).enrollmentURI("ann").Get("issuer"); issuer != "Shop" {
+		t.Errorf("in a required enrollment, the issuer is %q", issuer)
+	}
+	if step := s.loginAs("AuthenticatorApp", "ann", firstPassword); !strings.Contains(step.text, "otpauth://totp/Shop:ann") {
+		t.Errorf("in a built-in journey: %s", step.text)
 	}
 }

@@ -20,7 +20,7 @@ import (
 func themeAttributes(t *realm.Theme) []attribute {
 	const group = "pages"
 	return []attribute{
-		stringAttr(group, "name", &t.Name, "string", checkNameLength).withDescription("The name of your organization or service, shown in page titles."),
+		stringAttr(group, "name", &t.Name, "string", checkNameLength).withDescription("The name of your organization or service, shown in page titles, authenticator apps and passkeys."),
 		stringAttr(group, "logo", &t.Logo, "image data URL of at most 16 KiB, or a path on this site", realm.CheckLogo).withDescription("The logo at the top of the login pages."),
 		stringAttr(group, "accent", &t.Accent, "color, such as `#17604f`", realm.CheckAccent).
 			withDescription("The color of links and of the primary button. Dark mode uses a lighter variant. A color with too little contrast is rejected."),
