@@ -241,6 +241,8 @@ func randomResult(random *rand.Rand, effect any) any {
 		return node.FederatedIdentity{}
 	case node.Push, node.FindPush:
 		return node.PushResult{}
+	case node.DeriveSecret:
+		return make([]byte, 16)
 	case node.ReadValue:
 		return ""
 	case node.SealCookie:

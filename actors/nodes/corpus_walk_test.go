@@ -460,6 +460,8 @@ func (w *walker) results(e any) []any {
 	case node.SendHTTPRequest:
 		known := fmt.Sprintf("%X", sha1.Sum([]byte("correct Horse 1")))[5:] + ":5" // a Have I Been Pwned entry for the password
 		return []any{node.HTTPResult{Response: script.Response{Status: 200, Body: `{"status":"approved"}`}}, node.HTTPResult{Response: script.Response{Status: 200, Body: known}}, node.HTTPResult{ErrorMessage: "away"}}
+	case node.DeriveSecret:
+		return []any{make([]byte, 16)}
 	case node.ReadValue:
 		return []any{rootCAPEM(w.t)}
 	case node.OpenCookie:

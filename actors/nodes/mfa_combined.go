@@ -83,8 +83,11 @@ func (n combinedRegistration) startRegistration(c *node.Context) (node.Action, e
 	if err != nil {
 		return nil, err
 	}
-	secret, err := n.oath.createPendingDevice(c)
+	secret, err := n.oath.randomSecret(c) // the push challenge works once, so a new login needs a new scan anyway
 	if err != nil {
+		return nil, err
+	}
+	if err := n.oath.createPendingDevice(c, secret); err != nil {
 		return nil, err
 	}
 	kind, codeParams := n.oath.codeParameters(secret, "") // the push parameters name the issuer, in base64url

@@ -193,8 +193,11 @@ func (n oathRegistration) startRegistration(c *node.Context) (node.Action, error
 	if !found.OK && !n.postponeStorage {
 		return nil, errNoUser
 	}
-	secret, err := n.createPendingDevice(c)
+	secret, err := n.secretFor(c, found.Identity)
 	if err != nil {
+		return nil, err
+	}
+	if err := n.createPendingDevice(c, secret); err != nil {
 		return nil, err
 	}
 	n.issuer = siteName(c, n.issuer)
@@ -216,18 +219,16 @@ func isFollowedByVerifier(c *node.Context) bool {
 	return strings.TrimPrefix(next.Type, "product-") == "OathTokenVerifierNode"
 }
 
-// createPendingDevice generates a secret, and saves an authenticator app with it in transient state.
-func (n oathRegistration) createPendingDevice(c *node.Context) ([]byte, error) {
-	secret, err := randomBytes(c, (n.secretLength+1)/2, "a secret")
-	if err != nil {
-		return nil, err
-	}
+// createPendingDevice saves an authenticator app with the secret in transient state.
+func (n oathRegistration) createPendingDevice(c *node.Context, secret []byte) error {
 	device, err := newDevice(c, "Authenticator app")
 	if err != nil {
-		return nil, err
+		return err
 	}
-	device.Secret, device.Checksum, device.Offset = factor.Secret(hex.EncodeToString(secret)), n.checksum, n.truncationOffset
-	return secret, putPendingOATHDevice(c, device)
+	device.Secret = factor.Secret(hex.EncodeToString(secret))
+	device.Checksum = n.checksum
+	device.Offset = n.truncationOffset
+	return putPendingOATHDevice(c, device)
 }
 
 // otpauthURI returns the otpauth:// URI that enrolls secret in an authenticator app, in the format

@@ -84,6 +84,7 @@ func storeOATHDevice(c *node.Context, device factor.Device, withRecoveryCodes bo
 	c.State.Remove(keyOATHRecoveryEnabled)
 	outcome, err := enrollDevice(c, device, factor.OATH, withRecoveryCodes, 0)
 	if outcome == outcomeSuccess {
+		forgetAppSeed(c)
 		return node.Goto(mfaSuccess), err
 	}
 	return node.Goto(mfaFailure), err

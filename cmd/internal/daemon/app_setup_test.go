@@ -1,12 +1,17 @@
 package daemon
 
 import (
+	"encoding/base32"
+	"encoding/hex"
 	"html"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"sojourn/internal/realm"
+	"sojourn/internal/users/factor"
+	"sojourn/internal/users/identity"
 )
 
 // The built-in journey tells the login page that it may show the QR code and the code field together.
@@ -48,5 +53,33 @@ func TestAppListsTheAccountUnderTheRealmsName(t *testing.T) {
 	}
 	if step := s.loginAs("AuthenticatorApp", "ann", firstPassword); !strings.Contains(step.text, "otpauth://totp/Shop:ann") {
 		t.Errorf("in a built-in journey: %s", step.text)
+	}
+}
+
+func TestEnrollmentRetainsItsSecretInOneBrowser(t *testing.T) {
+	t.Parallel()
+	s, _ := newPrintingServer(t, nil)
+	s.addWithEmail("ann", "ann@example.com")
+	s.addWithEmail("bob", "bob@example.com")
+	browser := s.visit(enrollmentPage)
+	scanned := browser.enrollmentURI("ann").Get("secret")
+	if browser.enrollmentURI("bob").Get("secret") == scanned || s.visit(enrollmentPage).enrollmentURI("ann").Get("secret") == scanned {
+		t.Error("another user or another browser gets the same secret")
+	}
+	if again := browser.enrollmentURI("ann").Get("secret"); again != scanned {
+		t.Fatalf("a second login shows the secret %s instead of %s", again, scanned)
+	}
+	secret, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(scanned)
+	if err != nil {
+		t.Fatal(err)
+	}
+	code := factor.Generator{Secret: factor.Secret(hex.EncodeToString(secret))}.TOTPCode(time.Now(), 30*time.Second)
+	browser.submit("IDToken1", "IDToken1", code, "IDToken2", "0").want("recovery-codes.txt")
+	removal := identity.SetAttributes{Attributes: map[string][]string{string(factor.OATH): nil}}
+	if _, err := s.store.UpdateIdentity(s.context(), alphaRealm, "ann", removal); err != nil {
+		t.Fatal(err)
+	}
+	if browser.enrollmentURI("ann").Get("secret") == scanned {
+		t.Error("the replacement of a removed app gets its secret")
 	}
 }

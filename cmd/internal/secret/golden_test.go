@@ -10,6 +10,7 @@ func fixedKeys() map[Purpose]string {
 		TokenMark:    "a9a6124c253e68bd8eed04e2250c8ea11e37afe8544c9dddc6c1ca7f452bae27",
 		Handle:       "4dcc36852c63690f405eae2f47f4db8942065221baf7c760c739b38fb2f9e4d2",
 		AnswerDigest: "fdfccc9e37ccee5c5c2707546a3b462f3ad8a4fe39cff4ad9c240fa3d3e75976",
+		AppSecrets:   "fe34b6c0e6ad5517194266cb8f5953ae594ec05cc4390a77b251d2b7352b864f",
 		Operator:     "035a667a0d66e25ce740f0f7df72ab1f5f11517d6ff13910354935512ba4cd11",
 		Jobs:         "375291c575ba18ef69e3f1f8c42405e2cf6b1d2426df87c4dabbb1cbd2b92062",
 		ACME:         "1f339e9264ef545e6be02ba51d4a8ac26b7ec406aa8a97d9a3590991c1ca3fb0",

@@ -172,6 +172,7 @@ const (
 	Handle       Purpose = "sojourn/1/session-handle"
 	AnswerDigest Purpose = "sojourn/1/answer-digest"
 	PageAnswers  Purpose = "sojourn/1/page-answers"
+	AppSecrets   Purpose = "sojourn/1/app-secrets"
 	Operator     Purpose = "sojourn/1/operator-token"
 	AtRest       Purpose = "sojourn/1/at-rest"
 	Backup       Purpose = "sojourn/1/backup"

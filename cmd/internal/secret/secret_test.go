@@ -191,5 +191,5 @@ func FuzzParse(f *testing.F) {
 
 // Purposes returns all key purposes.
 func Purposes() []Purpose {
-	return []Purpose{AuthID, TokenSecret, TokenMark, Handle, AnswerDigest, Operator, AtRest, Backup, Gossip, MemberCA, PageAnswers, UserMark, Jobs, ACME, LocalTLS}
+	return []Purpose{AuthID, TokenSecret, TokenMark, Handle, AnswerDigest, Operator, AtRest, Backup, Gossip, MemberCA, PageAnswers, UserMark, Jobs, ACME, LocalTLS, AppSecrets}
 }
