@@ -1,6 +1,8 @@
 package journey
 
 import (
+	"time"
+
 	"sojourn/actors/account"
 	"sojourn/actors/node"
 	"sojourn/internal/users/identity"
@@ -12,11 +14,13 @@ var errInvitation = node.Refusal{ //nolint:gochecknoglobals // an error value, w
 }
 
 // authorizeInvitedChange returns nil if a login that accepts an invitation may change the account's
-// credentials. The invitation must still be pending, unless this login has already stored the password.
+// credentials. The invitation must still be pending, unless this login has already stored the password
+// or linked an identity provider.
 // An enrolled second factor is required whatever the realm's settings.
 func (s *State) authorizeInvitedChange(env Env, user identity.Identity) error {
 	invitation, _ := account.PendingInvitation(user, env.Settings, env.Now)
-	if !invitation.Matches(s.Values.GetString(node.KeyInvitation)) && user.Revocation().By != env.JourneyID.Mark() {
+	isAccepted := user.Revocation().By == env.JourneyID.Mark() || s.evidenceFor(user.Name).Methods.WithoutRemoved(user, time.Time{}).Has(account.IdentityProvider)
+	if !isAccepted && !invitation.Matches(s.Values.GetString(node.KeyInvitation)) {
 		return errInvitation
 	}
 	if gap := account.Check(user, s.combinedMethods(env, user.Name), account.Requirement{Enrolled: true}); gap != account.Satisfied {

@@ -1,7 +1,9 @@
 package nodes
 
 import (
+	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"sojourn/actors/account"
@@ -29,16 +31,16 @@ var errInvalidInvitation = node.Refusal{ //nolint:gochecknoglobals // sentinel e
 }
 
 // newInvitationBuilder returns the function that builds the journey in which an invited user chooses a
-// password or a passkey.
+// password, a passkey or an identity provider.
 func newInvitationBuilder(publicTypes *node.Registry) node.InvitationBuilder {
-	types := publicTypes.Extend(invitationCheckType(), credentialChoiceType(), firstPasswordType()).WithStepUps(newStepUpBuilder(publicTypes))
+	types := publicTypes.Extend(invitationCheckType(), credentialChoiceType(), firstPasswordType(), firstLinkType()).WithStepUps(newStepUpBuilder(publicTypes))
 	return func(siteName string, loginNodes map[tree.NodeID]tree.Config) (*tree.Set, *node.Registry) {
 		names, nodes := map[tree.NodeID]string{}, invitationNodes(siteName, loginNodes)
 		for i, n := range nodes { // a main journey needs UUIDs as node IDs
 			nodes[i].id = tree.DerivedID(tree.InvitationJourney, string(n.id))
 			names[nodes[i].id] = string(n.id)
 			for outcome, next := range n.next {
-				if next != tree.Success {
+				if next != tree.Success && next != tree.Failure {
 					n.next[outcome] = tree.DerivedID(tree.InvitationJourney, string(next))
 				}
 			}
@@ -57,7 +59,7 @@ func newInvitationBuilder(publicTypes *node.Registry) node.InvitationBuilder {
 
 // invitationNodes returns the nodes of the journey for invitations. It offers a passkey only if one of
 // loginNodes lets users sign in with only a passkey, because the user could not sign in again
-// otherwise.
+// otherwise. The same holds for identity providers.
 func invitationNodes(siteName string, loginNodes map[tree.NodeID]tree.Config) []stepUpNode {
 	const check, choose, password, store, passkey, codes = "Check the invitation", "Password or passkey", "Choose a password", "Store the password", "Create a passkey", "Show recovery codes"
 	passkeyLogins := maps.Clone(loginNodes)
@@ -67,14 +69,26 @@ func invitationNodes(siteName string, loginNodes map[tree.NodeID]tree.Config) []
 	})
 	registration := inheritAttributes(passkeyLogins, "WebAuthn", "relyingPartyDomain", "origins", "asScript")
 	maps.Copy(registration, attributes{"relyingPartyName": siteName, "requiresResidentKey": true, "userVerificationRequirement": "REQUIRED"})
-	return []stepUpNode{
+	offers := attributes{"offerPasskey": len(passkeyLogins) > 0}
+	choices := connections{choosePassword: password, choosePasskey: passkey}
+	var providerNodes []stepUpNode
+	if slices.ContainsFunc(slices.Collect(maps.Values(loginNodes)), isProviderHandler) {
+		offers["offerProviders"] = true
+		choices[chooseProvider] = "Sign in at the identity provider"
+		providerNodes = invitationProviderNodes(choices[chooseProvider], choose)
+	}
+	return append([]stepUpNode{
 		{check, invitationCheckName, nil, connections{node.Next: choose}},
-		{choose, credentialChoiceName, attributes{"offerPasskey": len(passkeyLogins) > 0}, connections{choosePassword: password, choosePasskey: passkey}},
+		{choose, credentialChoiceName, offers, choices},
 		{password, firstPasswordName, attributes{"validateInput": true}, connections{node.Next: store}},
 		{store, "PatchObjectNode", nil, connections{outcomePatched: tree.Success, outcomeFailureUpper: password}},
 		{passkey, "WebAuthnRegistrationNode", registration, connections{outcomeSuccess: codes, outcomeFailure: choose, outcomeClientError: choose, outcomeUnsupported: choose}},
 		{codes, "RecoveryCodeDisplayNode", nil, connections{node.Next: tree.Success}},
-	}
+	}, providerNodes...)
+}
+
+func isProviderHandler(c tree.Config) bool {
+	return strings.HasPrefix(tree.BaseType(c.Type), "SocialProviderHandlerNode")
 }
 
 // invitationCheck is the node that validates the invitation in the login's first request, and
@@ -106,36 +120,65 @@ func (invitationCheck) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), nil
 }
 
-// credentialChoice is the node that lets an invited user choose between a password and a passkey.
-type credentialChoice struct{ offerPasskey bool }
+// credentialChoice is the node that lets an invited user choose how to sign in.
+type credentialChoice struct{ offerPasskey, offerProviders bool }
 
 func credentialChoiceType() node.Type {
 	return node.Type{
 		Name: credentialChoiceName,
 		New: func(c *node.Config) (node.Node, error) {
-			c.Outcomes(choosePassword, choosePasskey)
-			return credentialChoice{offerPasskey: c.Bool("offerPasskey", "Offer Passkey")}, nil
+			c.Outcomes(choosePassword, choosePasskey, chooseProvider)
+			return credentialChoice{offerPasskey: c.Bool("offerPasskey", "Offer Passkey"), offerProviders: c.Bool("offerProviders", "Offer Providers")}, nil
 		},
 	}
 }
 
-// Process takes the outcome "password" or "passkey". A user who has a second factor is asked for it first.
+// credentialOption is one button of a credentialChoice.
+type credentialOption struct {
+	outcome         tree.Outcome
+	label, provider string
+}
+
+func (n credentialChoice) listOptions(c *node.Context, texts invitationTexts) []credentialOption {
+	options := []credentialOption{{outcome: choosePassword, label: texts.password}}
+	if n.offerPasskey {
+		options = append(options, credentialOption{outcome: choosePasskey, label: texts.passkey})
+	}
+	for _, p := range c.Settings.IdentityProviders {
+		if n.offerProviders && !p.Disabled {
+			options = append(options, credentialOption{outcome: chooseProvider, label: fmt.Sprintf(texts.signInWith, p.DisplayName()), provider: p.Name})
+		}
+	}
+	return options
+}
+
+// Process takes the outcome "password", "passkey" or "provider". A user who has a second factor is asked for it first.
 func (n credentialChoice) Process(c *node.Context) (node.Action, error) {
+	texts := lookupInvitationTexts(c)
+	options := n.listOptions(c, texts)
 	if len(c.Answers) > 0 {
-		pressed, err := c.Answer(1).Index(0, 2)
+		pressed, err := c.Answer(1).Index(0, len(options))
 		if err != nil {
 			return nil, err
 		}
-		return node.Goto([]tree.Outcome{choosePassword, choosePasskey}[pressed]), nil
+		c.State.PutShared(keySelectedProvider, options[pressed].provider)
+		return node.Goto(options[pressed].outcome), nil
 	}
 	node.Do(c, node.Lookup{User: c.User(), BeforeChange: true})
-	if !n.offerPasskey {
+	if len(options) == 1 {
 		return node.Goto(choosePassword), nil
 	}
-	texts := lookupInvitationTexts(c)
+	question := texts.question
+	if n.offerPasskey {
+		question += " " + texts.aboutPasskeys
+	}
+	labels := make([]string, len(options))
+	for i, option := range options {
+		labels[i] = option.label
+	}
 	return node.Ask{Header: texts.header, Callbacks: []callback.Callback{
-		callback.NewTextOutput(callback.Information, texts.question),
-		callback.NewConfirmation(callback.Information, []string{texts.password, texts.passkey}, 0, 0),
+		callback.NewTextOutput(callback.Information, question),
+		callback.NewConfirmation(callback.Information, labels, 0, 0),
 	}}, nil
 }
 
@@ -164,15 +207,30 @@ func (n firstPassword) Process(c *node.Context) (node.Action, error) {
 }
 
 // invitationTexts holds the translated strings of the invitation journey for one language.
-type invitationTexts struct{ header, question, password, passkey string }
+type invitationTexts struct{ header, question, aboutPasskeys, password, passkey, signInWith string }
 
 func lookupInvitationTexts(c *node.Context) invitationTexts {
 	all := map[string]invitationTexts{
-		"en": {"Set up your account", "How do you want to sign in? A passkey uses your fingerprint, face or screen lock.", "Choose a password", "Create a passkey"},
-		"de": {"Richten Sie Ihr Konto ein", "Wie möchten Sie sich anmelden? Ein Passkey nutzt Ihren Fingerabdruck, Ihr Gesicht oder Ihre Displaysperre.", "Passwort wählen", "Passkey erstellen"},
-		"fr": {"Configurez votre compte", "Comment voulez-vous vous connecter ? Une clé d’accès utilise votre empreinte, votre visage ou le verrouillage de l’écran.", "Choisir un mot de passe", "Créer une clé d’accès"},
-		"es": {"Configure su cuenta", "¿Cómo quiere iniciar sesión? Una llave de acceso usa su huella, su cara o el bloqueo de pantalla.", "Elegir una contraseña", "Crear una llave de acceso"},
-		"ar": {"إعداد حسابك", "كيف تريد تسجيل الدخول؟ يستخدم مفتاح المرور بصمتك أو وجهك أو قفل الشاشة.", "اختيار كلمة مرور", "إنشاء مفتاح مرور"},
+		"en": {
+			header: "Set up your account", question: "How do you want to sign in?", aboutPasskeys: "A passkey uses your fingerprint, face or screen lock.",
+			password: "Choose a password", passkey: "Create a passkey", signInWith: "Sign in with %s",
+		},
+		"de": {
+			header: "Richten Sie Ihr Konto ein", question: "Wie möchten Sie sich anmelden?", aboutPasskeys: "Ein Passkey nutzt Ihren Fingerabdruck, Ihr Gesicht oder Ihre Displaysperre.",
+			password: "Passwort wählen", passkey: "Passkey erstellen", signInWith: "Mit %s anmelden",
+		},
+		"fr": {
+			header: "Configurez votre compte", question: "Comment voulez-vous vous connecter ?", aboutPasskeys: "Une clé d’accès utilise votre empreinte, votre visage ou le verrouillage de l’écran.",
+			password: "Choisir un mot de passe", passkey: "Créer une clé d’accès", signInWith: "Se connecter avec %s",
+		},
+		"es": {
+			header: "Configure su cuenta", question: "¿Cómo quiere iniciar sesión?", aboutPasskeys: "Una llave de acceso usa su huella, su cara o el bloqueo de pantalla.",
+			password: "Elegir una contraseña", passkey: "Crear una llave de acceso", signInWith: "Iniciar sesión con %s",
+		},
+		"ar": {
+			header: "إعداد حسابك", question: "كيف تريد تسجيل الدخول؟", aboutPasskeys: "يستخدم مفتاح المرور بصمتك أو وجهك أو قفل الشاشة.",
+			password: "اختيار كلمة مرور", passkey: "إنشاء مفتاح مرور", signInWith: "تسجيل الدخول باستخدام %s",
+		},
 	}
 	return all[node.PickLanguage(all, c.Request.Locales)]
 }

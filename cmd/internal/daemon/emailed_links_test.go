@@ -42,7 +42,7 @@ func (b *formBrowser) request(method, target string, form url.Values) *formBrows
 	r.Close = true
 	r.Header.Set("Sec-Fetch-Dest", "document")
 	for name, value := range b.cookies {
-		r.Header.Add("Cookie", name+"="+value)
+		r.AddCookie(&http.Cookie{Name: name, Value: value})
 	}
 	a := b.s.send(r)
 	for _, c := range (&http.Response{Header: a.header}).Cookies() {
