@@ -90,8 +90,8 @@ type Decision struct {
 	Progress Progress
 }
 
-// Decide checks the account's state, the role, the login and the groups, in that order. user is the
-// zero value if there is no account.
+// Decide checks the account's state, the role, the login, the groups and the factors, in that order.
+// user is the zero value if there is no account.
 func Decide(req *Request, user *identity.Identity) Decision {
 	if outcome := req.checkAccount(user); outcome != Allowed {
 		return Decision{Outcome: outcome}
@@ -103,11 +103,13 @@ func Decide(req *Request, user *identity.Identity) Decision {
 	if role > realm.User && req.methods(user).HasLostAllProof(*user, time.Time{}) {
 		return Decision{Outcome: Revoked}
 	}
-	if d := req.checkLogin(req.missingMFA(user)); d.Outcome != Allowed {
-		return d
-	}
-	if len(req.Rule.Groups) > 0 && !req.Rule.Groups.Allows(user.GroupsAndDNs()) {
+	d := req.checkLogin(req.missingMFA(user))
+	isSameUser := d.Outcome == Allowed || d.Outcome == NeedsMFA // any other login may change the user or the groups
+	if isSameUser && len(req.Rule.Groups) > 0 && !req.Rule.Groups.Allows(user.GroupsAndDNs()) {
 		return Decision{Outcome: NotInGroup}
+	}
+	if d.Outcome != Allowed {
+		return d
 	}
 	return Decision{Outcome: Allowed, Role: role}
 }

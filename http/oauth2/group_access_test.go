@@ -34,6 +34,20 @@ func TestGroupRuleAtAuthorization(t *testing.T) {
 	}
 }
 
+// A user whom the client would refuse anyway does not have to enroll a second factor first.
+func TestGroupRuleComesBeforeTheClientsMFA(t *testing.T) {
+	s := newFixture(t)
+	s.clients["app"].AllowedGroups = realm.AllowedGroups{"staff"}
+	s.clients["app"].RequireMFA = true
+	if _, login := s.authorize(""); login.Has("requireMfa") {
+		t.Errorf("the first login has the parameters %v", login)
+	}
+	cookie, _ := s.login("ann")
+	if page, _ := s.authorize(cookie); page != "ann may not use app" {
+		t.Errorf("authorization leads to %s", page)
+	}
+}
+
 func TestGroupRuleUsesCurrentGroupsForCodesAndRefreshTokens(t *testing.T) {
 	const dn = "cn=staff,ou=groups,dc=example"
 	s := newFixture(t)

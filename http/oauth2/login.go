@@ -90,9 +90,11 @@ func (f *authorizeFlow) replaceSession(sess session.Session) error {
 }
 
 // firstLogin returns the login for a request without a usable session. The login applies the realm's
-// MFA policy by itself, so only the client's requirement is passed on.
+// MFA policy by itself, so only the client's requirement is passed on. With allowed groups, even that
+// waits until the user is known, so that nobody enrolls a second factor only to be refused.
 func (f *authorizeFlow) firstLogin() loginRedirect {
-	return loginRedirect{journey: cmp.Or(f.client.Journey, f.validated.journey, f.validated.suggestedJourney), requirement: account.Requirement{MFA: f.client.RequireMFA}}
+	required := account.Requirement{MFA: f.client.RequireMFA && len(f.client.AllowedGroups) == 0}
+	return loginRedirect{journey: cmp.Or(f.client.Journey, f.validated.journey, f.validated.suggestedJourney), requirement: required}
 }
 
 // redirectToLogin redirects the user to the login page, which returns to this authorization request

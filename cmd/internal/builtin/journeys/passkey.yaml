@@ -23,11 +23,11 @@ journeys:
           es: Iniciar sesión
           ar: تسجيل الدخول
         pageDescription:
-          en: If you do not have your passkey, enter your password. You can then use a recovery code.
-          de: Wenn Sie Ihren Passkey nicht haben, geben Sie Ihr Passwort ein. Danach können Sie einen Wiederherstellungscode verwenden.
-          fr: Si vous n’avez pas votre clé d’accès, saisissez votre mot de passe. Vous pourrez ensuite utiliser un code de récupération.
-          es: Si no tiene su llave de acceso, escriba su contraseña. Después podrá usar un código de recuperación.
-          ar: إن لم يكن معك مفتاح المرور فأدخل كلمة المرور. يمكنك بعد ذلك استخدام رمز استرداد.
+          en: If you do not have your passkey, enter your password. If you have none, set one with “Forgot your password?”. You can then use a recovery code.
+          de: Wenn Sie Ihren Passkey nicht haben, geben Sie Ihr Passwort ein. Wenn Sie keines haben, legen Sie über „Passwort vergessen?“ eines fest. Danach können Sie einen Wiederherstellungscode verwenden.
+          fr: Si vous n’avez pas votre clé d’accès, saisissez votre mot de passe. Si vous n’en avez pas, créez-en un avec « Mot de passe oublié ? ». Vous pourrez ensuite utiliser un code de récupération.
+          es: Si no tiene su llave de acceso, escriba su contraseña. Si no tiene ninguna, cree una con «¿Olvidó su contraseña?». Después podrá usar un código de recuperación.
+          ar: إن لم يكن معك مفتاح المرور فأدخل كلمة المرور. وإن لم تكن لديك كلمة مرور فأنشئها عبر «هل نسيت كلمة المرور؟». يمكنك بعد ذلك استخدام رمز استرداد.
         nodes: [UsernameCollectorNode, PasswordCollectorNode]
         then: Find by address
       Find by address:
