@@ -136,7 +136,7 @@ func (req *Request) missingMFA(user *identity.Identity) account.Requirement {
 	need.MFA = need.MFA || account.PolicyRequiresMFA(req.Settings, *user)
 	need.Enrolled = need.Enrolled || req.Settings.MFA.Mode == realm.MFAEnrolled
 	isTrivial := need == account.Requirement{} || need == account.Requirement{Enrolled: true} && !account.HasSecondFactor(*user) // saves parsing the methods
-	if isTrivial || req.MethodsUnknown || account.Check(*user, req.methods(user), need) == account.Satisfied {
+	if isTrivial || req.MethodsUnknown || account.CheckLogin(req.Settings, *user, req.methods(user), need) == account.Satisfied {
 		return account.Requirement{}
 	}
 	return need

@@ -40,6 +40,9 @@ const (
 	NeedsPassword
 	NeedsSecondFactor
 	NeedsEnrollment
+	// Only CheckLogin returns these.
+	NeedsPasskey
+	NeedsNewPasskey
 )
 
 // Check returns the next authentication step that the user must complete to meet a requirement, or

@@ -47,6 +47,10 @@ type Catalog struct {
 	// LookupVersionNumber returns the number that a journey's history has for the stored journey. If
 	// it is nil, the numbers are unknown. Set it before using the catalog.
 	LookupVersionNumber func(ctx context.Context, r realm.Name, name string) (int, error)
+	// BuiltIn returns the documents of the built-in journeys, and CanSendEmail reports whether those that send
+	// email would work. If both are nil, sign-in methods provide no journeys. Set them before using the catalog.
+	BuiltIn      realm.DocumentGetter
+	CanSendEmail func() bool
 
 	documents  DocumentStore
 	deployment realm.Deployment
@@ -120,16 +124,15 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 		c.realmsGeneration.Add(1)
 		c.realms.Range(func(_, value any) bool {
 			cache := value.(*realmCache)
-			cache.settingsGeneration.Add(1)
+			cache.invalidateSettings()
 			if kind == "" {
-				cache.treesGeneration.Add(1)
 				cache.clientsGeneration.Add(1)
 			}
 			return true
 		})
 	case realm.KindSettings, realm.KindIdentityProvider:
 		if value, ok := c.realms.Load(r); ok {
-			value.(*realmCache).settingsGeneration.Add(1)
+			value.(*realmCache).invalidateSettings()
 		}
 	case realm.KindTree, realm.KindNode, realm.KindScript:
 		if value, ok := c.realms.Load(r); ok {
@@ -141,6 +144,12 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 		}
 	case realm.KindWebhook, realm.KindEmailTemplate, realm.KindGroup, realm.KindRegistration, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindACME, realm.KindChange: // these kinds are not cached
 	}
+}
+
+// invalidateSettings marks the settings as stale, and then the trees, which depend on the sign-in methods.
+func (r *realmCache) invalidateSettings() {
+	r.settingsGeneration.Add(1)
+	r.treesGeneration.Add(1)
 }
 
 // Settings returns a realm's settings, or journey.ErrNoRealm if the realm does not exist or is

@@ -143,8 +143,13 @@ func (c *Catalog) readNodeScript(ctx context.Context, r realm.Name, id string, c
 	if id == "" || id == realm.Unset {
 		return s, false, nil
 	}
-	d, err := c.documents.Document(ctx, realm.KindScript, r, id)
-	compiled.dependencies = append(compiled.dependencies, dependency{realm.KindScript, id, d.Rev})
+	var d realm.Document
+	if compiled.isProvided() {
+		d, err = c.BuiltIn(realm.KindScript, r, id)
+	} else {
+		d, err = c.documents.Document(ctx, realm.KindScript, r, id)
+		compiled.dependencies = append(compiled.dependencies, dependency{realm.KindScript, id, d.Rev})
+	}
 	if errors.Is(err, realm.ErrNoDocument) {
 		return s, found, nil
 	}

@@ -27,6 +27,7 @@ type compiledTree struct {
 	err          error
 	// usesLibraries is true if one of the tree's scripts may load libraries.
 	usesLibraries bool
+	switches      switchEffect
 }
 
 // dependency identifies a document that was looked up to compile a tree. rev is empty if the
@@ -45,7 +46,7 @@ func (c *Catalog) loadTree(ctx context.Context, cache *realmCache, r realm.Name,
 	if err != nil {
 		return nil, err
 	}
-	if compiled.dependencies[0].rev == "" { // cache nothing for unknown trees, whose names clients can invent
+	if compiled.dependencies[0].rev == "" && !compiled.isProvided() { // cache nothing for unknown trees, whose names clients can invent
 		cache.removeTreeEntry(name, t)
 	}
 	return compiled, nil
@@ -55,15 +56,22 @@ func (c *Catalog) loadTree(ctx context.Context, cache *realmCache, r realm.Name,
 // of the journey's documents has changed. Otherwise the previous version stays in memory for logins
 // in progress.
 func (c *Catalog) recompileTree(ctx context.Context, cache *realmCache, r realm.Name, name string, old *compiledTree) (*compiledTree, error) {
-	result := &compiledTree{readAt: c.now()}
-	err := c.documents.ViewDocuments(ctx, func(get realm.DocumentGetter) error {
-		if old != nil && !old.usesLibraries {
+	switches, err := c.findSwitchEffect(ctx, r, name)
+	if err != nil {
+		return nil, err
+	}
+	result := &compiledTree{readAt: c.now(), switches: switches}
+	err = c.documents.ViewDocuments(ctx, func(get realm.DocumentGetter) error {
+		if old != nil && !old.usesLibraries && old.switches == switches {
 			if same, err := old.isUpToDate(get, r); same || err != nil {
 				result.dependencies, result.set, result.plan, result.err = old.dependencies, old.set, old.plan, old.err
 				return err
 			}
 		}
-		return c.readTree(get, r, name, result)
+		if err := c.readTree(get, r, name, result); err != nil {
+			return err
+		}
+		return c.applySwitches(r, name, result)
 	})
 	if err == nil && result.plan == nil && result.err == nil {
 		err = c.embedScripts(ctx, r, result)
@@ -200,6 +208,10 @@ type treeList struct {
 // show, from the cache if possible.
 func (c *Catalog) loadTreeList(ctx context.Context, cache *realmCache, r realm.Name) (*treeList, error) {
 	return cache.treeList.get(ctx, func(*treeList) (*treeList, error) {
+		_, settings, err := c.loadRealm(ctx, r)
+		if err != nil {
+			return nil, err
+		}
 		documents, err := c.documents.Documents(ctx, realm.KindTree, r)
 		if err != nil {
 			return nil, err
@@ -208,15 +220,15 @@ func (c *Catalog) loadTreeList(ctx context.Context, cache *realmCache, r realm.N
 		list := &treeList{}
 		for _, d := range documents {
 			list.names = append(list.names, d.ID)
-			list.links.Add(d.ID, d.Body)
 		}
-		return list, nil
+		list.links, err = c.listLinks(r, settings.SignIn, documents)
+		return list, err
 	})
 }
 
 // TreeLinks returns the links to journeys that a realm's login page and account page show. If the
 // store is unavailable, it returns the last known links, or nil. The returned pointer stays the
-// same until a journey changes.
+// same until a journey or a setting changes.
 func (c *Catalog) TreeLinks(ctx context.Context, r realm.Name) *realm.TreeLinks {
 	cache, _, err := c.loadActiveRealm(ctx, r)
 	if err != nil {

@@ -18,6 +18,9 @@ func (e *executor) Do(effect any) any {
 	case e.env.RunEffect == nil:
 		e.outage = ErrNeedsEffect
 		return nil
+	case e.usesDisabledMethod(effect):
+		e.interrupt = errMethodDisabled
+		return nil
 	}
 	effect = e.guardEmailLogin(effect)
 	result, now, err := e.env.RunEffect(&e.state, e.completeTransactionEffect(effect))

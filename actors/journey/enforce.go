@@ -67,6 +67,9 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if !changes.NeedRecentLogin() {
 		return nil
 	}
+	if p.addsDisabledMethod(env.Settings, changes) {
+		return errMethodDisabled
+	}
 	required := account.ChangeRequirement(env.Settings, user, env.Now)
 	if !required.Strongest {
 		required = account.Requirement{AnyMethod: true}
@@ -130,11 +133,14 @@ func (e *executor) missingFactor(user identity.Identity) account.Gap {
 		if methods := e.state.evidenceFor(user.Name).Methods; !methods.IsZero() {
 			own = methods
 		}
+		if account.CheckLogin(settings, user, own, account.Requirement{MFA: mfa}) == account.NeedsPasskey {
+			return account.NeedsPasskey
+		}
 		if gap := account.Check(user, own, account.Requirement{Enrolled: true}); gap != account.Satisfied {
 			return gap
 		}
 	}
-	return account.Check(user, proof, account.Requirement{MFA: mfa})
+	return account.CheckLogin(settings, user, proof, account.Requirement{MFA: mfa})
 }
 
 // enterStepUp starts the step-up tree that prompts for a missing factor. When that tree succeeds,
@@ -142,8 +148,10 @@ func (e *executor) missingFactor(user identity.Identity) account.Gap {
 func (e *executor) enterStepUp(user identity.Identity, gap account.Gap) error {
 	name, available := e.plan.stepUpTrees[gap]
 	switch {
-	case gap == account.NeedsPassword && !user.HasPassword():
+	case gap == account.NeedsPassword && (!user.HasPassword() || e.plan.refuses(e.env.Settings, realm.MethodPassword)):
 		return node.Refusal{Reason: node.LoginRequired, Text: "a new login is required, and the user has no password to confirm"}
+	case gap == account.NeedsNewPasskey && e.env.Settings.SignIn.IsDisabled(realm.MethodPasskey):
+		return node.Refusal{Reason: node.MFARequired, Text: "the user needs a second factor, and the realm has disabled passkeys and authenticator apps"}
 	case !available || len(e.state.Frames) >= maxFrames:
 		return node.Refusal{Reason: node.MFARequired, Text: "a stronger login is required, but cannot be requested at this point"}
 	}

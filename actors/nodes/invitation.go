@@ -10,6 +10,7 @@ import (
 	"sojourn/actors/callback"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
@@ -140,12 +141,15 @@ type credentialOption struct {
 }
 
 func (n credentialChoice) listOptions(c *node.Context, texts invitationTexts) []credentialOption {
-	options := []credentialOption{{outcome: choosePassword, label: texts.password}}
-	if n.offerPasskey {
+	var options []credentialOption
+	if !c.Settings.SignIn.IsDisabled(realm.MethodPassword) {
+		options = append(options, credentialOption{outcome: choosePassword, label: texts.password})
+	}
+	if n.offerPasskey && !c.Settings.SignIn.IsDisabled(realm.MethodPasskey) {
 		options = append(options, credentialOption{outcome: choosePasskey, label: texts.passkey})
 	}
 	for _, p := range c.Settings.IdentityProviders {
-		if n.offerProviders && !p.Disabled {
+		if n.offerProviders && !p.Disabled && !c.Settings.SignIn.IsDisabled(realm.MethodProviders) {
 			options = append(options, credentialOption{outcome: chooseProvider, label: fmt.Sprintf(texts.signInWith, p.DisplayName()), provider: p.Name})
 		}
 	}
@@ -165,16 +169,19 @@ func (n credentialChoice) Process(c *node.Context) (node.Action, error) {
 		return node.Goto(options[pressed].outcome), nil
 	}
 	node.Do(c, node.Lookup{User: c.User(), BeforeChange: true})
-	if len(options) == 1 {
+	switch {
+	case len(options) == 0:
+		return nil, node.Refusal{Reason: node.Denied, Text: "the realm has disabled all sign-in methods that an invitation can set up"}
+	case len(options) == 1 && options[0].outcome == choosePassword:
 		return node.Goto(choosePassword), nil
 	}
 	question := texts.question
-	if n.offerPasskey {
-		question += " " + texts.aboutPasskeys
-	}
 	labels := make([]string, len(options))
 	for i, option := range options {
 		labels[i] = option.label
+		if option.outcome == choosePasskey {
+			question += " " + texts.aboutPasskeys
+		}
 	}
 	return node.Ask{Header: texts.header, Callbacks: []callback.Callback{
 		callback.NewTextOutput(callback.Information, question),

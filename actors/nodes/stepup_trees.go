@@ -18,6 +18,8 @@ const (
 	stepUpSecondFactor = "sojourn/SecondFactor"
 	stepUpEnrollment   = "sojourn/Enrollment"
 	stepUpPassword     = "sojourn/Password"
+	stepUpPasskey      = "sojourn/Passkey"
+	stepUpNewPasskey   = "sojourn/NewPasskey"
 )
 
 type (
@@ -36,14 +38,17 @@ type stepUpNode struct {
 // newStepUpBuilder returns a function that builds the step-up authentication journeys (second
 // factor, enrollment and password confirmation) for a journey with the given nodes.
 func newStepUpBuilder(publicTypes *node.Registry) func(map[tree.NodeID]tree.Config) node.StepUps {
-	types := publicTypes.Extend(secondFactorChoiceType(), storedOATHVerifierType(), appEnrollmentType(), passwordConfirmationType())
+	types := publicTypes.Extend(secondFactorChoiceType(), storedOATHVerifierType(), appEnrollmentType(), passwordConfirmationType(), passkeyEnrollmentType())
 	return func(journey map[tree.NodeID]tree.Config) node.StepUps {
 		set := &tree.Set{Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
 		addStepUpTree(set, stepUpSecondFactor, secondFactorNodes(journey))
 		addStepUpTree(set, stepUpEnrollment, enrollmentNodes())
 		addStepUpTree(set, stepUpPassword, passwordNodes())
+		addStepUpTree(set, stepUpPasskey, requiredPasskeyNodes(journey))
+		addStepUpTree(set, stepUpNewPasskey, newPasskeyNodes(journey))
 		return node.StepUps{Set: set, Types: types, Trees: map[account.Gap]string{
 			account.NeedsSecondFactor: stepUpSecondFactor, account.NeedsEnrollment: stepUpEnrollment, account.NeedsPassword: stepUpPassword,
+			account.NeedsPasskey: stepUpPasskey, account.NeedsNewPasskey: stepUpNewPasskey,
 		}}
 	}
 }

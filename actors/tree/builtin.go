@@ -34,7 +34,7 @@ func (t *Tree) BuiltIn() bool {
 		return true
 	}
 	switch t.Name {
-	case "AddAuthenticatorApp", "AddPasskey", "AddPhone", "AddProvider", "AuthenticatorApp", "ForgottenUsername", "Login", "MailCode",
+	case "AddAuthenticatorApp", "AddPasskey", "AddPhone", "AddProvider", "AuthenticatorApp", "EmailSignIn", "ForgottenUsername", "Login", "MailCode",
 		"Passkey", "Provider", "ProviderRegistration", "Push", "Registration", "RememberMe", "ResetPassword", "StepUp", "UpdateMail", "UpdatePassword",
 		InvitationJourney:
 		return t.Entry == DerivedID(t.Name, t.Nodes[t.Entry].DisplayName) || t.decodeUIConfig()[builtInKey] != nil

@@ -15,6 +15,8 @@ const (
 	FeatureRealmKeys Feature = 10
 	// FeatureACME orders certificates, whose challenges every member must answer.
 	FeatureACME Feature = 10
+	// FeatureSignInMethods enforces the switches of the sign-in methods, and mfa.requirePasskey.
+	FeatureSignInMethods Feature = 10
 )
 
 // The releases that introduced OldestProtocol and Protocol.

@@ -2278,6 +2278,35 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/sign-in-methods:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Settings]
+      operationId: listSignInMethods
+      summary: List the sign-in methods and whether they work
+      description: To change a method, change its setting in the group `signIn` of the service `sojourn`.
+      responses:
+        '200':
+          description: The state of each method.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result]
+                properties:
+                  result:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, enabled]
+                      properties:
+                        name: {type: string, description: The name of the method's setting.}
+                        enabled: {type: boolean, description: 'Whether the method is enabled, or else whether the stored journeys offer it.'}
+                        obstacle: {type: string, description: Why users cannot use the method although it is enabled.}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/global-config/sojourn/settings:
     get:
       tags: [Settings]

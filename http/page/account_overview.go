@@ -23,6 +23,7 @@ func (p *Pages) renderAccount(v *view, user wire.SessionInfo) {
 	if !ok {
 		return
 	}
+	profile.noPassword = profile.noPassword || v.r.Settings.SignIn.IsDisabled(realm.MethodPassword)
 	devices, ok := p.deviceRows(v, user)
 	if !ok {
 		return

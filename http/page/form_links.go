@@ -31,6 +31,7 @@ type formLinks struct {
 	Autofill       bool     // the script offers the Passkey journey in the username field
 	Providers      []action // buttons below the form
 	Others         []action // plain links below the buttons
+	ReplaceForm    bool     // the buttons are the only ways to sign in
 	// Question is a text such as "Don't have an account?", and Switch is the link after it. They lead
 	// from the sign-in form to registration, or back.
 	Question string
@@ -73,9 +74,22 @@ func (p *Pages) addFormLinks(v *view) {
 	if f.SubmitLabel == v.Locale.SignIn && v.isAccountJourney() { // the user is already signed in
 		f.SubmitLabel = v.Locale.Continue
 	}
-	if v.FormLinks = v.linksForForm(f); v.FormLinks.Autofill {
+	v.FormLinks = v.linksForForm(f)
+	switch {
+	case v.refusesPassword(f):
+		f.Fields = nil
+		f.SubmitLabel = ""
+		f.Description = ""
+		v.FormLinks.Autofill = false
+		v.FormLinks.ReplaceForm = true
+	case v.FormLinks.Autofill:
 		f.OfferPasskeyAutofill()
 	}
+}
+
+// refusesPassword reports whether f asks for a name and a password in a journey that would refuse them.
+func (v *view) refusesPassword(f *form.Form) bool {
+	return f.HasUsername && f.HasPassword && v.links != nil && slices.Contains(v.links.WithoutPassword, v.currentJourney())
 }
 
 // linksForForm returns the links to show with the login form f, which depend on the form's purpose.
@@ -175,6 +189,12 @@ func (v *view) linkQuery() url.Values {
 // reset and registration take the places of the built-in journeys.
 func (v *view) loginLinks() loginLinks {
 	all := loginLinks{reset: linkAction(v.Locale.ForgotPassword, v.Theme.ForgotPasswordURL), register: linkAction(v.Locale.Register, v.Theme.RegistrationURL)}
+	if v.r.Settings.SignIn.Blocks(journeyResetPassword) {
+		all.reset = action{}
+	}
+	if v.r.Settings.SignIn.Blocks(journeyRegistration) {
+		all.register = action{}
+	}
 	if v.links == nil {
 		return all
 	}
@@ -184,7 +204,7 @@ func (v *view) loginLinks() loginLinks {
 		switch {
 		case l.Tree == journeyProviderSignUp:
 			all.providerSignUps = actions
-		case strings.Contains(l.Text(v.Locale.Tag), providerPlaceholder):
+		case strings.Contains(l.Text(v.Locale.Tag), providerPlaceholder), l.Tree == realm.JourneyEmailSignIn && l.Tree != v.currentJourney():
 			all.providers = append(all.providers, actions...)
 		case l.Tree == journeyParam(v.Theme.ForgotPasswordURL), l.Tree == journeyParam(v.Theme.RegistrationURL):
 		case l.Tree == journeyResetPassword && all.reset.URL == "":

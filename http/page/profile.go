@@ -11,6 +11,7 @@ import (
 	"sojourn/http/page/form"
 	"sojourn/http/wire"
 	"sojourn/internal/language"
+	"sojourn/internal/realm"
 )
 
 // userProfile is the signed-in user's own profile, as the API returns it.
@@ -120,6 +121,9 @@ func (p *Pages) serveChangePassword(v *view) {
 	}
 	var msg *alert
 	switch {
+	case v.r.Settings.SignIn.IsDisabled(realm.MethodPassword):
+		v.redirect(v.Base + accountPath)
+		return
 	case fields == nil:
 	case fields.Get("repeat") != fields.Get("new"):
 		msg = errorAlert(language.Notice{Summary: v.Locale.PasswordsDiffer})

@@ -14,6 +14,8 @@ type MFA struct {
 	// Role is the lowest administrative role whose holders must use MFA. If it is User, the role of
 	// ordinary users, nobody needs MFA because of their role.
 	Role Role
+	// RequirePasskey makes a passkey or security key the only second factor that meets an MFA requirement.
+	RequirePasskey bool
 }
 
 // MFAMode specifies when the server requires a second factor, in addition to what a journey asks for.

@@ -112,6 +112,8 @@ type Settings struct {
 	ZeroPage ZeroPage
 
 	Lockout Lockout
+	// SignIn holds the switches of the sign-in methods.
+	SignIn SignIn
 	// MFA is the multi-factor authentication policy.
 	MFA MFA
 	// LoginJourneys lists the journeys with which a user who is not logged in may obtain a session.

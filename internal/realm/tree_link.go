@@ -14,6 +14,8 @@ type TreeLinks struct {
 	// Login and Account list links that each start a journey. Those in Login are shown on the login
 	// page, and those in Account on the user's account page.
 	Login, Account []TreeLink
+	// WithoutPassword names the journeys that refuse passwords, so that the login page must not ask for one.
+	WithoutPassword []string
 }
 
 // TreeLink is a link to a journey, with its label in each language.

@@ -89,6 +89,8 @@ sojourn clients add billing --service --client-secret-file secret.txt`,
 		"clients failed-logouts":       `sojourn clients failed-logouts`,
 		"clients remove":               `sojourn clients remove grafana`,
 
+		"sign-in-methods": `sojourn sign-in-methods --realm /alpha
+sojourn sign-in-methods --enable registration,providers --disable passwordReset`,
 		"mfa": `sojourn mfa require --role administrator`,
 		"mfa require": `sojourn mfa require --realm /alpha
 sojourn mfa require --group staff

@@ -36,6 +36,8 @@ type mfaPolicy struct {
 	Groups  []string `json:"groups"`
 	Role    string   `json:"role"`
 	Clients []string `json:"clients"`
+	// RequirePasskey is true if only a passkey meets the requirements.
+	RequirePasskey bool `json:"requirePasskey,omitempty"`
 
 	// inheritsWeakMode is true if resetting the realm's own mode would let journeys skip second factors.
 	inheritsWeakMode bool
@@ -51,7 +53,7 @@ func fetchMFAPolicy(ctx context.Context, c *client.Client, realmPath string) (mf
 		return mfaPolicy{}, fmt.Errorf("read the settings of realm %s: %w", realmPath, err)
 	}
 	p := mfaPolicy{Realm: realmPath, Groups: []string{}, Clients: []string{}}
-	fields := map[string]any{"mfa.mode": &p.Mode, "mfa.groups": &p.Groups, "mfa.role": &p.Role}
+	fields := map[string]any{"mfa.mode": &p.Mode, "mfa.groups": &p.Groups, "mfa.role": &p.Role, "mfa.requirePasskey": &p.RequirePasskey}
 	for _, s := range all {
 		if s.Setting == "mfa.mode" && s.Inherited != nil {
 			_, p.inheritsWeakMode = settings.BelowBaseline(s.Document, s.Setting, s.Inherited.Value)
@@ -111,5 +113,8 @@ func printMFAPolicy(env Env, p mfaPolicy) error {
 	}
 	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(t, "realm\t%s\nmode\t%s: %s\ngroups\t%s\nrole\t%s\nclients\t%s\n", p.Realm, p.Mode, meaning[p.Mode], list(p.Groups), role, list(p.Clients))
+	if p.RequirePasskey {
+		fmt.Fprintln(t, "factor\tonly passkeys")
+	}
 	return t.Flush()
 }

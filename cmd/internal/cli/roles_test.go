@@ -200,6 +200,7 @@ func tried(o *testServer) [][]string {
 		{"clients failed-logouts", in},
 		{"mfa require", "--client=grafana", in},
 		{"mfa show", in},
+		{"sign-in-methods", "--enable=emailedCode", in},
 		{"mfa remove", "--client=grafana", in},
 		{"clients registration enable", in},
 		{"clients registration list", in},

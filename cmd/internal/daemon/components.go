@@ -130,7 +130,7 @@ func (d *Daemon) journeysConfig(
 		Effects: effect.Config{
 			Users: users, Sessions: d.sessions, Suffix: c.UserSuffix, Meter: &d.monitoring.meters, Cookies: d.keys.Codec(),
 			Host: baseURL[strings.Index(baseURL, "://")+3:], UpgradeTemplate: newTemplateUpgrader(), DerivationKey: c.Secret.Original().Derive(secret.AppSecrets),
-			Mail: mailer, Documents: d.store.Configuration, LookupPlaceholder: catalog.LookupPlaceholder, Transactions: transactions, Scripts: scripts, AnswerHasher: d.hashing,
+			Mail: mailer, Documents: withBuiltInTemplates{stored: d.store.Configuration, builtIn: catalog.BuiltIn}, LookupPlaceholder: catalog.LookupPlaceholder, Transactions: transactions, Scripts: scripts, AnswerHasher: d.hashing,
 			Editor: *d.users.Editor, Directories: d.nodeDirectories, Providers: providers, Pushes: d.pushes, LoadScript: catalog.LoadScript,
 			Logger: c.componentLog("journeys"),
 		},

@@ -26,6 +26,7 @@ import (
 	"sojourn/actors/script/workers"
 	"sojourn/cluster/clock"
 	"sojourn/cmd/internal/autotls"
+	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/cmd/internal/daemon/logins"
@@ -211,6 +212,8 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deploymentSettings(c.Config), c.Log, d.clock.Now)
 	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), c.HTTP.PublicHost()}
 	catalog.LookupPlaceholder, catalog.LookupVersionNumber = values.resolvePlaceholder, d.versionNumberLookup(nodes.Builtin())
+	catalog.BuiltIn = builtin.NewDocumentGetter()
+	catalog.CanSendEmail = c.canSendEmail
 	d.changes = d.newChangeHistory(catalog)
 	if c.RealmsDir != "" {
 		if d.realmsDir, err = realmdir.Open(c.RealmsDir, d.changes.newService(filesOrigin, ""), c.componentLog("realms")); err != nil {

@@ -106,7 +106,8 @@ func retryUnavailable(ctx context.Context, write func() error) error {
 const devGotoSettings = `{"validGotoDestinations":["http://127.0.0.1:*/*","http://127.0.0.1:*/*?*","http://localhost:*/*","http://localhost:*/*?*"]}`
 
 // loadDemoJourneys returns the built-in journeys together with the development journeys
-// (builtin.LoadDevJourneys), which replace built-in journeys of the same name.
+// (builtin.LoadDevJourneys), which replace built-in journeys of the same name. It omits the login by
+// emailed code, which the sign-in methods provide on demand.
 func loadDemoJourneys() ([]tree.Journey, error) {
 	dev, err := builtin.LoadDevJourneys()
 	if err != nil {
@@ -118,7 +119,7 @@ func loadDemoJourneys() ([]tree.Journey, error) {
 	}
 	journeys := dev.Journeys
 	for _, j := range all.Journeys {
-		if !slices.ContainsFunc(dev.Journeys, func(o tree.Journey) bool { return o.Tree.Name == j.Tree.Name }) {
+		if j.Tree.Name != realm.JourneyEmailSignIn && !slices.ContainsFunc(dev.Journeys, func(o tree.Journey) bool { return o.Tree.Name == j.Tree.Name }) {
 			journeys = append(journeys, j)
 		}
 	}
@@ -140,7 +141,7 @@ func demoDocuments() ([]realm.DocumentWrite, error) {
 	if err != nil {
 		return nil, err
 	}
-	writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(demoRealm), Body: body}})
+	writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(demoRealm), Body: body}}, initialSignIn(demoRealm))
 	types := nodes.Builtin()
 	for _, r := range []realm.Name{realm.Root, demoRealm} {
 		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentValidation, Body: json.RawMessage(devGotoSettings)}})

@@ -256,6 +256,7 @@ func (d *Daemon) newAPIHandler(
 			Logouts:            logoutReporter{catalog, d.logouts, d.webhooks},
 			Clients:            clientStatuses{catalog, d.newMemberAdmin()},
 			Changes:            d.changes,
+			SignIn:             signInEnvironment{Catalog: catalog, daemon: d},
 			DefaultJourney:     defaultJourneyDocuments,
 			InitialKeys:        d.keys.InitialKeys,
 			NodeTypes:          nodes.Builtin(),

@@ -21,11 +21,15 @@ func defaultLockoutSettings() realm.Document {
 		`{"defaults":{"accountlockout":{"loginFailureLockoutMode":true,"lockoutDuration":5,"lockoutDurationMultiplier":2}}}`)}
 }
 
-// initialSettings returns the writes of a new cluster's global settings.
+// initialSettings returns the writes of a new cluster's global settings, and of the top-level realm's sign-in methods.
 func initialSettings() ([]realm.DocumentWrite, error) {
 	body, err := settings.InitialGlobalDocument()
 	baseline := realm.Document{Kind: realm.KindGlobal, Realm: realm.Root, ID: realm.DocumentSojourn, Body: body}
-	return []realm.DocumentWrite{{Document: defaultLockoutSettings()}, {Document: baseline}}, err
+	return []realm.DocumentWrite{{Document: defaultLockoutSettings()}, {Document: baseline}, initialSignIn(realm.Root)}, err
+}
+
+func initialSignIn(r realm.Name) realm.DocumentWrite {
+	return realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentSojourn, Body: settings.InitialSignIn(realm.SignIn{})}}
 }
 
 // installDefaultJourney stores the default journey and the default settings if the cluster is new and

@@ -281,12 +281,21 @@ func effects() map[string]func(*testing.T, *testServer) {
 	return all
 }
 
-// elsewhere are the settings whose effect needs more than one member, a slow store or a
+// elsewhere are the settings whose effect needs more than one member, a new realm, a slow store or a
 // simulated clock, with the file and the test that show the effect.
 var elsewhere = map[string][2]string{
 	"oauth-oidc sojournConfig.dynamicClientIdleLifetime": {"http/oauth2/dynamic_test.go", "TestRegistrationsExpire"},
 	"session search.sessionListRetrievalTimeout":         {"http/api/session/list_test.go", "TestSessionListTimeout"},
 	"sojourn journeys.replicas":                          {"cmd/internal/daemon/settings_cluster_test.go", "TestReplicasOfARealm"},
+
+	"sojourn signIn.password":         {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
+	"sojourn signIn.passkey":          {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
+	"sojourn signIn.authenticatorApp": {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
+	"sojourn signIn.emailedCode":      {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
+	"sojourn signIn.providers":        {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
+	"sojourn signIn.registration":     {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
+	"sojourn signIn.passwordReset":    {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
+	"sojourn mfa.requirePasskey":      {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
 }
 
 func TestSettingsTakeEffect(t *testing.T) {

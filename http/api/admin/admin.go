@@ -47,6 +47,7 @@ type Config struct {
 	Jobs    Jobs
 	Clients ClientStatuses
 	Changes Changes
+	SignIn  SignInEnvironment
 	// DefaultJourney returns the documents of the built-in journey Login, for a new realm.
 	DefaultJourney func(realm.Name) ([]realm.Document, error)
 	// InitialKeys returns the writes that give a new realm signing keys of its own.
@@ -87,7 +88,7 @@ const treesPath = "authentication/authenticationtrees/"
 // settings operations of global-config. All operations except listing realms require an
 // administrator.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Service == nil || c.Attachments == nil || c.Users == nil || c.Realms == nil || c.Archive == nil || c.Logouts == nil || c.Jobs == nil || c.Changes == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckScript == nil || c.CheckDraft == nil {
+	if c.Service == nil || c.Attachments == nil || c.Users == nil || c.Realms == nil || c.Archive == nil || c.Logouts == nil || c.Jobs == nil || c.Changes == nil || c.SignIn == nil || c.Clients == nil || c.NodeTypes == nil || c.CheckScript == nil || c.CheckDraft == nil {
 		return api.RouteTable{}, errors.New("admin: every field is required")
 	}
 	c.documents = c.Service

@@ -19,7 +19,10 @@ func (c Config) checkLockout(r *api.Request, realmName realm.Name, before, after
 		return nil
 	}
 	check := lockoutCheck{Config: c, r: r, realm: realmName, before: before, after: after}
-	for _, find := range []func() (string, error){check.findCookieRisk, check.findJourneyRisk, check.findCallerRisk, check.findOthersRisk} {
+	for _, find := range []func() (string, error){
+		check.findCookieRisk, check.findJourneyRisk, check.findSecondFactorRisk, check.findDisabledJourneyRisk, check.findFirstFactorRisk,
+		check.findCallerRisk, check.findOthersRisk,
+	} {
 		switch risk, err := find(); {
 		case err != nil:
 			return err

@@ -152,10 +152,7 @@ func (c Config) createRealm(r *api.Request) error {
 		if err := tx.Put(r.Context(), d, realm.Precondition{IfNoneMatch: true}); err != nil {
 			return err
 		}
-		if err := cmp.Or(c.initializeRealm(r, tx, name), tx.AddBaseline(r.Context(), name)); err != nil {
-			return err
-		}
-		return c.addDefaultJourney(r, tx, name)
+		return cmp.Or(c.initializeRealm(r, tx, name), c.addDefaultJourney(r, tx, name), tx.AddBaseline(r.Context(), name))
 	})
 	if err != nil {
 		return existsIfConflict(err)
@@ -171,7 +168,7 @@ func (c Config) initializeRealm(r *api.Request, tx *config.Tx, name realm.Name) 
 	return tx.Write(r.Context(), c.InitialKeys(name)...)
 }
 
-// addDefaultJourney gives a new realm its default journey, if the request asks for that.
+// addDefaultJourney gives a new realm its default journey and sign-in methods, if the request asks for that.
 func (c Config) addDefaultJourney(r *api.Request, tx *config.Tx, name realm.Name) error {
 	if r.Query.Get(wire.ParamDefaultJourney) != "true" || c.DefaultJourney == nil {
 		return nil
@@ -180,7 +177,7 @@ func (c Config) addDefaultJourney(r *api.Request, tx *config.Tx, name realm.Name
 	for _, document := range documents {
 		err = cmp.Or(err, tx.Write(r.Context(), realm.DocumentWrite{Document: document}))
 	}
-	return err
+	return cmp.Or(err, c.addInitialSignIn(r.Context(), tx, name))
 }
 
 // putRealm updates the aliases of an existing realm. A realm cannot be renamed.

@@ -67,7 +67,9 @@ func (c Config) settingsOperations(global bool) []api.Operation {
 	}
 	operations = append(operations, api.Operation{Method: "GET", Path: "sojourn/settings", Run: func(r *api.Request) error { return c.listEffectiveSettings(r, global) }})
 	if !global {
-		operations = append(operations, api.Operation{Method: "GET", Path: "sojourn/source", Access: api.Reader, Run: c.getConfigSource})
+		operations = append(operations,
+			api.Operation{Method: "GET", Path: "sojourn/source", Access: api.Reader, Run: c.getConfigSource},
+			api.Operation{Method: "GET", Path: "sojourn/sign-in-methods", Run: c.listSignInMethods})
 	}
 	return operations
 }
@@ -321,6 +323,9 @@ func (c Config) authorizeSettings(r *api.Request, tx *config.Tx) error {
 			err = r.RequireRecentLogin()
 		}
 		if err == nil {
+			err = c.checkSwitchesSupported(&change.Before, &change.After)
+		}
+		if err == nil {
 			err = c.checkLockout(r, change.Realm, &change.Before, &change.After)
 		}
 	}
@@ -331,7 +336,7 @@ func (c Config) authorizeSettings(r *api.Request, tx *config.Tx) error {
 // logins and accounts in the same way.
 func hasSameAccessPolicy(a, b *realm.Settings) bool {
 	return a.Administrators == b.Administrators && a.LoginPage == b.LoginPage && // emailed links lead to that page
-		a.Passwords.RestrictFirst == b.Passwords.RestrictFirst &&
+		a.Passwords.RestrictFirst == b.Passwords.RestrictFirst && a.SignIn == b.SignIn &&
 		reflect.DeepEqual(a.Roles, b.Roles) && reflect.DeepEqual(a.MFA, b.MFA) && reflect.DeepEqual(a.Account, b.Account)
 }
 

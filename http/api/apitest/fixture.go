@@ -140,6 +140,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 		Users:   users.Config{Service: userService, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Clients: r.Docs.clients, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
 		Groups:  groups.Config{Groups: groupService, User: userService.Identity, Clients: r.Docs.clients},
 		Admin: admin.Config{
+			SignIn:  plainSignIn{},
 			Service: r.Service, Attachments: r.Docs, Users: writer, Realms: realmDeleter{r}, Archive: &Backup{}, Logouts: noLogouts{}, Jobs: noJobs{}, Changes: r.Changes, Clients: r.Clients,
 			NodeTypes:     nodes.Builtin(),
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },

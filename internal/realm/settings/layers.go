@@ -107,6 +107,9 @@ type Layers struct {
 // invalid value. Most attributes without an effect are not validated.
 func (l Layers) Settings() (realm.Settings, error) {
 	b, errs := l.merge()
+	if b.MFA.RequirePasskey && b.SignIn.IsDisabled(realm.MethodPasskey) {
+		errs = append(errs, &realm.SettingError{Document: realm.DocumentSojourn, Attribute: "mfa.requirePasskey", Detail: "passkeys cannot be required while signIn.passkey is disabled"})
+	}
 	return b.Settings, errors.Join(errs...)
 }
 

@@ -21,6 +21,8 @@ func mfaAttributes(m *realm.MFA) []attribute {
 			withDescription("Members of these groups always need MFA."),
 		roleAttr(group, &m.Role).
 			withDescription("Users with this role or a higher one always need MFA."),
+		boolAttr(group, "requirePasskey", &m.RequirePasskey).
+			withDescription("Users who need MFA must use a passkey or security key, or else a recovery code. Those who have no passkey are asked to create one."),
 	}
 }
 

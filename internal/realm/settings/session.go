@@ -143,5 +143,5 @@ func sojournAttributes(b *builder) []attribute {
 		forwardHeadersAttr("forwardAuth", "headers", &b.ForwardHeaders).
 			withDescription("Additional forward auth headers, sent with `Remote-User` and `Remote-Realm`. Each entry maps " +
 				"a profile attribute (its value at login) or a session property to a header."),
-	}, adminLoginAttributes(&b.Administrators), roleAttributes(&b.Roles), passwordAttributes(&b.Passwords), accountAttributes(&b.Account), mfaAttributes(&b.MFA), termsAttributes(&b.Terms), questionAttributes(&b.Questions), consentAttributes(&b.Consents), themeAttributes(&b.Theme))
+	}, adminLoginAttributes(&b.Administrators), roleAttributes(&b.Roles), passwordAttributes(&b.Passwords), accountAttributes(&b.Account), signInAttributes(&b.SignIn), mfaAttributes(&b.MFA), termsAttributes(&b.Terms), questionAttributes(&b.Questions), consentAttributes(&b.Consents), themeAttributes(&b.Theme))
 }

@@ -28,7 +28,7 @@ func (s Setting) Topic() string {
 		realm.DocumentSojourn: {
 			"journeys": "Journeys", "forwardAuth": "Forward auth headers", "administrators": "Administrator login", "roles": "Roles by group",
 			"passwords": "Password policy", "account": "Account self-service", "mfa": "Multi-factor authentication (MFA) policy",
-			"terms": "Terms and conditions", "questions": "Security questions", "consents": "Consent to share data", "pages": "Branding of the login pages",
+			GroupSignIn: "Sign-in methods", "terms": "Terms and conditions", "questions": "Security questions", "consents": "Consent to share data", "pages": "Branding of the login pages",
 		},
 	}
 	if s.Document == realm.DocumentProvider && isDynamicClientSetting(s.Path) {

@@ -1,0 +1,14 @@
+package apitest
+
+import (
+	"context"
+
+	"sojourn/internal/realm"
+)
+
+// plainSignIn is the admin.SignInEnvironment of a server without links and without email.
+type plainSignIn struct{}
+
+func (plainSignIn) TreeLinks(context.Context, realm.Name) *realm.TreeLinks { return nil }
+func (plainSignIn) CanSendEmail() bool                                     { return false }
+func (plainSignIn) SupportsSwitches() bool                                 { return true }
