@@ -14,6 +14,7 @@ import (
 	"sojourn/http/console/providers"
 	"sojourn/http/console/search"
 	"sojourn/http/console/settings"
+	"sojourn/http/console/signin"
 	"sojourn/http/console/ui"
 	"sojourn/http/console/users"
 	"sojourn/http/journeytest"
@@ -33,6 +34,7 @@ func Screens(random io.Reader, loadJourneys manage.LoadBuiltIn, sandbox *journey
 		users.Screen(random),
 		groups.Screen(),
 		applications.Screen(),
+		signin.Screen(),
 		journeys.Screen(random, sandbox),
 		providers.Screen(loadJourneys),
 		branding.Screen(),

@@ -1,0 +1,73 @@
+// Package signin is the console's screen for a realm's sign-in methods and its MFA policy.
+package signin
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"sojourn/http/client"
+	"sojourn/http/console/ui"
+	"sojourn/internal/realm"
+)
+
+const path = "/sign-in"
+
+// The fields of the form, in addition to one for each setting.
+const (
+	shownField   = "shown"   // the values that the viewer has seen
+	confirmField = "confirm" // the viewer accepts the risk of a lockout
+)
+
+// Screen returns the screen.
+func Screen() ui.Screen {
+	return ui.Screen{Tab: "Sign-in", Routes: []ui.Route{{Path: path, Role: realm.Administrator, Get: edit, Post: edit}}}
+}
+
+// edit shows the form, and saves what the viewer has changed in it.
+func edit(r *ui.Request) error {
+	current, obstacles, err := load(r)
+	if err != nil {
+		return err
+	}
+	dialog := ui.Dialog{
+		Title: "Sign-in methods", Intro: "These switches apply to the login page, the account page and the built-in journeys. Your own journeys stay as you built them.",
+		Form: newForm(r, current, obstacles), Commands: []string{r.Command("sign-in-methods"), r.Command("mfa", "show")},
+	}
+	if r.FromFiles() {
+		dialog.Intro = "This configuration is managed from files and is read-only here."
+	}
+	if !r.IsPost() {
+		return r.RenderDialog(dialog, nil)
+	}
+	if err = save(r); err == nil {
+		return r.Redirect(r.URL(path), ui.Notice{Text: "The sign-in methods were saved."})
+	}
+	if client.IsStatus(err, http.StatusUnprocessableEntity) {
+		dialog.Form.Destructive = true
+		dialog.Form.Fields = append(dialog.Form.Fields, ui.Field{Type: ui.Checkbox, Name: confirmField, Label: "I accept the risk"})
+		err = &ui.Error{Status: http.StatusUnprocessableEntity, Field: confirmField, Message: r.Explain(err).Message + " Nothing was saved."}
+	}
+	return r.RenderDialog(dialog, err)
+}
+
+// save changes, in one request, only the settings that differ from what the viewer has seen. That retains a
+// colleague's change, and leaves an untouched switch to the journeys or the global settings.
+func save(r *ui.Request) error {
+	var shown values
+	if json.Unmarshal([]byte(r.Field(shownField)), &shown) != nil {
+		return ui.Invalid("", "The form is incomplete. Reload the page and try again")
+	}
+	changes := readValues(r).changesSince(shown)
+	if len(changes) == 0 {
+		return nil
+	}
+	patch, err := json.Marshal(changes)
+	if err != nil {
+		return err
+	}
+	change := r.Client.ChangeSettingsKeepingAccess
+	if r.Checked(confirmField) {
+		change = r.Client.ChangeSettingsIfMatch
+	}
+	return change(r.Context(), r.RealmPath(), realm.DocumentSojourn, "", patch)
+}
