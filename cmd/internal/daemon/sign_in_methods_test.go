@@ -229,10 +229,18 @@ func testProvidersSwitch(_ *testing.T, s signInServer, providerURL string) {
 
 func testRequiredPasskeys(_ *testing.T, s signInServer) {
 	s.addUserWithApp("bob")
-	s.change(`{"mfa":{"requirePasskey":true}}`)
-	s.wantLogin("Login", "ann", "session")
-	s.change(`{"mfa":{"mode":"always"}}`)
 	s.addPasswordJourney("PasswordOnly")
+	s.addUserWithApp("chief")
+	s.requireOK(s.putUser("chief", `{"sojournRole":"support"}`))
+	withApp := s.wantSession(s.reply(s.loginAs("Login", "chief", firstPassword), currentCode(), "0"))
+	useRole := func() apiResponse { return s.do(http.MethodGet, alphaPath+"/users/ann", "", withApp...) }
+	s.change(`{"mfa":{"role":"support"}}`)
+	s.requireOK(useRole())
+	s.change(`{"mfa":{"requirePasskey":true}}`)
+	s.wantText(useRole(), http.StatusForbidden, "")
+	s.wantLogin("Login", "ann", "session")
+
+	s.change(`{"mfa":{"mode":"always"}}`)
 	asksForApp := s.wantText(s.loginAs("PasswordOnly", "bob", firstPassword), http.StatusOK, "Enter verification code")
 	key := newPasskey()
 	s.wantSession(s.fill(s.answerPasskey(s.reply(asksForApp, currentCode(), "0"), key.Register), nil))

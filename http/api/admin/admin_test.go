@@ -236,10 +236,12 @@ func TestSettings(t *testing.T) {
 			`{"_id":"amSessionPropertyWhitelist","_rev":"#","_type":{"_id":"amSessionPropertyWhitelist","name":"Session Property Whitelist Service","collection":false},`+
 			`"sessionPropertyWhitelist":["AMCtxId"],"whitelistedQueryProperties":[]},`+
 			`{"_id":"validation","_rev":"#","_type":{"_id":"validation","name":"Validation Service","collection":false},"validGotoDestinations":[]},`+
-			`{"_id":"sojourn","_rev":"2","_type":{"_id":"sojourn","name":"Sojourn","collection":false},"account":{"attributes":["cn","displayName","givenName","preferredLanguage","sn","telephoneNumber"],"deletion":false,"freshLogin":15,"notifications":true,"strongestLogin":true,"uniqueEmail":false},"administrators":{"freshLogin":0,"journey":"","level":0,"providerSession":false},"consents":{"texts":{}},"forwardAuth":{"headers":[]},"journeys":{"allowedForLogin":[],"replicas":5,"resumeElsewhere":true},"mfa":{"groups":[],"mode":"builtIn","role":"none"},`+
+			`{"_id":"sojourn","_rev":"2","_type":{"_id":"sojourn","name":"Sojourn","collection":false},"account":{"attributes":["cn","displayName","givenName","preferredLanguage","sn","telephoneNumber"],"deletion":false,"freshLogin":15,"notifications":true,"strongestLogin":true,"uniqueEmail":false},"administrators":{"freshLogin":0,"journey":"","level":0,"providerSession":false},"consents":{"texts":{}},"forwardAuth":{"headers":[]},"journeys":{"allowedForLogin":[],"replicas":5,"resumeElsewhere":true},"mfa":{"groups":[],"mode":"builtIn","requirePasskey":false,"role":"none"},`+
 			`"pages":{"accent":"","forgottenPasswordUrl":"","links":[],"logo":"","name":"","registrationUrl":"","stylesheet":"","texts":{}},`+
 			`"passwords":{"keepSessions":false,"minimumLength":8,"refuseCommon":true,"restrictFirst":false},"questions":{"asked":1,"minimum":2,"texts":{"1":{"en":"What's your favorite color?","en_GB":"What is your favourite colour?","fr":"Quelle est votre couleur préférée?"},"2":{"en":"Who was your first employer?"}}},`+
-			`"roles":{"administrators":[],"readers":[],"support":[]},"terms":{"date":"","texts":{},"version":""}}]}`)
+			`"roles":{"administrators":[],"readers":[],"support":[]},`+
+			`"signIn":{"authenticatorApp":"journeys","emailedCode":"journeys","passkey":"journeys","password":"journeys","passwordReset":"journeys","providers":"journeys","registration":"journeys"},`+
+			`"terms":{"date":"","texts":{},"version":""}}]}`)
 	r.Expect("below a service", apitest.Request{Path: path + "services/session?_action=nextdescendents", Header: apitest.Bearer(apitest.OperatorToken)}, 200, `{"result":[]}`)
 	r.Expect("below none", apitest.Request{Path: path + "services/email?_action=nextdescendents", Header: apitest.Bearer(apitest.OperatorToken)}, 404,
 		`{"code":404,"reason":"Not Found","message":"Resource 'services/email' not found"}`)

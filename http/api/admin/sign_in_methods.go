@@ -54,6 +54,8 @@ func describeSignInMethod(m realm.SignInMethod, s *realm.Settings, links []realm
 		method.Obstacle = "the realm has no enabled identity provider"
 	case !isOffered:
 		method.Obstacle = fmt.Sprintf("the realm's journey %s is disabled or has no link", info.Journey)
+	case info.Journey != "" && m != realm.MethodAuthenticatorApp && len(s.LoginJourneys) > 0 && !slices.Contains(s.LoginJourneys, info.Journey):
+		method.Obstacle = fmt.Sprintf("journeys.allowedForLogin lacks the journey %s, so it signs nobody in", info.Journey)
 	}
 	return method
 }

@@ -15,7 +15,7 @@ func newForm(r *ui.Request, v values, obstacles map[string]string) ui.Form {
 	for _, info := range realm.SignInMethods() {
 		field := ui.Field{Type: ui.Checkbox, Name: info.Name, Label: info.Title, Help: info.Description, Checked: v.Enabled[info.Name]}
 		if obstacle := obstacles[info.Name]; obstacle != "" {
-			field.Label += " (not offered: " + obstacle + ")"
+			field.Label += " (on, but " + obstacle + ")"
 		}
 		form.Fields = append(form.Fields, field)
 	}
