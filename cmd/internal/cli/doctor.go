@@ -272,7 +272,7 @@ func checkCluster(ctx context.Context, member *command.Member) []doctor.Finding 
 	err := member.WithClient(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		if members, err = c.Members(ctx); err == nil {
 			source, _ = c.ConfigSource(ctx, "/") // without it, there is nothing to report
-			setup, _ = c.Setup(ctx)              // release 0.4.0 has neither this endpoint nor ACME
+			setup, _ = c.Setup(ctx)              // likewise
 		}
 		return err
 	})

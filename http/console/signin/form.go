@@ -1,7 +1,6 @@
 package signin
 
 import (
-	"encoding/json"
 	"strings"
 
 	"sojourn/http/console/ui"
@@ -10,8 +9,7 @@ import (
 
 // newForm returns the form with the given values. It is read-only unless the viewer can configure the realm.
 func newForm(r *ui.Request, v values, obstacles map[string]string) ui.Form {
-	shown, _ := json.Marshal(v) // cannot fail for strings and booleans
-	form := ui.Form{Fields: []ui.Field{{Type: ui.Hidden, Name: shownField, Value: string(shown)}}}
+	var form ui.Form
 	for _, info := range realm.SignInMethods() {
 		field := ui.Field{Type: ui.Checkbox, Name: info.Name, Label: info.Title, Help: info.Description, Checked: v.Enabled[info.Name]}
 		if obstacle := obstacles[info.Name]; obstacle != "" {

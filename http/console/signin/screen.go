@@ -12,11 +12,8 @@ import (
 
 const path = "/sign-in"
 
-// The fields of the form, in addition to one for each setting.
-const (
-	shownField   = "shown"   // the values that the viewer has seen
-	confirmField = "confirm" // the viewer accepts the risk of a lockout
-)
+// confirmField is the checkbox with which the viewer accepts the risk of a lockout.
+const confirmField = "confirm"
 
 // Screen returns the screen.
 func Screen() ui.Screen {
@@ -36,10 +33,10 @@ func edit(r *ui.Request) error {
 	if r.FromFiles() {
 		dialog.Intro = "This configuration is managed from files and is read-only here."
 	}
-	if !r.IsPost() {
-		return r.RenderDialog(dialog, nil)
+	if err := dialog.Form.Merge(r); err != nil || !r.IsPost() {
+		return r.RenderDialog(dialog, err)
 	}
-	if err = save(r); err == nil {
+	if err = save(r, current); err == nil {
 		return r.Redirect(r.URL(path), ui.Notice{Text: "The sign-in methods were saved."})
 	}
 	if client.IsStatus(err, http.StatusUnprocessableEntity) {
@@ -50,14 +47,10 @@ func edit(r *ui.Request) error {
 	return r.RenderDialog(dialog, err)
 }
 
-// save changes, in one request, only the settings that differ from what the viewer has seen. That retains a
-// colleague's change, and leaves an untouched switch to the journeys or the global settings.
-func save(r *ui.Request) error {
-	var shown values
-	if json.Unmarshal([]byte(r.Field(shownField)), &shown) != nil {
-		return ui.Invalid("", "The form is incomplete. Reload the page and try again")
-	}
-	changes := readValues(r).changesSince(shown)
+// save changes, in one request, only the settings that differ from the current ones. That leaves an untouched switch
+// to the journeys or the global settings.
+func save(r *ui.Request, current values) error {
+	changes := readValues(r).changesSince(current)
 	if len(changes) == 0 {
 		return nil
 	}

@@ -19,7 +19,7 @@ const (
 
 // values is the content of the form.
 type values struct {
-	Enabled map[string]bool `json:"enabled"` // by the method's name
+	Enabled map[string]bool `json:"-"` // by the method's name
 	MFA     mfaPolicy       `json:"mfa"`
 }
 

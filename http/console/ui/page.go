@@ -34,7 +34,7 @@ type Page struct {
 	Status int
 	Width  Width
 	// AutoRefresh makes the console's JavaScript reload the content every few seconds while it is
-	// visible. Such a page must not contain text fields.
+	// visible. The text fields of such a page must not show stored values, which a refresh may change.
 	AutoRefresh bool
 	// ShowsSecret is true if the submitted form has created a secret that the page shows once. The console then
 	// refuses that form, so that a reload does not replace the secret.
