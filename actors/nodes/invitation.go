@@ -180,7 +180,7 @@ func (n credentialChoice) Process(c *node.Context) (node.Action, error) {
 	for i, option := range options {
 		labels[i] = option.label
 		if option.outcome == choosePasskey {
-			question += " " + texts.aboutPasskeys
+			question = texts.question + " " + texts.aboutPasskeys
 		}
 	}
 	return node.Ask{Header: texts.header, Callbacks: []callback.Callback{

@@ -32,11 +32,11 @@ func (n oathRegistration) secretFor(c *node.Context, user identity.Identity) ([]
 		}
 	}
 	setAppSeed(c, seed, appSeedLifetime)
-	owner := fmt.Sprintf("%q %q %q", c.Realm, user.Name, user.AccountID())
+	owner := []string{string(c.Realm), user.Name, user.AccountID()}
 	for _, app := range factor.Devices(user, factor.OATH) { // or else an old seed would reveal the secret of a stored app
-		owner += " " + app.UUID
+		owner = append(owner, app.UUID)
 	}
-	return node.Do(c, node.DeriveSecret{Seed: seed, Owner: owner}), nil
+	return node.Do(c, node.DeriveSecret{Seed: seed, Owner: fmt.Sprintf("%q", owner)}), nil
 }
 
 func (n oathRegistration) randomSecret(c *node.Context) ([]byte, error) {

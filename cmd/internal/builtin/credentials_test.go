@@ -75,7 +75,7 @@ func TestRemovingAPasswordCheckIsFlagged(t *testing.T) {
 		}
 	}
 	for name, journey := range set.Trees {
-		if hasNoCheck := name == "ResetPassword" || name == "ProviderRegistration"; !journey.InnerOnly && flagged[name] == hasNoCheck {
+		if hasNoCheck := name == "ResetPassword" || name == "EmailSignIn" || name == "ProviderRegistration"; !journey.InnerOnly && flagged[name] == hasNoCheck {
 			t.Errorf("%s: tested without its password check: %t", name, flagged[name])
 		}
 	}

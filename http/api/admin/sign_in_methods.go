@@ -30,7 +30,7 @@ func (c Config) listSignInMethods(r *api.Request) error {
 		links = slices.Concat(all.Login, all.Account)
 	}
 	var bodies [][]byte
-	for m := range realm.SignInMethods() {
+	for m := range r.Settings.SignIn {
 		body, err := json.Marshal(describeSignInMethod(realm.SignInMethod(m), r.Settings, links, c.SignIn.CanSendEmail()))
 		if err != nil {
 			return err

@@ -140,6 +140,9 @@ func (s *sequence) attackAuthorize() bool {
 	if !s.isWorthTrying(session) || s.wasDisabled && !session.revoked {
 		return false
 	}
+	if slices.Contains(session.journeys, clientJourney) || s.attacker.password == s.password && slices.Contains(s.attacker.mailboxes, s.stored.email) {
+		client = journeyClient // the attacker can rarely pass this client's journey
+	}
 	if s.chance(60) {
 		more.Set("acr_values", "pwd")
 	}

@@ -32,6 +32,9 @@ func (s *sequence) listOwnerJourneys() (journeys []string) {
 	journeys = append(journeys, "Login", "Login", "MailCode", "Passkey", "RememberMe", "StepUp")
 	if s.stored.email != s.unverifiedEmail { // these find the account by its address
 		journeys = append(journeys, "Provider", "ForgottenUsername", "Registration")
+		if slices.Contains(s.realm.journeys, "EmailSignIn") {
+			journeys = append(journeys, "EmailSignIn")
+		}
 	}
 	if s.secondFactors()&app != 0 {
 		journeys = append(journeys, "AuthenticatorApp")
@@ -52,7 +55,7 @@ func (s *sequence) startOwnerLogin(journey string) *login {
 			session = s.signIn()
 		}
 	}
-	usesPassword := s.password != "" && journey != "Provider" && journey != "ProviderRegistration"
+	usesPassword := s.password != "" && journey != "Provider" && journey != "ProviderRegistration" && journey != "EmailSignIn"
 	spared := journey == "ResetPassword" || usesPassword && s.isOwnerSpared()
 	if g := &s.guesses; g.mayBeLocked(app) || g.mayBeLocked(mailbox) || g.mayBeLocked(knownPassword) && !spared {
 		s.unlock()
