@@ -32,7 +32,6 @@ func TestFirstAdministratorInABrowser(t *testing.T) {
 			link = strings.TrimSpace(link)
 			m := env.start(t, "--config", "sojourn.yaml", "--set", "log.access=true", "--set", "log.level=debug")
 			balancer.route(m)
-			env.run(t, 0, "", "journeys", "add", "passkey", "--config", "sojourn.yaml", "--server", "https://"+m.HTTP+"/am")
 			awaitCertificate(t, "", m)
 
 			conn, err := tls.Dial("tcp", m.HTTP, &tls.Config{ServerName: acmeDomain, RootCAs: ca.Roots})
