@@ -120,7 +120,7 @@ const maxRetiredPlans = 64
 // invalidates everything in all realms. Invalidate never blocks.
 func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 	switch kind {
-	case realm.KindRealm, realm.KindGlobal, "":
+	case realm.KindRealm, realm.KindGlobal, realm.KindMailServer, "": // some sign-in methods need email
 		c.realmsGeneration.Add(1)
 		c.realms.Range(func(_, value any) bool {
 			cache := value.(*realmCache)

@@ -34,8 +34,8 @@ const TemplateName = "securityNotification"
 type Config struct {
 	// Prepare returns the write that queues a job.
 	Prepare func(job.Job) (token.Put, error)
-	// Destination names the mail server. It is empty if this member cannot send email.
-	Destination string
+	// Destination names the mail server. Its result is empty if this member cannot send email.
+	Destination func() string
 	Now         func() time.Time
 	Settings    func(context.Context, realm.Name) (*realm.Settings, error)
 	// Document reads a realm's email template. It returns realm.ErrNoDocument if there is none.
@@ -94,7 +94,7 @@ func New(c Config) (*Notifier, error) {
 // that they can be committed with the change. There are none for other changes, new or deleted accounts, and imports.
 // It does no I/O.
 func (n *Notifier) Prepare(e account.Event) ([]token.Put, error) {
-	if n.config.Destination == "" || e.Actor.Bulk || e.Before.Name == "" || e.After.Name == "" || !e.Changes.NeedStrongestLogin() {
+	if e.Actor.Bulk || e.Before.Name == "" || e.After.Name == "" || !e.Changes.NeedStrongestLogin() || n.config.Destination() == "" {
 		return nil, nil
 	}
 	notif := notification{
@@ -122,7 +122,7 @@ func givenNameOf(user identity.Identity) string {
 }
 
 func (n *Notifier) prepareJob(j job.Job, payload any) (put token.Put, err error) {
-	j.Destination = n.config.Destination
+	j.Destination = n.config.Destination()
 	if j.Payload, err = json.Marshal(payload); err != nil {
 		return put, err
 	}

@@ -61,7 +61,7 @@ func runWithNotifier(t *testing.T, name string, test func(*testing.T, *fixture))
 			f := &fixture{t: t, settings: realm.DefaultSettings()}
 			var err error
 			f.Notifier, err = notify.New(notify.Config{
-				Prepare: f.prepare, Destination: "smtp.example.com:587", Now: time.Now, Settings: f.readSettings, Document: f.readTemplate, Site: "login.example.com", UserSuffix: suffix,
+				Prepare: f.prepare, Destination: func() string { return "smtp.example.com:587" }, Now: time.Now, Settings: f.readSettings, Document: f.readTemplate, Site: "login.example.com", UserSuffix: suffix,
 				Value: func(name string) (string, bool) { return "security@example.com", name == "esv.from" },
 				Log:   slog.New(slog.NewTextHandler(&f.log, nil)),
 			})

@@ -3691,6 +3691,7 @@ paths:
                 required: [delivery, templates]
                 properties:
                   delivery: {type: string, enum: [none, smtp, terminal]}
+                  serverInFile: {type: boolean, description: Whether the member's configuration file overrides the stored SMTP server.}
                   templates:
                     type: array
                     items:
@@ -3786,6 +3787,87 @@ paths:
         '200':
           description: The deleted email template.
           content: {application/json: {schema: {$ref: '#/components/schemas/EmailTemplate'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/mailServers:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Email templates and webhooks]
+      operationId: listMailServers
+      summary: List the stored SMTP server
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The SMTP server, if one is stored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/MailServer'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/mailServers/{name}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Email templates and webhooks]
+      operationId: getMailServer
+      summary: Get the stored SMTP server
+      responses:
+        '200': {description: The SMTP server., content: {application/json: {schema: {$ref: '#/components/schemas/MailServer'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Email templates and webhooks]
+      operationId: putMailServer
+      summary: Create or replace the stored SMTP server
+      description: All realms share it. Only the top-level realm and the name `default` are allowed.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/MailServer'}}}}
+      responses:
+        '200':
+          description: The SMTP server was replaced.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MailServer'}}}
+        '201':
+          description: The SMTP server was created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MailServer'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Email templates and webhooks]
+      operationId: testMailServer
+      summary: Send a test email through an SMTP server without storing it
+      description: It returns 429 after 10 test emails in an hour, and 502 if the SMTP server refuses the email.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [test]}}
+        - {name: to, in: query, required: true, schema: {type: string}, description: The recipient.}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/MailServer'}}}}
+      responses:
+        '200':
+          description: The SMTP server has accepted the email.
+          content: {application/json: {schema: {type: object, properties: {to: {type: string}, delivery: {type: string, enum: [smtp]}}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Email templates and webhooks]
+      operationId: deleteMailServer
+      summary: Delete the stored SMTP server
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted SMTP server., content: {application/json: {schema: {$ref: '#/components/schemas/MailServer'}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -5082,6 +5164,19 @@ components:
         message: {type: object, additionalProperties: {type: string}, description: Body by language.}
         html: {type: object, additionalProperties: {type: string}, description: HTML body by language.}
       additionalProperties: true
+    MailServer:
+      type: object
+      required: [host, from]
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        host: {type: string}
+        port: {type: integer}
+        tls: {type: string, enum: [starttls, tls, none]}
+        user: {type: string}
+        password: {type: string, description: 'It is never returned. Omit it to retain it, unless you change the host, the port or the user.'}
+        from: {type: string}
     Webhook:
       type: object
       required: [url]

@@ -205,6 +205,11 @@ admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?check
 admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?startTrial
 admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?finishTrial
 admin	DELETE realm-config/services/SocialIdentityProviders/{type}/{id}
+admin	GET realm-config/mailServers
+admin	GET realm-config/mailServers/{id}
+admin	PUT realm-config/mailServers/{id}
+admin	DELETE realm-config/mailServers/{id}
+admin	POST realm-config/mailServers/{id}?test
 admin	GET realm-config/webhooks
 admin	GET realm-config/webhooks/{id}
 admin	PUT realm-config/webhooks/{id}

@@ -6,6 +6,19 @@ import "encoding/json"
 type EmailOverview struct {
 	Delivery  EmailDelivery   `json:"delivery"`
 	Templates []EmailTemplate `json:"templates"`
+	// ServerInFile is true if the member's configuration file names an SMTP server, which overrides a stored one.
+	ServerInFile bool `json:"serverInFile,omitempty"`
+}
+
+// MailServer is the SMTP server that is stored in the cluster. No response contains its password.
+type MailServer struct {
+	Host string `json:"host"`
+	Port int    `json:"port,omitempty"`
+	// TLS is "starttls", "tls" or "none". Empty means the first.
+	TLS      string `json:"tls,omitempty"`
+	User     string `json:"user,omitempty"`
+	Password string `json:"password,omitempty"`
+	From     string `json:"from"`
 }
 
 // EmailDelivery specifies what a member does with emails.

@@ -22,6 +22,7 @@ const (
 
 	KindEmailTemplate DocumentKind = "emailTemplate" // ID is the template's name
 	KindWebhook       DocumentKind = "webhook"       // ID is the webhook's name
+	KindMailServer    DocumentKind = "mailServer"    // the SMTP server of all realms; ID is DocumentMailServer; stored under Root
 	KindClient        DocumentKind = "client"        // ID is the OAuth client_id; see Client
 
 	KindIdentityProvider DocumentKind = "identityProvider" // ID is the identity provider's name; the body keeps _type
@@ -80,6 +81,9 @@ const (
 	DocumentServerSecurity = "server-security"
 	DocumentServerAdvanced = "server-advanced"
 )
+
+// DocumentMailServer is the ID of the only document of KindMailServer.
+const DocumentMailServer = "default"
 
 // MaxDocumentBytes limits the size of a document's body.
 const MaxDocumentBytes = 1 << 20

@@ -58,6 +58,9 @@ export default async ({ base, page, open, check, press, expect, newPage }) => {
 
   await press('Emails');
   await check('emails');
+  await open('/branding/emails/server');
+  await check('SMTP server');
+  await open('/branding/emails');
   await press('Invitation');
   await page.fill('#field-subject', 'Welcome to {{object.siteName}}');
   await waitForPreview('h1:has-text("Welcome to Example")');

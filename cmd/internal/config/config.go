@@ -268,7 +268,7 @@ func (m Migration) Deadline() (time.Time, error) {
 
 // Mail configures the SMTP server through which journeys send email.
 type Mail struct {
-	// Host is the host name of the SMTP server. Default: none, and journeys that send email fail.
+	// Host is the host name of the SMTP server. Default: the server that is stored in the cluster, if any.
 	Host string `yaml:"host"`
 	// Port is the port of the SMTP server. The default, 0, selects the port by TLS mode: 587 for
 	// "starttls", 465 for "tls" and 25 for "none".

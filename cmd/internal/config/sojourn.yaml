@@ -220,7 +220,7 @@ migration:
 
 # SMTP server for outgoing email.
 mail:
-  # Host name of the SMTP server. If empty, journeys that send email fail.
+  # Host name of the SMTP server. It overrides the server that is stored in the cluster.
   host: ""
   # Port of the SMTP server. With 0, the port depends on mail.tls: 587 for starttls,
   # 465 for tls and 25 for none.

@@ -114,6 +114,7 @@ type Daemon struct {
 	scripts     *workers.Pool
 	pushes      *effect.Pushes
 	notifier    *notify.Notifier
+	mail        *mailTransport
 	outbox      *outbox.Outbox
 	journeys    *actors.Journeys
 	certificate *autotls.Manager // nil unless ACME is enabled
@@ -213,7 +214,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), c.HTTP.PublicHost()}
 	catalog.LookupPlaceholder, catalog.LookupVersionNumber = values.resolvePlaceholder, d.versionNumberLookup(nodes.Builtin())
 	catalog.BuiltIn = builtin.NewDocumentGetter()
-	catalog.CanSendEmail = c.canSendEmail
+	catalog.CanSendEmail = d.canSendEmail
 	d.changes = d.newChangeHistory(catalog)
 	if c.RealmsDir != "" {
 		if d.realmsDir, err = realmdir.Open(c.RealmsDir, d.changes.newService(filesOrigin, ""), c.componentLog("realms")); err != nil {

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"context"
 	"encoding/json"
 	"net"
 	"strings"
@@ -10,9 +9,6 @@ import (
 	"sojourn/actors/notify"
 	"sojourn/cmd/internal/builtin"
 	"sojourn/http/api/admin"
-	"sojourn/http/wire"
-	"sojourn/internal/mail"
-	"sojourn/internal/mail/smtp"
 	"sojourn/internal/users/userstore"
 )
 
@@ -24,20 +20,11 @@ func (d *Daemon) emailsConfig(users userstore.ByRealm, listenAddr net.Addr) (adm
 		return admin.Emails{}, err
 	}
 	_, host, _ := strings.Cut(serverBaseURL(c.HTTP, listenAddr, hostname()), "://")
-	emails := admin.Emails{
+	return admin.Emails{
 		BuiltIn: builtInEmails{notifications, sync.OnceValues(builtin.LoadCatalog)},
-		Host:    host, LoginPage: loginPageURL(c.HTTP, listenAddr), User: users.Lookup, Delivery: wire.DeliveryNone,
-	}
-	switch {
-	case c.Mail.Host != "":
-		settings, loadErr := loadSMTPConfig(c.Config)
-		emails.Delivery, err = wire.DeliverySMTP, loadErr
-		emails.Send = func(ctx context.Context, m mail.Message) error { return smtp.SendNow(ctx, settings, m) }
-	case c.MailOutput != nil:
-		emails.Delivery = wire.DeliveryTerminal
-		emails.Send = func(_ context.Context, m mail.Message) error { return printEmail(c.MailOutput, m) }
-	}
-	return emails, err
+		Host:    host, LoginPage: loginPageURL(c.HTTP, listenAddr), User: users.Lookup,
+		Delivery: d.emailDelivery, ServerInFile: c.Mail.Host != "", Send: d.sendEmailNow, SendThrough: d.mail.sendThrough,
+	}, nil
 }
 
 // builtInEmails implements admin.BuiltInEmails. It loads the built-in journeys on first use.

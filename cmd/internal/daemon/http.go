@@ -296,7 +296,7 @@ func (d *Daemon) accessLog() *slog.Logger {
 }
 
 func (d *Daemon) newMemberAdmin() memberAdmin {
-	return memberAdmin{d.links, d.store, d.registry, d.journeys, d.logins, d.config.canSendEmail()}
+	return memberAdmin{d.links, d.store, d.registry, d.journeys, d.logins, d.canSendEmail}
 }
 
 func (d *Daemon) newHealthChecker() healthChecker { return healthChecker{d.store, &d.draining} }

@@ -25,7 +25,7 @@ func (d *Daemon) jobHandlers() map[job.Kind]job.Handler {
 		realmDeletionKind:      {Run: realmDeleter{d}.run},
 	}
 	maps.Copy(handlers, outbox.Handlers(d.sendMessage, d.recordDelivery, d.config.Mail.MaxPerMinute, d.config.componentLog("mail")))
-	if d.config.Mail.Host == "" { // printed notifications keep their order
+	if d.config.Mail.Host == "" && d.config.MailOutput != nil { // printed notifications keep their order
 		printing := handlers[outbox.Notification]
 		printing.Workers = 1
 		handlers[outbox.Notification] = printing

@@ -17,6 +17,7 @@ import (
 	"sojourn/cmd/internal/config"
 	"sojourn/cts/job"
 	"sojourn/http/outbound"
+	"sojourn/http/wire"
 	"sojourn/internal/mail"
 	"sojourn/internal/mail/smtp"
 	"sojourn/internal/textfile"
@@ -35,13 +36,12 @@ func (d *Daemon) openMailer(nodeServers smtp.AllowlistDialer) (effect.Mailer, er
 	if _, isSystem := d.config.Net.(systemNet); !isSystem {
 		settings.Dial = func(ctx context.Context, _, addr string) (net.Conn, error) { return d.config.Net.Dial(ctx, addr) }
 	}
-	sender, err := smtp.New(settings)
-	if err != nil {
+	if d.mail, err = newMailTransport(settings, d.store.LastKnownDocument); err != nil {
 		return nil, fmt.Errorf("start email sender: %w", err)
 	}
 	c := outbox.Config{
 		Jobs:        d.jobs,
-		Transport:   sender,
+		Transport:   d.mail,
 		Compose:     d.composeEmail,
 		OnResult:    d.recordDelivery,
 		MemberCount: func() int { return len(d.links.View().Members()) },
@@ -72,9 +72,26 @@ func newTemplateUpgrader() func(string, json.RawMessage) json.RawMessage {
 	}
 }
 
-// canSendEmail reports whether this member has an SMTP server, or prints emails in development
-// mode.
-func (c Config) canSendEmail() bool { return c.Mail.Host != "" || c.MailOutput != nil }
+// emailDelivery returns what this member does with emails.
+func (d *Daemon) emailDelivery() wire.EmailDelivery {
+	switch {
+	case d.mail.server().Host != "":
+		return wire.DeliverySMTP
+	case d.config.MailOutput != nil:
+		return wire.DeliveryTerminal
+	}
+	return wire.DeliveryNone
+}
+
+func (d *Daemon) canSendEmail() bool { return d.emailDelivery() != wire.DeliveryNone }
+
+// sendEmailNow makes one attempt to deliver m, without the queue.
+func (d *Daemon) sendEmailNow(ctx context.Context, m mail.Message) error {
+	if d.emailDelivery() == wire.DeliveryTerminal {
+		return printEmail(d.config.MailOutput, m)
+	}
+	return smtp.SendNow(ctx, d.mail.server().Config, m)
+}
 
 func printEmail(out io.Writer, m mail.Message) error {
 	_, err := fmt.Fprintf(out, "\n--- mail to %s\n%s\n\n%s\n---\n", m.To, m.Subject, strings.TrimSpace(m.Body))

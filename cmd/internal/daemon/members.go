@@ -30,7 +30,7 @@ type memberAdmin struct {
 	registry     *incarnationRegistry
 	journeys     *actors.Journeys
 	logins       logins.Cluster
-	canSendEmail bool // whether this member can send email
+	canSendEmail func() bool // whether this member can send email
 }
 
 // Members returns all members of the cluster with their state, raft role, replication lag and load.
@@ -73,7 +73,8 @@ func (m memberAdmin) Members(ctx context.Context) ([]wire.ClusterMember, error) 
 		member.BlocksFeatureLevel = s.LevelBlocker
 		if s.Self {
 			member.FeatureLevel = m.store.FeatureLevel()
-			member.Disk, member.Mail = diskLevelName(m.store.Metrics().DiskLevel), &m.canSendEmail
+			member.Disk = diskLevelName(m.store.Metrics().DiskLevel)
+			member.Mail = new(m.canSendEmail())
 		}
 		if s.Responded {
 			member.Lag = &s.Lag

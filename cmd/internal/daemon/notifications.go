@@ -24,7 +24,10 @@ import (
 // and about invitations. Call it after openMailer.
 func (d *Daemon) openNotifier(catalog *catalog.Catalog, listenAddr net.Addr) error {
 	c := d.config
-	destination, _ := d.outbox.Route(mail.Message{}) // empty if there is no SMTP server
+	destination := func() string {
+		server, _ := d.outbox.Route(mail.Message{}) // empty if there is no SMTP server
+		return server
+	}
 	_, site, _ := strings.Cut(serverBaseURL(c.HTTP, listenAddr, hostname()), "://")
 	var err error
 	d.notifier, err = notify.New(notify.Config{
@@ -55,11 +58,9 @@ func (d *Daemon) composeEmail(ctx context.Context, j job.Job) (mail.Message, err
 
 // invitationsConfig returns what the REST API needs to invite users.
 func (d *Daemon) invitationsConfig(listenAddr net.Addr) users.Invitations {
-	c := users.Invitations{LoginPage: loginPageURL(d.config.HTTP, listenAddr), Delivery: d.findInvitationDelivery}
-	if d.config.canSendEmail() {
-		c.PrepareEmail = d.prepareInvitation
+	return users.Invitations{
+		LoginPage: loginPageURL(d.config.HTTP, listenAddr), CanEmail: d.canSendEmail, PrepareEmail: d.prepareInvitation, Delivery: d.findInvitationDelivery,
 	}
-	return c
 }
 
 func (d *Daemon) prepareInvitation(user identity.Identity, invitation account.Invitation, link mail.Secret, lifetime time.Duration, locale string) (token.Put, error) {

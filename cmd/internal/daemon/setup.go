@@ -21,7 +21,7 @@ type setupChecker struct {
 
 func (s setupChecker) checkSetup(ctx context.Context) (wire.Setup, error) {
 	c := s.daemon.config
-	setup := wire.Setup{PublicURL: deploymentSettings(c.Config).PublicOrigin, Email: c.canSendEmail()}
+	setup := wire.Setup{PublicURL: deploymentSettings(c.Config).PublicOrigin, Email: s.daemon.canSendEmail()}
 	setup.Certificate = s.daemon.describeACME()
 	settings, err := s.catalog.Settings(ctx, realm.Root)
 	if err != nil {

@@ -17,7 +17,7 @@ type signInEnvironment struct {
 	daemon *Daemon
 }
 
-func (e signInEnvironment) CanSendEmail() bool { return e.daemon.config.canSendEmail() }
+func (e signInEnvironment) CanSendEmail() bool { return e.daemon.canSendEmail() }
 
 func (e signInEnvironment) SupportsSwitches() bool {
 	return e.daemon.store.Supports(placement.FeatureSignInMethods)

@@ -85,6 +85,10 @@ func specimens() (all []specimen) {
 	add(func(body string) specimen {
 		return newSpecimen(realm.KindWebhook, "bye", "PUT /realm-config/webhooks/bye", body, "webhooks: {bye: "+body+"}")
 	}, `{"url":"https://example.com/bye"}`, `{"url":"ftp://example.com"}`, `{"url":"https://example.com/bye","heders":{}}`)
+	add(func(more string) specimen {
+		body := `{"host":"smtp.example.com","from":"a@example.com","user":"a",` + more + `}`
+		return newSpecimen(realm.KindMailServer, "default", "PUT /realm-config/mailServers/default", body, "mailServers: {default: "+body+"}")
+	}, `"password":"b"`, `"password":"&{esv.unset}"`, `"port":"high"`, `"tls":"none"`, `"pasword":"b"`)
 	add(func(body string) specimen {
 		return newSpecimen(realm.KindEmailTemplate, "hi", "PUT /realm-config/emailTemplates/hi", body, "emailTemplates: {hi: "+body+"}")
 	}, `{"subject":{"en":"Hi"},"message":{"en":"Hi"}}`, `{"subject":7,"message":{"en":"Hi"}}`)

@@ -207,7 +207,8 @@ func definitionError(err error) api.Error {
 	return api.BadRequest(api.Shorten(err.Error()))
 }
 
-// resourceOperations returns the operations of the kinds whose documents are served as they are stored.
+// resourceOperations returns the operations of the kinds whose documents are served as they are stored, apart from
+// secrets that not even an administrator may read.
 func (c Config) resourceOperations() (operations []api.Operation) {
 	for _, kind := range c.Service.Kinds {
 		if kind.Resource.Path == "" {
@@ -216,6 +217,9 @@ func (c Config) resourceOperations() (operations []api.Operation) {
 		h := documentHandler{
 			Config: c, kind: kind.Name,
 			render: func(_ *api.Request, d realm.Document) (json.RawMessage, error) {
+				if kind.Redact != nil {
+					d.Body, _ = kind.Redact(d.Body, c.Service.NodeTypes, true)
+				}
 				return api.WithMeta(d.Body, d.ID, d.Rev, api.ResourceType{ID: kind.Resource.Path, Name: kind.Resource.Title, Collection: true})
 			},
 			parse: func(r *api.Request, name string) (realm.Document, error) {

@@ -41,9 +41,12 @@ type Emails struct {
 	BuiltIn BuiltInEmails
 	// Host is the server's public host name, and LoginPage the URL that a sample link points to.
 	Host, LoginPage string
-	Delivery        wire.EmailDelivery
+	Delivery        func() wire.EmailDelivery
+	ServerInFile    bool // see wire.EmailOverview
 	// Send delivers an email without queueing it. The caller of the API receives the error's message.
 	Send func(context.Context, mail.Message) error
+	// SendThrough is like Send, with the given document of realm.KindMailServer.
+	SendThrough func(ctx context.Context, server json.RawMessage, m mail.Message) error
 	// User looks up the account of the caller, who receives test emails.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 }
@@ -60,22 +63,23 @@ const (
 type emailHandler struct {
 	Emails
 
-	documents config.Reader
-	limiter   *ratelimit.Limiter[string]
+	service *config.Service
+	limiter *ratelimit.Limiter[string]
 }
 
 func (c Config) emailOperations() []api.Operation {
-	h := emailHandler{c.Emails, c.documents, ratelimit.New[string](maxTestSenders, ratelimit.Refill{Attempts: testEmailsPerHour, Interval: time.Hour})}
+	h := emailHandler{Emails: c.Emails, service: c.Service, limiter: ratelimit.New[string](maxTestSenders, ratelimit.Refill{Attempts: testEmailsPerHour, Interval: time.Hour})}
 	return []api.Operation{
 		{Method: "GET", Path: "sojourn/emails", Run: h.list},
 		{Method: "POST", Path: "sojourn/emails", Action: "preview", Run: h.preview},
 		{Method: "POST", Path: "sojourn/emails", Action: "test", Run: h.sendTest},
+		{Method: "POST", Path: "mailServers/{id}", Action: "test", Run: h.testServer},
 	}
 }
 
 // list responds with the templates that are in effect in the realm, sorted by name.
 func (h emailHandler) list(r *api.Request) error {
-	stored, err := h.documents.Documents(r.Context(), realm.KindEmailTemplate, r.Realm)
+	stored, err := h.service.Documents(r.Context(), realm.KindEmailTemplate, r.Realm)
 	if err != nil {
 		return err
 	}
@@ -91,7 +95,7 @@ func (h emailHandler) list(r *api.Request) error {
 		t.Edited = t.BuiltIn != nil && !bytes.Equal(t.Template, t.BuiltIn)
 		byName[d.ID] = t
 	}
-	overview := wire.EmailOverview{Delivery: h.Delivery, Templates: []wire.EmailTemplate{}}
+	overview := wire.EmailOverview{Delivery: h.Delivery(), ServerInFile: h.ServerInFile, Templates: []wire.EmailTemplate{}}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		overview.Templates = append(overview.Templates, byName[name])
 	}
@@ -143,12 +147,18 @@ func (h emailHandler) sendTest(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	if h.Delivery == wire.DeliveryNone {
-		return &api.ConflictError{Reason: "No test email was sent, because no SMTP server is configured: set mail.host in the configuration file of every member"}
+	delivery := h.Delivery()
+	if delivery == wire.DeliveryNone {
+		return &api.ConflictError{Reason: "No test email was sent, because no SMTP server is configured: add one under Branding > Emails in the admin console, or set mail.host"}
 	}
 	if m.To, err = h.findRecipient(r, draft.To); err != nil {
 		return err
 	}
+	return h.deliverTest(r, m, delivery, h.Send)
+}
+
+// deliverTest sends m within the caller's rate limit, and responds with the result.
+func (h emailHandler) deliverTest(r *api.Request, m mail.Message, delivery wire.EmailDelivery, send func(context.Context, mail.Message) error) error {
 	if !h.limiter.Try(r.CallerID, testEmailsPerHour, r.Now).Allowed {
 		return api.Error{
 			Status: http.StatusTooManyRequests, RetryAfter: time.Hour,
@@ -158,13 +168,13 @@ func (h emailHandler) sendTest(r *api.Request) error {
 	m.ID, m.Subject = rand.Text(), "[Test] "+m.Subject
 	ctx, cancel := context.WithTimeout(r.Context(), testEmailTimeout)
 	defer cancel()
-	if err := h.Send(ctx, m); err != nil {
+	if err := send(ctx, m); err != nil {
 		if ctx.Err() != nil {
-			err = fmt.Errorf("no response within %v: check mail.host and mail.port", testEmailTimeout)
+			err = fmt.Errorf("no response within %v: check its host and port", testEmailTimeout)
 		}
 		return api.Error{Status: http.StatusBadGateway, Message: fmt.Sprintf("The SMTP server did not accept the test email: %.500s", err.Error())}
 	}
-	return api.WriteJSON(r, wire.TestEmail{To: m.To, Delivery: h.Delivery})
+	return api.WriteJSON(r, wire.TestEmail{To: m.To, Delivery: delivery})
 }
 
 // findRecipient returns the address for a test email. It is the caller's own, so that the action

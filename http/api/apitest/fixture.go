@@ -146,7 +146,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
 			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,
 			ProviderTrials: admin.ProviderTrials{Runner: echoTrials{}, Key: []byte("test")},
-			Emails:         admin.Emails{BuiltIn: builtInEmails{}, Host: "login.example.com", LoginPage: "https://login.example.com/am/XUI/", Delivery: wire.DeliveryNone, User: r.Users.Identity},
+			Emails:         admin.Emails{BuiltIn: builtInEmails{}, Host: "login.example.com", LoginPage: "https://login.example.com/am/XUI/", Delivery: func() wire.EmailDelivery { return wire.DeliveryNone }, User: r.Users.Identity},
 		},
 		Ops: admin.Cluster{
 			RealmCreated: func(context.Context, realm.Name) (time.Time, error) { return time.Time{}, nil },

@@ -24,7 +24,9 @@ import (
 type Invitations struct {
 	// LoginPage is the URL of the server's login page, for realms without a custom login page.
 	LoginPage string
-	// PrepareEmail returns the job that emails an invitation's link. It is nil if the server cannot send email.
+	// CanEmail reports whether the server can send email. Nil means that it cannot.
+	CanEmail func() bool
+	// PrepareEmail returns the job that emails an invitation's link.
 	PrepareEmail func(user identity.Identity, invitation account.Invitation, link mail.Secret, lifetime time.Duration, locale string) (token.Put, error)
 	// Delivery returns the state of an invitation's email, which is empty if it is unknown, and the reason
 	// of its last failure. It may be nil.
@@ -98,7 +100,7 @@ func (c Config) issueInvitation(r *api.Request, user identity.Identity, role rea
 	_, addressErr := mail.NormalizeAddress(user.FirstValue(identity.AttributeEmail))
 	invitation := account.Invitation{
 		Secret: secret, Expires: r.Now.Add(lifetime).UTC().Truncate(time.Second), BySupport: role == realm.Support,
-		Emailed: c.Invitations.PrepareEmail != nil && addressErr == nil && !request.ReturnLink,
+		Emailed: c.Invitations.CanEmail != nil && c.Invitations.CanEmail() && addressErr == nil && !request.ReturnLink,
 	}
 	edit := account.Edit{Invitation: &invitation}
 	if invitation.Emailed {

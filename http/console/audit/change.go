@@ -119,7 +119,7 @@ func kindLabel(kind string) string {
 	return cmp.Or(map[realm.DocumentKind]string{
 		realm.KindRealm: "Realm", realm.KindSettings: "Settings", realm.KindGlobal: "Global settings", realm.KindClient: "Application",
 		realm.KindIdentityProvider: "Identity provider", realm.KindTree: "Journey", realm.KindNode: "Node", realm.KindScript: "Script",
-		realm.KindEmailTemplate: "Email template", realm.KindWebhook: "Webhook", realm.KindGroup: "Group",
+		realm.KindEmailTemplate: "Email template", realm.KindWebhook: "Webhook", realm.KindMailServer: "SMTP server", realm.KindGroup: "Group",
 		changelog.KindRole: "Role of user", changelog.KindBackup: "Backup",
 	}[realm.DocumentKind(kind)], kind)
 }

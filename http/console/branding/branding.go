@@ -36,6 +36,7 @@ func Screen() ui.Screen {
 			{Path: "/branding/texts", Get: editTexts, Post: editTexts, Role: role},
 			{Path: "/branding/texts/preview", Get: previewTexts, Post: previewTexts, Role: role},
 			{Path: "/branding/emails", Get: listEmails, Role: role},
+			{Path: mailServerPath, Get: editMailServer, Post: editMailServer, Role: role, Global: true},
 			{Path: "/branding/emails/edit", Get: withEmail(editEmail), Post: withEmail(editEmail), Role: role, MaxBodyBytes: maxEmailFormBytes},
 			{Path: "/branding/emails/preview", Get: withEmail(previewEmail), Post: withEmail(previewEmail), Role: role, MaxBodyBytes: maxEmailFormBytes},
 			{Path: "/branding/emails/reset", Get: withEmail(resetEmail), Post: withEmail(resetEmail), Role: role},

@@ -62,7 +62,7 @@ func TestTestEmail(t *testing.T) {
 	var sent []mail.Message
 	var refusal error
 	s, b := newServer(t, func(c *apitest.Config) {
-		c.Admin.Emails.Delivery = wire.DeliverySMTP
+		c.Admin.Emails.Delivery = func() wire.EmailDelivery { return wire.DeliverySMTP }
 		c.Admin.Emails.Send = func(_ context.Context, m mail.Message) error {
 			sent = append(sent, m)
 			return refusal

@@ -5,7 +5,6 @@ import (
 
 	"sojourn/http/console/ui"
 	"sojourn/http/wire"
-	"sojourn/internal/realm"
 )
 
 // checklist is the view model of the steps that set up a new installation.
@@ -48,12 +47,13 @@ func newChecklist(r *ui.Request, setup wire.Setup) *checklist {
 		},
 		{
 			Title: "Set up email", IsDone: setup.Email, Setting: "mail.host",
-			Help: "Invitations and password resets need an SMTP server. Set it in each member's configuration file, and restart the member.",
+			Help:   "Invitations and password resets need an SMTP server.",
+			Action: ui.Link{Text: "Set up an SMTP server", URL: r.URL("/branding/emails/server")},
 		},
 		{
 			Title: "Require MFA for administrators", IsDone: setup.AdministratorMFA, Setting: "sojourn mfa require --role administrator",
 			Help:   "Administrators then set up a second factor the next time they sign in.",
-			Action: ui.Link{Text: "Open the MFA policy", URL: r.URL("/settings/edit", "service", realm.DocumentSojourn, "name", "mfa.role")},
+			Action: ui.Link{Text: "Open the MFA policy", URL: r.URL("/sign-in")},
 		},
 		{
 			Title: "Add the first application", IsDone: setup.Application, Setting: "sojourn clients add ID --redirect URL",

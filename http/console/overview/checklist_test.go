@@ -12,7 +12,7 @@ import (
 	"sojourn/http/api/apitest"
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/overview"
-	"sojourn/http/console/settings"
+	"sojourn/http/console/signin"
 	"sojourn/http/console/ui"
 	"sojourn/http/wire"
 )
@@ -38,10 +38,10 @@ func TestChecklist(t *testing.T) {
 }
 
 func TestChecklistLinksToTheMFAPolicy(t *testing.T) {
-	screens := []ui.Screen{overview.Screen(), settings.Screen()}
+	screens := []ui.Screen{overview.Screen(), signin.Screen()}
 	chief := consoletest.New(t, consoletest.Config{Screens: screens, API: func(c *apitest.Config) {
 		c.Ops.Setup = func(context.Context) (wire.Setup, error) { return wire.Setup{}, nil }
 	}}).SignIn("/", "chief")
 	link := regexp.MustCompile(`href="([^"]+)">Open the MFA policy`).FindStringSubmatch(chief.Get("").HTML)[1]
-	chief.Get(html.UnescapeString(link)).Expect(http.StatusOK, "mfa.role", "Save")
+	chief.Get(html.UnescapeString(link)).Expect(http.StatusOK, "Require passkeys", "Save")
 }

@@ -141,11 +141,10 @@ func TestInviteUser(t *testing.T) {
 		var sent []string
 		s := newServerWith(t, func(c *apitest.Config) {
 			c.Users.Invitations.LoginPage = "https://login.example.com/am/XUI/"
-			if hasSMTP {
-				c.Users.Invitations.PrepareEmail = func(user identity.Identity, _ account.Invitation, _ mail.Secret, _ time.Duration, _ string) (token.Put, error) {
-					sent = append(sent, user.Name)
-					return token.Put{}, nil
-				}
+			c.Users.Invitations.CanEmail = func() bool { return hasSMTP }
+			c.Users.Invitations.PrepareEmail = func(user identity.Identity, _ account.Invitation, _ mail.Secret, _ time.Duration, _ string) (token.Put, error) {
+				sent = append(sent, user.Name)
+				return token.Put{}, nil
 			}
 		})
 		chief := s.SignIn("/", "chief")

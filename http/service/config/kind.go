@@ -143,6 +143,11 @@ func Kinds() Table {
 			Prepare:  prepareWebhook, Minimize: minimizeWebhook, Redact: redactWebhook, Secrets: fixedSecrets("url", "headers", "body"), Readable: withHost,
 		},
 		{
+			Name: realm.KindMailServer, Noun: "SMTP server", GrantsLogin: true, Form: mailServerForm(),
+			Resource: Resource{Path: "mailServers", Title: "SMTP Servers"},
+			Prepare:  prepareMailServer, Redact: redactMailServer,
+		},
+		{
 			Name: realm.KindEmailTemplate, Noun: "email template", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Form: templateForm(),
 			Resource: Resource{Path: "emailTemplates", Title: "Email Templates"},
 			Prepare:  prepareEmailTemplate,

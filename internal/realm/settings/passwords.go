@@ -47,7 +47,7 @@ func accountAttributes(a *realm.AccountPolicy) []attribute {
 				"stay valid. New installations and new realms start with this setting on."),
 		boolAttr(group, "notifications", &a.Notifications).
 			withDescription("Sends users an email when their password, email address, authenticators, recovery codes or " +
-				"linked identity providers change. Requires `mail.host` in the configuration file."),
+				"linked identity providers change. Requires an SMTP server."),
 	}
 }
 
