@@ -31,6 +31,8 @@ func (*slow) Count(context.Context, logbook.Query, logbook.By) ([]logbook.Count,
 	return nil, nil
 }
 
+func (*slow) Timeline(context.Context, logbook.Query) ([]logbook.Event, error) { return nil, nil }
+
 func (*slow) Figures(context.Context, string) (logbook.Figures, error) { return logbook.Figures{}, nil }
 
 // Each caller runs one login query at a time. A caller's other queries wait, without delaying other callers.
