@@ -66,8 +66,8 @@ func (e *executor) completeSuccess() Done {
 		return e.failureResult(errRevoked)
 	case profile.Identity.Directory.AwaitsNewPassword() && !profile.Identity.Locked(e.env.Now):
 		return e.failureResult(errAwaitsNewPassword)
-	case e.bypassesProvider(profile.Identity):
-		return e.failureResult(errBypassesProvider)
+	case e.checkEmailSignIn(profile.Identity) != nil:
+		return e.failureResult(e.checkEmailSignIn(profile.Identity))
 	case e.isLockedOut(profile.Identity):
 		e.reason = lockReason(profile.Identity)
 		return Done{Message: messageLockedOut, Lockout: true}

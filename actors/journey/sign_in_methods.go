@@ -80,13 +80,13 @@ func (e *executor) confirmBySession(v *vertex) error {
 	return e.followOutcome(v, node.True)
 }
 
-var errBypassesProvider = node.Refusal{ //nolint:gochecknoglobals // an error value, which is never modified
-	Reason: node.Denied, Text: "passwords.restrictFirst refuses an emailed code, because the account came from an identity provider or its invitation was revoked",
-}
-
-// bypassesProvider reports whether the login is one by emailed code to an account for which the setting
-// passwords.restrictFirst would refuse a password reset.
-func (e *executor) bypassesProvider(user identity.Identity) bool {
-	return e.plan.Name == realm.JourneyEmailSignIn && e.plan.builtIn && !e.state.Login.StepUpOnly &&
-		e.env.Settings.Passwords.RestrictFirst && account.IsFirstPasswordRestricted(user)
+// checkEmailSignIn refuses a login by emailed code if the mailbox does not speak for the account.
+func (e *executor) checkEmailSignIn(user identity.Identity) error {
+	if e.plan.Name != realm.JourneyEmailSignIn || !e.plan.builtIn || e.state.Login.StepUpOnly {
+		return nil
+	}
+	if reason := account.ExplainEmailCodeRefusal(user, e.env.Settings); reason != "" {
+		return node.Refusal{Reason: node.Denied, Text: reason}
+	}
+	return nil
 }

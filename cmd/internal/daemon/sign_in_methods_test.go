@@ -195,6 +195,11 @@ func testEmailedCode(_ *testing.T, s signInServer) {
 	s.wantText(s.begin("AddAuthenticatorApp", session...), http.StatusOK, "otpauth://")
 	s.requireOK(s.putUser("linked", `{"mail":"linked@example.com","aliasList":"office-1"}`))
 	s.wantText(s.signInByCode("linked"), http.StatusUnauthorized, "")
+	s.requireOK(s.putUser("typo", `{"mail":"typo@example.com","sojournUnverifiedMail":"typo@example.com"}`))
+	s.wantText(s.signInByCode("typo"), http.StatusUnauthorized, "")
+	s.addInvitee("ivy")
+	s.requireOK(s.invite("ivy", `{"returnLink":true}`))
+	s.wantText(s.signInByCode("ivy"), http.StatusUnauthorized, "")
 }
 
 func testWithoutPasswords(_ *testing.T, s signInServer) {

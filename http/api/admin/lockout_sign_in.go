@@ -11,8 +11,6 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
-	"sojourn/internal/users/factor"
-	"sojourn/internal/users/identity"
 )
 
 // disables reports whether the change switches a sign-in method off.
@@ -83,8 +81,9 @@ func (c lockoutCheck) findFirstFactorRisk() (string, error) {
 	if err != nil {
 		return "", err
 	}
+	canEmail := c.SignIn.CanSendEmail()
 	for _, user := range users {
-		if user.Role(c.after.Roles) == realm.Administrator && c.maySignIn(user, c.before, realm.ByJourneys) && !c.maySignIn(user, c.after, realm.Enabled) {
+		if user.Role(c.after.Roles) == realm.Administrator && account.HasFirstFactor(user, c.before, canEmail, realm.ByJourneys) && !account.HasFirstFactor(user, c.after, canEmail, realm.Enabled) {
 			return fmt.Sprintf("The administrator %q of realm %s would have no enabled way to sign in", user.Name, c.realm), nil
 		}
 	}
@@ -92,15 +91,4 @@ func (c lockoutCheck) findFirstFactorRisk() (string, error) {
 		return fmt.Sprintf("Realm %s has too many users to check that each administrator would still have a way to sign in", c.realm), nil
 	}
 	return "", nil
-}
-
-// maySignIn reports whether a user has a first factor that the settings allow. A switch that leaves its method to
-// the journeys counts only if assumed is realm.ByJourneys.
-func (c lockoutCheck) maySignIn(user identity.Identity, s *realm.Settings, assumed realm.Switch) bool {
-	allows := func(m realm.SignInMethod) bool { return s.SignIn[m] == realm.Enabled || s.SignIn[m] == assumed }
-	emailWorks := c.SignIn.CanSendEmail() && len(user.Values(identity.AttributeEmail)) > 0 && (!s.Passwords.RestrictFirst || !account.IsFirstPasswordRestricted(user))
-	return !s.SignIn.IsDisabled(realm.MethodPassword) && (user.HasPassword() || user.InDirectory) ||
-		allows(realm.MethodPasskey) && len(user.Values(string(factor.WebAuthn))) > 0 ||
-		allows(realm.MethodProviders) && len(user.Links()) > 0 ||
-		allows(realm.MethodEmailedCode) && emailWorks
 }
