@@ -33,6 +33,7 @@ func (n oathRegistration) secretFor(c *node.Context, user identity.Identity) ([]
 	}
 	setAppSeed(c, seed, appSeedLifetime)
 	owner := []string{string(c.Realm), user.Name, user.AccountID()}
+	owner = append(owner, user.Revocation().Values()...)    // a seed that a thief has planted is useless after a reset
 	for _, app := range factor.Devices(user, factor.OATH) { // or else an old seed would reveal the secret of a stored app
 		owner = append(owner, app.UUID)
 	}

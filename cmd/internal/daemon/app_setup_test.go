@@ -66,6 +66,10 @@ func TestEnrollmentRetainsItsSecretInOneBrowser(t *testing.T) {
 	if browser.enrollmentURI("bob").Get("secret") == scanned || s.visit(enrollmentPage).enrollmentURI("ann").Get("secret") == scanned {
 		t.Error("another user or another browser gets the same secret")
 	}
+	beforeReset := browser.enrollmentURI("bob").Get("secret")
+	if s.requireOK(s.putUser("bob", `{"userpassword":"`+firstPassword+`"}`)); browser.enrollmentURI("bob").Get("secret") == beforeReset {
+		t.Error("a cookie from before a password reset yields the same secret")
+	}
 	if again := browser.enrollmentURI("ann").Get("secret"); again != scanned {
 		t.Fatalf("a second login shows the secret %s instead of %s", again, scanned)
 	}
