@@ -87,13 +87,13 @@ func (w ctxWriter) Write(p []byte) (int, error) {
 // returns ErrBackup without changing anything if the backup is invalid. During the restore, the
 // store is unavailable on all members. If the restore is interrupted, the store stays unavailable
 // until a restore succeeds. Only the leader can restore, and other members return an error with the
-// leader's address.
-func (s *Store) Restore(ctx context.Context, r io.Reader) error {
+// leader's address. confirm, if not nil, can still prevent the restore once the backup has been verified.
+func (s *Store) Restore(ctx context.Context, r io.Reader, confirm func() error) error {
 	if !s.restoreMu.TryLock() {
 		return fmt.Errorf("restore: %w", record.Unavailable("another restore is running"))
 	}
 	defer s.restoreMu.Unlock()
-	if err := s.restoreFrom(ctx, r); err != nil {
+	if err := s.restoreFrom(ctx, r, confirm); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
 	return nil
@@ -101,7 +101,7 @@ func (s *Store) Restore(ctx context.Context, r io.Reader) error {
 
 // restoreFrom checks that this member can run a restore, saves the backup in r to a temporary file,
 // and replicates it through raft. The caller must hold s.restoreMu.
-func (s *Store) restoreFrom(ctx context.Context, r io.Reader) error {
+func (s *Store) restoreFrom(ctx context.Context, r io.Reader, confirm func() error) error {
 	if leader, id := s.raft.LeaderWithID(); leader != "" && string(id) != s.rpc.Self {
 		return record.Unavailable("this member is not the leader: run the restore on the leader, whose cluster address is %s", leader)
 	}
@@ -113,6 +113,11 @@ func (s *Store) restoreFrom(ctx context.Context, r io.Reader) error {
 		return err
 	}
 	defer spool.remove()
+	if confirm != nil {
+		if err := confirm(); err != nil {
+			return err
+		}
+	}
 	return s.replicateBackup(ctx, spool.read)
 }
 

@@ -104,7 +104,7 @@ func TestCheckBackupAndRestoreReportSameErrors(t *testing.T) {
 	}
 	for name, file := range files {
 		_, checked := CheckBackup(bytes.NewReader(file), c.BackupKey)
-		restored := s.Restore(t.Context(), bytes.NewReader(file))
+		restored := s.Restore(t.Context(), bytes.NewReader(file), nil)
 		if checked == nil || restored == nil || restored.Error() != "restore: "+checked.Error() {
 			t.Errorf("%s: CheckBackup = %v, Restore = %v, want the same error from both", name, checked, restored)
 		}

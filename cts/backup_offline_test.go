@@ -65,7 +65,7 @@ func TestOfflineBackupAfterQuorumLoss(t *testing.T) {
 		config := testConfig(t, t.TempDir())
 		config.BackupKey = backupKey
 		fresh := openStore(t, config)
-		if err := fresh.Restore(t.Context(), &backup); err != nil {
+		if err := fresh.Restore(t.Context(), &backup, nil); err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range alive {

@@ -382,10 +382,10 @@ func TestBackupAndRestoreInCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		dropped, _ := login(t, leader, 2)
-		if err := other.Restore(t.Context(), bytes.NewReader(backup.Bytes())); unavailableReason(err) == "" {
+		if err := other.Restore(t.Context(), bytes.NewReader(backup.Bytes()), nil); unavailableReason(err) == "" {
 			t.Errorf("Restore on a follower = %v, want an unavailable error", err)
 		}
-		if err := leader.Restore(t.Context(), bytes.NewReader(backup.Bytes())); err != nil {
+		if err := leader.Restore(t.Context(), bytes.NewReader(backup.Bytes()), nil); err != nil {
 			t.Fatal(err)
 		}
 		for _, n := range c.names() {

@@ -355,14 +355,14 @@ func TestBackupAndRestore(t *testing.T) {
 				t.Fatal(err)
 			}
 			for n := 0; n < backup.Len(); n += 1 + backup.Len()/50 {
-				if err := to.Restore(t.Context(), bytes.NewReader(backup.Bytes()[:n])); !errors.Is(err, ErrBackup) {
+				if err := to.Restore(t.Context(), bytes.NewReader(backup.Bytes()[:n]), nil); !errors.Is(err, ErrBackup) {
 					t.Fatalf("Restore of the first %d bytes = %v, want ErrBackup", n, err)
 				}
 			}
 			if _, err := to.Session(t.Context(), kept.ID, 0); err != nil || to.Ready() != nil {
 				t.Fatalf("restoring a truncated backup changed the store: %v", err)
 			}
-			if err := to.Restore(t.Context(), bytes.NewReader(backup.Bytes())); err != nil {
+			if err := to.Restore(t.Context(), bytes.NewReader(backup.Bytes()), nil); err != nil {
 				t.Fatal(err)
 			}
 			if r := <-notified; r != "" {
@@ -428,7 +428,7 @@ func TestInterruptedRestore(t *testing.T) {
 	}
 	s = openStore(t, c)
 	refuses(s)
-	if err := s.Restore(t.Context(), bytes.NewReader(backup.Bytes())); err != nil {
+	if err := s.Restore(t.Context(), bytes.NewReader(backup.Bytes()), nil); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Session(t.Context(), x.ID, 0); err != nil || s.Ready() != nil {

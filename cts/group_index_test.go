@@ -82,7 +82,7 @@ func TestGroupMembersSurviveRestartAndRestore(t *testing.T) {
 
 	s = openStore(t, testConfig(t, dir))
 	expectMembers(t, s, "staff", "ann", "cy", "di")
-	if err := s.Restore(t.Context(), &backup); err != nil {
+	if err := s.Restore(t.Context(), &backup, nil); err != nil {
 		t.Fatal(err)
 	}
 	expectMembers(t, s, "staff", "ann", "Bob", "cy")

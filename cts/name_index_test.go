@@ -61,7 +61,7 @@ func TestFindIdentitiesFollowsChangesRestartAndRestore(t *testing.T) {
 
 	s = openStore(t, testConfig(t, dir))
 	expectFound(t, s, "ann", "Ann", "cy", "di")
-	if err := s.Restore(t.Context(), &backup); err != nil {
+	if err := s.Restore(t.Context(), &backup, nil); err != nil {
 		t.Fatal(err)
 	}
 	expectFound(t, s, "ann", "Ann", "cy", "bob")

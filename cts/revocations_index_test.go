@@ -129,7 +129,7 @@ func TestRevocationsAreScannedInTheBackground(t *testing.T) {
 	s = openStore(t, c)
 	checkLogouts(t, s, 30)
 	waitFor(t, "the count after a restart", func() bool { return s.Revocations.stats().Cutoffs == 30 })
-	if err := s.Restore(t.Context(), &backup); err != nil {
+	if err := s.Restore(t.Context(), &backup, nil); err != nil {
 		t.Fatal(err)
 	}
 	checkLogouts(t, s, 20)

@@ -100,7 +100,7 @@ func TestRevocationsSurviveRestartAndRestore(t *testing.T) {
 	if err := other.Revoke(t.Context(), session.Logout, session.Revocation{ID: session.ID{9}, Until: end}); err != nil {
 		t.Fatal(err)
 	}
-	if err := other.Restore(t.Context(), &backup); err != nil {
+	if err := other.Restore(t.Context(), &backup, nil); err != nil {
 		t.Fatal(err)
 	}
 	same("restored elsewhere", other)

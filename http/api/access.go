@@ -14,6 +14,7 @@ import (
 	"sojourn/actors/access"
 	"sojourn/actors/callback"
 	"sojourn/cts/session"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 	"sojourn/internal/redact"
 	"sojourn/internal/users/identity"
@@ -63,11 +64,11 @@ type Caller struct {
 
 type callerKey struct{}
 
-// withCaller adds the authorized caller to the request's context.
+// withCaller adds the authorized caller to the request's context, and the check that the services repeat.
 func (r *Request) withCaller() {
 	_, inProcess := r.Writer.(*InternalResponse)
 	caller := Caller{ID: r.CallerID, InProcess: inProcess, UserAgent: r.HTTP.UserAgent()}
-	r.HTTP = r.HTTP.WithContext(context.WithValue(r.HTTP.Context(), callerKey{}, caller))
+	r.HTTP = r.HTTP.WithContext(service.WithAuthorization(context.WithValue(r.HTTP.Context(), callerKey{}, caller), r.Reauthorize))
 }
 
 // CallerFromContext returns the caller of the request that ctx belongs to. It returns the zero value
@@ -106,6 +107,26 @@ func (r *Request) Authorize(policy Access) error {
 	}
 	r.Touch(caller)
 	return nil
+}
+
+// Reauthorize returns an error unless the caller still has the role that this request has used. It is safe for
+// concurrent use.
+func (r *Request) Reauthorize() error {
+	if r.service != nil {
+		current, err := r.handler.cfg.Service(r)
+		if err != nil {
+			return err
+		}
+		return current.requireRole(r.service.Role, r.service.Realm)
+	}
+	if r.usedRole == realm.User {
+		return nil
+	}
+	caller, err := r.CallerSession()
+	if err != nil {
+		return err
+	}
+	return r.requireRole(caller, r.usedRole, caller.Principal.Realm)
 }
 
 // HasRole reports whether a session has at least the given role in a realm. A role applies in the
@@ -155,6 +176,9 @@ func (r *Request) useRole(sess session.Session, role realm.Role, realmName realm
 	refusal := Error{Status: http.StatusForbidden}
 	switch d.Outcome {
 	case access.Allowed:
+		if role > r.usedRole { // not an unconditional write, because the goroutines of an import repeat the check
+			r.usedRole = role
+		}
 		return d.Role, nil
 	case access.NeedsJourney:
 		refusal.Message = "This operation requires a login with the journey " + d.Journey + ": log in again with that journey"

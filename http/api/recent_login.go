@@ -44,8 +44,8 @@ func WithRecentLogin(run func(*Request) error) func(*Request) error {
 // authorizeAdministrativeChange is the account.Actor.Authorize of a caller who acts in a role. It checks the
 // caller again, who may have lost the session or the role since the request began.
 func (r *Request) authorizeAdministrativeChange(_ identity.Identity, changes account.Changes) error {
-	if r.IsAutomated() {
-		return nil
+	if err := r.Reauthorize(); err != nil || r.IsAutomated() {
+		return err
 	}
 	caller, err := r.CallerSession()
 	grantsRole := changes.GrantsRole(r.Settings.Roles)

@@ -57,11 +57,12 @@ type Request struct {
 
 	handler       *Handler
 	endpoint      *endpoint
-	service       *Service // the authorized caller, if that is a service client
-	isLogin       bool     // the path names an endpoint of LoginStyle, even if the realm does not exist
-	realmPrefix   string   // the path segments that name the realm; empty if the path does not name it
-	versionHeader []string // value of the Content-API-Version response header
-	status        int      // HTTP status of the response; zero until it is written
+	service       *Service   // the authorized caller, if that is a service client
+	usedRole      realm.Role // the highest role of the caller's session that the request has relied on
+	isLogin       bool       // the path names an endpoint of LoginStyle, even if the realm does not exist
+	realmPrefix   string     // the path segments that name the realm; empty if the path does not name it
+	versionHeader []string   // value of the Content-API-Version response header
+	status        int        // HTTP status of the response; zero until it is written
 	// deployment caches the global settings for a request that does not belong to a realm.
 	deployment *realm.Deployment
 	segmentBuf [maxPathSegments]string
@@ -137,7 +138,7 @@ func (r *Request) Form() (Query, error) {
 }
 
 // readBody reads the request body into r.body. It returns ErrTooLarge if the body exceeds the
-// endpoint's limit.
+// endpoint's limit. It authorizes the caller again, who decides when the body ends.
 func (r *Request) readBody() error {
 	limit := r.handler.cfg.MaxBody
 	switch {
@@ -171,7 +172,7 @@ func (r *Request) readBody() error {
 			return BodyError(err)
 		}
 	}
-	return nil
+	return r.Reauthorize()
 }
 
 // stripBOM removes a leading byte order mark, which some editors add to files. It rejects bodies

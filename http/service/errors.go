@@ -1,5 +1,5 @@
 // Package service holds the errors with which the services in its subdirectories refuse a request. The REST API
-// turns each into a status code.
+// turns each into a status code. It also carries a request's authorization to their commits.
 package service
 
 import (

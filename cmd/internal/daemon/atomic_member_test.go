@@ -179,7 +179,7 @@ func (m *simulatedMember) restore(t *testing.T, s storeState) {
 		m.shutDown(t)
 		m.runEmpty(t, m.config)
 	}
-	if err := m.store.Restore(t.Context(), bytes.NewReader(s.backup)); err != nil {
+	if err := m.store.Restore(t.Context(), bytes.NewReader(s.backup), nil); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Wait()

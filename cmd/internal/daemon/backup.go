@@ -11,6 +11,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/cts"
 	"sojourn/http/api/admin"
+	"sojourn/http/service"
 )
 
 // ReencryptBackup copies a backup from src to dst, and changes its encryption from the old cluster
@@ -43,7 +44,8 @@ type backupStore struct {
 
 // Restore replaces the whole store with a backup, and retains the change history.
 func (a backupStore) Restore(ctx context.Context, backup io.Reader) error {
-	return a.changes.RecordRestore(ctx, requestOrigin(ctx), func() error { return toAPIError(a.Store.Restore(ctx, backup)) })
+	reauthorize := func() error { return service.Reauthorize(ctx) }
+	return a.changes.RecordRestore(ctx, requestOrigin(ctx), func() error { return toAPIError(a.Store.Restore(ctx, backup, reauthorize)) })
 }
 
 // OpenBackup opens a backup so that the REST API can read its contents. An invalid backup is

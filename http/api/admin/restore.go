@@ -61,6 +61,9 @@ func (c Config) restoreRealm(r *api.Request) error {
 		return err
 	}
 	defer rr.backup.Close()
+	if err := r.Reauthorize(); err != nil {
+		return err
+	}
 	if createdAt := rr.backup.CreatedAt(); !createdAt.IsZero() {
 		rr.report.Made = &createdAt
 	}

@@ -65,6 +65,9 @@ func (c Config) exportUsers(r *api.Request) error {
 		if len(page) < size {
 			return nil
 		}
+		if err := r.Reauthorize(); err != nil { // the caller decides how slowly to read
+			return abortExport(r, err)
+		}
 		size = min(max(minExportPageSize, exportPageBytes*len(page)/len(lines)), maxExportPageSize)
 		if page, err = c.Service.Candidates(ctx, r.Realm, matchAll, page[len(page)-1].Name, size); err != nil {
 			return abortExport(r, err)

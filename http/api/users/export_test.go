@@ -1,7 +1,9 @@
 package users_test
 
 import (
+	"errors"
 	"fmt"
+	"net/http"
 	"reflect"
 	"slices"
 	"strings"
@@ -89,4 +91,22 @@ func TestExportRequiresAdminAndListsOmissions(t *testing.T) {
 	if w := r.Do(apitest.Request{Path: "/users?_action=export", Cookie: token}); w.Code != 403 {
 		t.Errorf("exporting the parent realm: got status %d, want 403", w.Code)
 	}
+}
+
+func TestExportEndsWithItsAuthorsRole(t *testing.T) {
+	all := map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann", RealmAdmin: true}}
+	for n := range 200 { // more than the first page
+		all[fmt.Sprint("user", n)] = identity.Identity{Realm: "/alpha", Name: fmt.Sprint("user", n)}
+	}
+	f := apitest.New(t, func(c *apitest.Config) {
+		c.Users.Exported = func(string, string, realm.Name, bool) { all["ann"] = identity.Identity{Realm: "/alpha", Name: "ann"} }
+	})
+	f.Users.All["/alpha"] = all
+	token, _ := f.Login("/alpha", "ann")
+	defer func() {
+		if reason, _ := recover().(error); !errors.Is(reason, http.ErrAbortHandler) {
+			t.Errorf("the export was not aborted: %v", reason)
+		}
+	}()
+	f.Do(apitest.Request{Path: "/realms/root/realms/alpha/users?_action=export", Cookie: token})
 }

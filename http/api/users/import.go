@@ -17,6 +17,7 @@ import (
 
 	"sojourn/actors/callback"
 	"sojourn/http/api"
+	"sojourn/http/service"
 	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/unavailable"
@@ -106,7 +107,7 @@ func (im *importer) importLine(ctx context.Context, lineNum int, line []byte) er
 	}
 	var outage *unavailable.Error
 	if errors.As(err, &outage) || errors.Is(err, identity.ErrUnavailable) ||
-		errors.Is(err, identity.ErrOverloaded) || im.refusesCaller(err) || ctx.Err() != nil {
+		errors.Is(err, identity.ErrOverloaded) || im.refusesCaller(ctx, err) || ctx.Err() != nil {
 		return err
 	}
 	switch {
@@ -125,13 +126,13 @@ func (im *importer) importLine(ctx context.Context, lineNum int, line []byte) er
 	return nil
 }
 
-// refusesCaller reports whether err is about the caller's login, and not about one line.
-func (im *importer) refusesCaller(err error) bool {
+// refusesCaller reports whether err is about the caller's login or role, and not about one line.
+func (im *importer) refusesCaller(ctx context.Context, err error) bool {
 	if err == nil {
 		return false
 	}
 	apiErr, _ := im.r.ToAPIError(err)
-	return apiErr.Status == http.StatusUnauthorized || wire.AsksForNewLogin(apiErr.Detail)
+	return apiErr.Status == http.StatusUnauthorized || wire.AsksForNewLogin(apiErr.Detail) || service.Reauthorize(ctx) != nil
 }
 
 // errorMessage returns the message to report for a failed line. Errors that have no API mapping get

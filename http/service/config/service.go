@@ -93,6 +93,9 @@ func (s *Service) try(ctx context.Context, log *slog.Logger, change func(*Tx) er
 	if err := tx.checkWritable(); err != nil {
 		return Result{}, err
 	}
+	if err := service.Reauthorize(ctx); err != nil {
+		return Result{}, err
+	}
 	if err := tx.commit(ctx); err != nil {
 		return Result{}, err
 	}

@@ -99,6 +99,20 @@ func TestWhatAChangeHasReadHoldsAtItsCommit(t *testing.T) {
 }
 
 // PingAM's default script, which would take the place of the deleted one, lets everyone pass.
+func TestChangeIsAuthorizedAgainAtItsCommit(t *testing.T) {
+	f := apitest.New(t)
+	errRevoked := errors.New("revoked")
+	var verdict error
+	d := library("a", "shared")
+	_, err := f.Service.Apply(service.WithAuthorization(t.Context(), func() error { return verdict }), f.Service.History.Log, func(tx *config.Tx) error {
+		verdict = errRevoked
+		return tx.Write(t.Context(), put(d))
+	})
+	if _, readErr := f.Service.Document(t.Context(), d.Kind, d.Realm, d.ID); !errors.Is(err, errRevoked) || readErr == nil {
+		t.Errorf("got %v, and the document is stored: %t", err, readErr == nil)
+	}
+}
+
 func TestDefaultScriptOfANodeCannotBeDeleted(t *testing.T) {
 	const id = "01e1a3c0-038b-4c16-956a-6c9d89328cff"
 	changed := scriptDocument(id, "Check", "AUTHENTICATION_TREE_DECISION_NODE", `outcome = "false";`)

@@ -12,6 +12,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/record"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -152,6 +153,9 @@ func (s *Service) commit(ctx context.Context, c Change) (rev string, err error) 
 			return "", err
 		}
 		tx.Jobs = append(tx.Jobs, job)
+	}
+	if err := service.Reauthorize(ctx); err != nil {
+		return "", err
 	}
 	result, err := s.Store.Commit(ctx, tx)
 	if err != nil {

@@ -81,6 +81,22 @@ func TestAttributeValuesAreGroups(t *testing.T) {
 	expectGroups(t, s, "staff:0 ")
 }
 
+func TestRevokedCallerCanOnlyFinishARemoval(t *testing.T) {
+	s, store := newService(map[string][]string{"ann": {"staff"}, "bob": nil})
+	create(t, s, "staff")
+	errRevoked := errors.New("revoked")
+	allowedWrites := store.writes + 1
+	ctx := service.WithAuthorization(t.Context(), func() error { return map[bool]error{false: errRevoked}[store.writes < allowedWrites] })
+	if _, done, err := s.Delete(ctx, realm.Root, "staff", always, operator); !done || err != nil {
+		t.Errorf("the deletion has stopped with %v", err)
+	}
+	create(t, s, "other")
+	if err := s.AddMember(ctx, realm.Root, "other", "bob", operator); !errors.Is(err, errRevoked) {
+		t.Errorf("adding a member returned %v", err)
+	}
+	expectGroups(t, s, "other:0 ")
+}
+
 func TestRemovalSurvivesAFailureAtEveryWrite(t *testing.T) {
 	for newName, want := range map[string]string{"": "other:1 ", "team": "other:1 team:3 ", "STAFF": "other:1 STAFF:3 "} {
 		for fault, finished := 0, false; !finished; fault++ {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"sojourn/actors/account"
+	"sojourn/http/service"
 	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -110,6 +111,7 @@ var errFinishedElsewhere = errors.New("the removal has finished")
 // users. If no users remain, it finishes the operation. It reports whether the operation is complete.
 // Several callers may run it at once.
 func (s *Service) continueRemoval(ctx context.Context, r realm.Name, g Group, limit int, actor account.Actor) (bool, error) {
+	ctx = service.WithAuthorization(ctx, nil) // the removal is decided, and may itself end its author's role
 	newName := g.Removal.NewName
 	if newName != "" && !strings.EqualFold(g.Name, newName) {
 		if err := s.claimNewName(ctx, r, g); err != nil {

@@ -67,6 +67,11 @@ func (a *Writer) Commit(ctx context.Context, w account.Write) (identity.Identity
 			cutoffs = append(cutoffs, *part.Cutoff)
 		}
 	}
+	if len(tx.Users) > 0 { // otherwise w only revokes, or completes what an LDAP directory has stored
+		if err := service.Reauthorize(ctx); err != nil {
+			return identity.Identity{}, err
+		}
+	}
 	var result record.OperationResult
 	var err error
 	switch {
