@@ -6,8 +6,11 @@ import (
 	"encoding/base64"
 	"net"
 	"net/url"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -17,9 +20,9 @@ import (
 )
 
 // TestFirstAdministratorInABrowser goes from "sojourn init --domain" to the admin console, over HTTPS with a
-// certificate from Pebble.
+// certificate from Pebble, and from there to a user who signs in to an application with a passkey.
 func TestFirstAdministratorInABrowser(t *testing.T) {
-	script := filepath.Join(testenv.BrowserScripts(t), "first-administrator.mjs")
+	packages := testenv.BrowserScripts(t)
 	for _, method := range []string{"passkey", "app"} {
 		t.Run(method, func(t *testing.T) {
 			balancer := startTCPBalancer(t)
@@ -38,10 +41,19 @@ func TestFirstAdministratorInABrowser(t *testing.T) {
 			must(t, err)
 			issuerKey := sha256.Sum256(conn.ConnectionState().PeerCertificates[1].RawSubjectPublicKeyInfo)
 			must(t, conn.Close())
-			browser := exec.CommandContext(t.Context(), "node", script, link, base64.StdEncoding.EncodeToString(issuerKey[:]), method)
-			browser.Stdout = t.Output()
-			browser.Stderr = t.Output()
-			must(t, browser.Run())
+			post := startFakeSMTPServer(t)
+			app := newExpressApp(t, "wiki")
+			browser := exec.CommandContext(t.Context(), "node", filepath.Join(packages, "first-administrator.mjs"),
+				link, base64.StdEncoding.EncodeToString(issuerKey[:]), method, strconv.Itoa(post.addr.Port), app.url)
+			answerScript(t, browser, func(request string) string {
+				secret, startsApp := strings.CutPrefix(request, "start the application with secret ")
+				if !startsApp {
+					return regexp.MustCompile(`https://\S+`).FindString(post.nextEmail(t))
+				}
+				trustPebbleInNode(t, ca)
+				app.start(t, packages, "https://"+acmeDomain+":"+port+"/am/oauth2", secret)
+				return "done"
+			})
 
 			m.terminate(t)
 			parsed, err := url.Parse(link)
@@ -52,4 +64,15 @@ func TestFirstAdministratorInABrowser(t *testing.T) {
 			}
 		})
 	}
+}
+
+// trustPebbleInNode makes new Node.js processes trust the certificates of ca, and find every host on this machine.
+func trustPebbleInNode(t *testing.T, ca *pebbletest.CA) {
+	t.Helper()
+	roots := filepath.Join(t.TempDir(), "roots.pem")
+	resolver := filepath.Join(t.TempDir(), "resolver.cjs")
+	must(t, os.WriteFile(roots, ca.RootsPEM, 0o600))
+	must(t, os.WriteFile(resolver, []byte(`const dns = require('dns'); const { lookup } = dns; dns.lookup = (_, ...rest) => lookup('127.0.0.1', ...rest);`), 0o600))
+	t.Setenv("NODE_EXTRA_CA_CERTS", roots)
+	t.Setenv("NODE_OPTIONS", "--require "+resolver)
 }

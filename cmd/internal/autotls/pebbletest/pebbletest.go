@@ -26,7 +26,8 @@ type CA struct {
 	Transport http.RoundTripper
 	CAFile    string
 	// Roots verifies the certificates that the CA issues.
-	Roots *x509.CertPool
+	Roots    *x509.CertPool
+	RootsPEM []byte
 
 	logFile string
 }
@@ -67,7 +68,8 @@ func Start(t *testing.T, addr net.Addr, lifetime time.Duration) *CA {
 	run(t, ca.logFile, "pebble", "-config", writeFile(t, dir, "pebble.json", config), "-dnsserver", dns)
 	ca.fetch(t, "http://"+dnsManagement)
 	ca.fetch(t, ca.Directory)
-	ca.Roots.AppendCertsFromPEM(ca.fetch(t, "https://"+management+"/roots/0"))
+	ca.RootsPEM = ca.fetch(t, "https://"+management+"/roots/0")
+	ca.Roots.AppendCertsFromPEM(ca.RootsPEM)
 	return ca
 }
 
