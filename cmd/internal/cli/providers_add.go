@@ -26,8 +26,8 @@ For any OpenID Connect provider, pass --issuer, and the server reads its discove
 An unreachable issuer causes a warning but is still added. Without --issuer, NAME or --type
 selects a built-in identity provider: google, microsoft, apple, github or facebook.
 
-Users can sign in with the identity provider once a journey offers it. To add such a
-journey, run "sojourn journeys add providers".`,
+Users can sign in with the identity provider once a journey offers it. To offer it on
+the login page, run "sojourn sign-in-methods --enable providers".`,
 	}
 	typ := cmd.Flags().String("type", "", "`type` of the identity provider: "+strings.Join(providers.Presets(), ", "))
 	readOptions := addProviderFlags(env, cmd)

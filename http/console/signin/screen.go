@@ -7,6 +7,7 @@ import (
 
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
+	"sojourn/http/manage/clients"
 	"sojourn/internal/realm"
 )
 
@@ -37,7 +38,7 @@ func edit(r *ui.Request) error {
 		return r.RenderDialog(dialog, err)
 	}
 	if err = save(r, current); err == nil {
-		return r.Redirect(r.URL(path), ui.Notice{Text: "The sign-in methods were saved."})
+		return r.Redirect(r.URL(path), ui.Notice{Text: "The sign-in methods were saved.", Warnings: warnOfMissingGroups(r)})
 	}
 	if client.IsStatus(err, http.StatusUnprocessableEntity) {
 		dialog.Form.Destructive = true
@@ -45,6 +46,14 @@ func edit(r *ui.Request) error {
 		err = &ui.Error{Status: http.StatusUnprocessableEntity, Field: confirmField, Message: r.Explain(err).Message + " Nothing was saved."}
 	}
 	return r.RenderDialog(dialog, err)
+}
+
+// warnOfMissingGroups names the groups of the submitted MFA policy that are probably mistyped.
+func warnOfMissingGroups(r *ui.Request) (warnings []string) {
+	for _, note := range (clients.Options{Groups: r.Lines(groupsField)}).WarnOfMissingReferences(r.Context(), r.Client, r.RealmPath()) {
+		warnings = append(warnings, note.Text)
+	}
+	return warnings
 }
 
 // save changes, in one request, only the settings that differ from the current ones. That leaves an untouched switch
