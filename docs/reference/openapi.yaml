@@ -4824,6 +4824,7 @@ components:
       required: [applications, more]
       properties:
         more: {type: boolean, description: Further clients match.}
+        lacksMethod: {type: boolean, description: Whether the realm has disabled every method with which the user could sign in.}
         applications:
           type: array
           items:

@@ -7,6 +7,8 @@ const MaxAccessChecks = 10
 type AccessList struct {
 	Applications []Access `json:"applications"`
 	More         bool     `json:"more"`
+	// LacksMethod is true if the realm has disabled every method with which the user could sign in.
+	LacksMethod bool `json:"lacksMethod,omitempty"`
 }
 
 // Access is the access decision for one OAuth client.

@@ -279,6 +279,7 @@ func (d *Daemon) newAPIHandler(
 			Build:   c.Build,
 
 			RealmCreated: d.changes.RealmCreated,
+			User:         userStore.Lookup,
 		},
 	)
 	if err != nil {

@@ -27,6 +27,8 @@ func (d *Daemon) recordAccountChange(e account.Event) {
 	event := logbook.Event{Kind: logbook.ChangeEvent, Realm: string(user.Realm), Text: strings.Join(phrases, "; ")}
 	if e.Actor.Tracking == "" {
 		event.Author, _ = realm.ParseAuthor(e.Actor.Cause.By)
+	} else if e.Actor.SelfService {
+		event.Text += " (self-service)"
 	}
 	for _, event.User = range slices.Compact([]string{e.Before.Name, e.After.Name}) {
 		d.logins.Events.Add(event)

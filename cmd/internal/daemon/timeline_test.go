@@ -45,6 +45,10 @@ func TestTimelineSaysWhatHasHappenedToAUser(t *testing.T) {
 	wantAccess(`"allowed":true}`)
 	s.changeAs(http.MethodPatch, alphaPath+"/realm-config/agents/OAuth2Client/app", `{"sojournConfig":{"requireMfa":true}}`)
 	wantAccess(`"allowed":true,"reason":"requires a second factor"`)
+	s.set("sojourn", `{"signIn":{"passkey":"disabled","authenticatorApp":"disabled"}}`)
+	wantAccess(`"allowed":false,"reason":"the realm has disabled the sign-in methods that the user needs"}],"more":false}`)
+	s.set("sojourn", `{"signIn":{"password":"disabled"}}`)
+	wantAccess(`"lacksMethod":true`)
 	s.requireOK(s.putUser("kim", `{"inetUserStatus":"Inactive","sn":"Private"}`))
 	wantAccess(`"allowed":false,"reason":"the account is disabled`)
 	s.changeAs(http.MethodDelete, alphaPath+"/users/kim", "")
@@ -62,6 +66,16 @@ func TestTimelineSaysWhatHasHappenedToAUser(t *testing.T) {
 	}
 	if got := s.readTimeline("", "kim"); len(got) > 0 {
 		t.Errorf("a namesake in another realm has the events %q", got)
+	}
+}
+
+func TestTimelineHasFailedLoginsByAddress(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	s.addWithEmail("kim", "kim@example.com")
+	s.loginAs("", "Kim@example.com", "wrong")
+	if got := s.readTimeline(alphaPath, "kim"); len(got) != 2 || !strings.HasPrefix(got[1], "login ") {
+		t.Errorf("got %q, want the account's creation and a login", got)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"sojourn/http/logbook"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Cluster is the API module for operating the cluster. The endpoints of any nil field are not
@@ -27,6 +28,8 @@ type Cluster struct {
 	Traffic func(context.Context, logbook.TrafficQuery) (logbook.Traffic, error)
 	// RealmCreated returns when a realm was created, or the zero time. It is required if Logins is set.
 	RealmCreated func(context.Context, realm.Name) (time.Time, error)
+	// User looks up the account that a timeline is about. It is required if Logins is set.
+	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 
 	limiter *callerLimiter // limits each caller to one login history query at a time
 }

@@ -7,6 +7,7 @@ import (
 	"sojourn/http/api"
 	"sojourn/http/logbook"
 	"sojourn/internal/amjson"
+	"sojourn/internal/users/identity"
 )
 
 // Logins queries the history of recent logins on all reachable members.
@@ -55,6 +56,16 @@ func (c Cluster) getTimeline(r *api.Request) error {
 	events, err := c.Logins.Timeline(r.Context(), q)
 	if err != nil {
 		return err
+	}
+	// A failed login is recorded under what the user has typed. The timeline must also work without the account.
+	user, _ := c.User(r.Context(), r.Realm, q.User)
+	if address := user.FirstValue(identity.AttributeEmail); identity.MayBeEmail(address) && user.EmailVerified(address) && !identity.SameName(address, q.User) {
+		q.User = address
+		byAddress, err := c.Logins.Logins(r.Context(), q)
+		if err != nil {
+			return err
+		}
+		events = logbook.Timeline(byAddress, events, q.Limit)
 	}
 	return writeItems(r, events)
 }

@@ -149,6 +149,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 			Emails:         admin.Emails{BuiltIn: builtInEmails{}, Host: "login.example.com", LoginPage: "https://login.example.com/am/XUI/", Delivery: func() wire.EmailDelivery { return wire.DeliveryNone }, User: r.Users.Identity},
 		},
 		Ops: admin.Cluster{
+			User:         r.Users.Identity,
 			RealmCreated: func(context.Context, realm.Name) (time.Time, error) { return time.Time{}, nil },
 			Health:       r, Members: r.Members, Keys: r.Keyring, Backups: r,
 			Setup: func(context.Context) (wire.Setup, error) { return wire.Setup{}, nil },

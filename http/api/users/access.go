@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"sojourn/actors/access"
+	"sojourn/actors/account"
 	"sojourn/actors/node"
 	"sojourn/http/api"
 	"sojourn/http/wire"
@@ -27,6 +28,9 @@ func (c Config) listAccess(r *api.Request) error {
 	search := strings.ToLower(wanted)
 	locales := r.Locales()
 	result := wire.AccessList{Applications: []wire.Access{}}
+	switches := r.Settings.SignIn
+	result.LacksMethod = switches.IsDisabled(realm.MethodPassword) && !account.HasFirstFactor(user, r.Settings, c.Invitations.canEmail(), realm.ByJourneys)
+	lacksFactor := switches.IsDisabled(realm.MethodPasskey) && switches.IsDisabled(realm.MethodAuthenticatorApp) && !account.HasSecondFactor(user)
 	for _, client := range clients {
 		name := cmp.Or(node.Localize(client.Name, locales, ""), client.ID)
 		hasUsers := len(client.RedirectURIs) > 0 || client.AllowsDeviceFlow()
@@ -40,6 +44,10 @@ func (c Config) listAccess(r *api.Request) error {
 		if position <= wire.MaxAccessChecks {
 			outcome, needsMFA := access.Predict(&user, r.Settings, access.ClientRule(client), r.Now)
 			verdict := wire.Access{ID: client.ID, Name: name, Allowed: outcome == access.Allowed, Reason: explainAccess(client, outcome, needsMFA)}
+			if verdict.Allowed && (result.LacksMethod || needsMFA && lacksFactor) {
+				verdict.Allowed = false
+				verdict.Reason = "the realm has disabled the sign-in methods that the user needs"
+			}
 			result.Applications = slices.Insert(result.Applications, position, verdict)
 		}
 	}

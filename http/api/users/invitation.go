@@ -33,6 +33,8 @@ type Invitations struct {
 	Delivery func(context.Context, account.Invitation) (state wire.EmailState, reason string, err error)
 }
 
+func (i Invitations) canEmail() bool { return i.CanEmail != nil && i.CanEmail() }
+
 // maxLocaleBytes limits the language tag of an invitation.
 const maxLocaleBytes = 64
 
@@ -100,7 +102,7 @@ func (c Config) issueInvitation(r *api.Request, user identity.Identity, role rea
 	_, addressErr := mail.NormalizeAddress(user.FirstValue(identity.AttributeEmail))
 	invitation := account.Invitation{
 		Secret: secret, Expires: r.Now.Add(lifetime).UTC().Truncate(time.Second), BySupport: role == realm.Support,
-		Emailed: c.Invitations.CanEmail != nil && c.Invitations.CanEmail() && addressErr == nil && !request.ReturnLink,
+		Emailed: c.Invitations.canEmail() && addressErr == nil && !request.ReturnLink,
 	}
 	edit := account.Edit{Invitation: &invitation}
 	if invitation.Emailed {

@@ -73,6 +73,14 @@ func TestUserPageExplainsRefusalsAndEmails(t *testing.T) {
 		t.Errorf("the page lists more than ten applications: %s", page.Text())
 	}
 	s.SignIn("/", "wall").Get("?user=annabel&application=app9").Expect(http.StatusOK, "app9 the user is in none of the allowed groups: team9 Refused")
+
+	s.History.Events[0].Application = "app0"
+	s.AddUser("/", "annabel", "", withAttribute(identity.AttributeMemberOf, "team0"))
+	if text := s.SignIn("/", "wall").Get("?user=annabel").Text(); strings.Contains(text, "refused the user") {
+		t.Errorf("the page warns of a refusal that no longer applies: %s", text)
+	}
+	s.Realms["/"].SignIn[realm.MethodPassword] = realm.Disabled
+	s.SignIn("/", "wall").Get("?user=annabel").Expect(http.StatusOK, "cannot sign in: the realm has disabled passwords")
 }
 
 func TestHelpDeskActions(t *testing.T) {

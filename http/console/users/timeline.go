@@ -48,10 +48,6 @@ func (t timeline) lastFailed(kinds ...logbook.EventKind) *event {
 	return nil
 }
 
-// LastFailure returns the latest attempt to get in if it has failed, because the cause may be something other than
-// the account's state.
-func (t timeline) LastFailure() *event { return t.lastFailed(logbook.LoginEvent, logbook.RefusalEvent) }
-
 // UnsentEmail returns the latest email if it has not been sent.
 func (t timeline) UnsentEmail() *event { return t.lastFailed(logbook.EmailEvent) }
 

@@ -10,6 +10,7 @@ import (
 	"sojourn/http/client"
 	"sojourn/http/console/groups"
 	"sojourn/http/console/ui"
+	"sojourn/http/logbook"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
@@ -130,7 +131,21 @@ func (u userDetails) Verdict() string {
 	if u.MissingFactor() != nil {
 		return "cannot sign in: a second factor was not imported"
 	}
+	if u.Access.LacksMethod && u.State().Obstacle == "" {
+		return "cannot sign in: the realm has disabled passwords"
+	}
 	return u.State().Verdict
+}
+
+// LastFailure returns the latest attempt to get in if it has failed, because the cause may be something other than
+// the account's state. It omits the refusal of an application that would now admit the user.
+func (u userDetails) LastFailure() *event {
+	e := u.Timeline.lastFailed(logbook.LoginEvent, logbook.RefusalEvent)
+	isResolved := func(a wire.Access) bool { return a.Allowed && a.ID == e.Application }
+	if e == nil || e.Kind == logbook.RefusalEvent && slices.ContainsFunc(u.Access.Applications, isResolved) {
+		return nil
+	}
+	return e
 }
 
 // MissingFactor returns the placeholder for a second factor that an import could not migrate, if that is
