@@ -41,15 +41,22 @@ func (s *Server) register(r *api.Request) error {
 // registerClient checks that the caller may register a client, and stores the client in the request
 // body.
 func (s *Server) registerClient(r *api.Request) (dynamic.Response, error) {
-	policy := &r.Settings.Provider.DynamicClients
+	body, err := r.Body()
+	if err != nil {
+		return dynamic.Response{}, err
+	}
+	settings, err := r.RealmSettings(r.Realm) // not r.Settings, because the caller decides when the body ends
+	if err != nil {
+		return dynamic.Response{}, err
+	}
+	if settings.Provider == nil {
+		return dynamic.Response{}, api.NotFound("register")
+	}
+	policy := &settings.Provider.DynamicClients
 	if !policy.OpenRegistration {
 		if err := s.authorizeRegistration(r, policy.RegistrationScope); err != nil {
 			return dynamic.Response{}, err
 		}
-	}
-	body, err := r.Body()
-	if err != nil {
-		return dynamic.Response{}, err
 	}
 	return s.config.Dynamic.Register(r.Context(), r.Realm, policy, identity.RateLimitKey(r.ClientIP()), body)
 }

@@ -91,3 +91,18 @@ func TestHeldRequestEndsWithItsAuthorsAccess(t *testing.T) {
 		}
 	}
 }
+
+func TestHeldRegistrationEndsWhenRegistrationIsClosed(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	allow := func(value string) {
+		s.configureProvider(`{"clientDynamicRegistrationConfig":{"allowDynamicRegistration":` + value + `}}`)
+	}
+	for then, want := range map[string]int{"true": http.StatusCreated, "false": http.StatusUnauthorized} {
+		allow("true")
+		got := s.sendHeld(http.MethodPost, "/oauth2"+alphaPath+"/register", `{"redirect_uris":["https://app.example.com/cb"]}`, []string{"Accept", "*/*"}, func() { allow(then) })
+		if got != want {
+			t.Errorf("after registration was set to %s: status %d, want %d", then, got, want)
+		}
+	}
+}
