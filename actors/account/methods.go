@@ -134,6 +134,16 @@ func (ms Methods) IsZero() bool { return ms == Methods{} }
 // Has reports whether any of the given methods was used.
 func (ms Methods) Has(wanted ...Method) bool { return ms.usedAfter(time.Time{}, wanted...) }
 
+// HasOnly reports whether at least one of the given methods was used, and no other.
+func (ms Methods) HasOnly(allowed ...Method) bool {
+	for m := range methodCount {
+		if ms.Has(m) && !slices.Contains(allowed, m) {
+			return false
+		}
+	}
+	return ms.Has(allowed...)
+}
+
 func (ms Methods) usedAfter(t time.Time, wanted ...Method) bool {
 	return slices.ContainsFunc(wanted, func(m Method) bool { return ms.lastUsed[m] != 0 && time.Unix(ms.lastUsed[m], 0).After(t) })
 }

@@ -82,6 +82,9 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	} else if err := s.authorizeFirstPassword(p, env, user, changes); err != nil {
 		return err
 	}
+	if p.Name != tree.InvitationJourney && s.restsOnUnverifiedEmail(env, user) {
+		return node.Refusal{Reason: node.Denied, Text: "an email to an unverified address cannot change the credentials of a user who has a role"}
+	}
 	// A journey may not make sensitive changes to a disabled account. The exception is a journey
 	// with a node that can unlock accounts, because PingAM's password reset trees may store the new
 	// password first and unlock afterward.

@@ -18,6 +18,9 @@ func showFirstPasswordSetting(t *testing.T, _ *testServer) {
 	s.requireOK(s.putUser("unlinked", `{"aliasList":[]}`))
 	s.addWithEmail("both", "both@example.com")
 	s.requireOK(s.putUser("both", `{"aliasList":"corp-3"}`))
+	s.requireOK(s.putUser("unverified", `{"mail":"unverified@example.com","sojournUnverifiedMail":"unverified@example.com"}`))
+	s.requireOK(s.putUser("mistyped", `{"mail":"mistyped@example.com","sojournUnverifiedMail":"mistyped@example.com","sojournRole":"support"}`))
+	s.requireOK(s.putUser("staff", `{"mail":"staff@example.com","sojournRole":"support"}`))
 	invite := func(name string) {
 		s.requireOK(s.do(http.MethodPost, alphaPath+"/users/"+name+"?_action=invite", `{"returnLink":true}`, s.operatorHeader()...))
 	}
@@ -31,7 +34,10 @@ func showFirstPasswordSetting(t *testing.T, _ *testServer) {
 		end := s.fill(s.resume(findLink(t, emails.expect(t, name+"@example.com"))), []string{secondPassword})
 		return end.status != http.StatusUnauthorized || s.signIn("Login", name, secondPassword) != ""
 	}
-	for name, want := range map[string]bool{"imported": true, "both": true, "reinvited": true, "linked": false, "unlinked": false, "revoked": false} {
+	for name, want := range map[string]bool{
+		"imported": true, "both": true, "reinvited": true, "unverified": true, "staff": true,
+		"linked": false, "unlinked": false, "revoked": false, "mistyped": false,
+	} {
 		if got := resetAdmits(name); got != want {
 			t.Errorf("in a new installation, a reset admits the user %s: %t", name, got)
 		}
