@@ -93,6 +93,8 @@ var routesWithoutSuccess = []string{
 	"POST /json/realms/{}/push/sns/message?_action=register",
 	// This needs a file with several batches. It imports the next one with the code that imports the first.
 	"POST /operate/users/import/run",
+	// This needs an SMTP server, and stores nothing.
+	"POST /json/realms/{}/realm-config/mailServers/{}?_action=test",
 	// These need an identity provider. The first continues a login, and the second stores nothing.
 	"POST /XUI/return",
 	"POST /operate/providers/test",
