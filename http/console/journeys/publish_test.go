@@ -173,7 +173,7 @@ func TestStoredTestsDecideWhatToAcknowledge(t *testing.T) {
 		p.must(err)
 		return p.edit("Login", reconnect("Verify", "false", "Name"))
 	}
-	failing := reviewWithTest("wrong").Expect(http.StatusOK, "0 of 1 test passed", "Not tested")
+	failing := reviewWithTest("wrong").Expect(http.StatusOK, "0 of 1 test passed", "No passing test")
 	failing.Submit("Publish", checkBoxes("acknowledged")).Expect(http.StatusBadRequest, "do not pass Check this box")
 	failing.Submit("Publish", checkBoxes("accept-tests")).Expect(http.StatusBadRequest, "my own access Check this box")
 	reviewWithTest("Example-1").Expect(http.StatusOK, "A test signs in", "journeys rollback Login 1").Submit("Publish", nil).Expect(http.StatusOK, "Version 2 was published")
