@@ -15,7 +15,7 @@ const (
 	// authBackoff is how long the sender avoids an SMTP authentication (SASL) mechanism after the
 	// server rejected the password with it. Retrying sooner could make the server lock the account.
 	authBackoff = 15 * time.Minute
-	authStage   = "SMTP authentication (check the user and the password in the console, in mail.passwordFile or in the node)"
+	authStage   = "SMTP authentication (check the stored server's credentials, mail.user and mail.passwordFile, or the node's credentials)"
 	// noPasswordsStage describes the reply of a Microsoft 365 tenant that has turned passwords off.
 	noPasswordsStage = "SMTP authentication (the server does not accept passwords: set mail.oauthClientID and the other OAuth keys)"
 )
