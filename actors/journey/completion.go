@@ -81,6 +81,9 @@ func (e *executor) completeSuccess() Done {
 		e.interrupt = &WeakLoginError{Account: profile.Identity, Gap: gap}
 		return Done{}
 	}
+	if err := e.state.checkUnverifiedEmail(e.plan, e.env, profile.Identity); err != nil {
+		return e.failureResult(err)
+	}
 	if profile = e.syncProviderProfile(profile); !profile.OK {
 		return e.failureResult(errAccountReplaced)
 	}

@@ -82,9 +82,6 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	} else if err := s.authorizeFirstPassword(p, env, user, changes); err != nil {
 		return err
 	}
-	if p.Name != tree.InvitationJourney && s.restsOnUnverifiedEmail(env, user) {
-		return node.Refusal{Reason: node.Denied, Text: "an email to an unverified address cannot change the credentials of a user who has a role"}
-	}
 	// A journey may not make sensitive changes to a disabled account. The exception is a journey
 	// with a node that can unlock accounts, because PingAM's password reset trees may store the new
 	// password first and unlock afterward.
@@ -105,7 +102,7 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	// forgotten password is missing and the user has passed the second factor. However the journey
 	// identified the user then counts as the first factor.
 	if gap == account.Satisfied || gap == account.NeedsPassword && required.Strongest && changes.Password && account.HasSecondFactor(user) {
-		return nil
+		return s.checkUnverifiedEmail(p, env, user)
 	}
 	return &WeakLoginError{Account: user, Gap: gap}
 }

@@ -5,7 +5,6 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
-	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
@@ -24,13 +23,4 @@ func (s *State) authorizeFirstPassword(p *Plan, env Env, user identity.Identity,
 		return nil
 	}
 	return node.Refusal{Reason: node.Denied, Text: "passwords.restrictFirst refuses a first password, because the account came from an identity provider or its invitation was revoked"}
-}
-
-// restsOnUnverifiedEmail reports whether the only proof for a user who has a role is an email to an address that may
-// be someone else's. Other users can reset their password that way, because many imported addresses are unverified.
-func (s *State) restsOnUnverifiedEmail(env Env, user identity.Identity) bool {
-	if user.EmailVerified(user.FirstValue(identity.AttributeEmail)) || user.Role(env.Settings.Roles) == realm.User {
-		return false
-	}
-	return s.combinedMethods(env, user.Name).HasOnly(account.EmailLink, account.EmailCode)
 }

@@ -37,7 +37,8 @@ func TestSignInMethods(t *testing.T) {
 		"new realm": testNewRealmOffersMethods, "registration": testRegistrationSwitch, "disabled reset": testDisabledReset,
 		"disabled factors": testDisabledFactorsStayRequired, "emailed code": testEmailedCode, "no passwords": testWithoutPasswords,
 		"required passkeys": testRequiredPasskeys, "lockout": testSignInLockout, "stored journeys": testSwitchesAndStoredJourneys,
-		"providers": func(t *testing.T, s signInServer) { testProvidersSwitch(t, s, provider.URL) },
+		"reset with a passkey": testResetWithUnverifiedEmailAndPasskey,
+		"providers":            func(t *testing.T, s signInServer) { testProvidersSwitch(t, s, provider.URL) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, printed := newPrintingServer(t, func(c *config.Config) { c.Scripts.Hosts = []string{provider.Listener.Addr().String()} })
