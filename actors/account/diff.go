@@ -15,6 +15,8 @@ type Changes struct {
 	Password bool
 	// Email is true if an email address was added, replaced or removed.
 	Email bool
+	// EmailVerified is true if an address that the account already had has become verified.
+	EmailVerified bool
 	// FormerRecipients lists the addresses that were replaced or removed in other attributes that receive emails.
 	FormerRecipients []string
 	// Phone is true if a phone number that can receive one-time codes was replaced or removed.
@@ -68,6 +70,9 @@ func Diff(before, after identity.Identity) Changes {
 		Machine:           before.IsMachine() != after.IsMachine(),
 		Promoted:          after.Role(realm.RoleGroups{}) > before.Role(realm.RoleGroups{}),
 		Joined:            after.GroupsGainedSince(before),
+	}
+	for _, address := range after.Values(identity.AttributeEmail) {
+		c.EmailVerified = c.EmailVerified || !before.EmailVerified(address) && after.EmailVerified(address)
 	}
 	for name, numbers := range before.Attributes {
 		c.Phone = c.Phone || isPhoneAttribute(name) && len(numbers) > 0 && changed(name)

@@ -134,14 +134,14 @@ func (ms Methods) IsZero() bool { return ms == Methods{} }
 // Has reports whether any of the given methods was used.
 func (ms Methods) Has(wanted ...Method) bool { return ms.usedAfter(time.Time{}, wanted...) }
 
-// HasOnly reports whether at least one of the given methods was used, and no other.
-func (ms Methods) HasOnly(allowed ...Method) bool {
+// HasOtherThan reports whether a method was used that is not among the given ones.
+func (ms Methods) HasOtherThan(excluded ...Method) bool {
 	for m := range methodCount {
-		if ms.Has(m) && !slices.Contains(allowed, m) {
-			return false
+		if ms.Has(m) && !slices.Contains(excluded, m) {
+			return true
 		}
 	}
-	return ms.Has(allowed...)
+	return false
 }
 
 func (ms Methods) usedAfter(t time.Time, wanted ...Method) bool {

@@ -64,6 +64,9 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 	if !s.Account.Matches(user) || s.isRevoked(env.JourneyID, user) {
 		return errRevoked
 	}
+	if changes.EmailVerified && s.needsMoreThanEmail(p, env, user) {
+		return errUnverifiedEmail
+	}
 	if !changes.NeedRecentLogin() {
 		return nil
 	}

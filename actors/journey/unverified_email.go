@@ -8,12 +8,24 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// checkUnverifiedEmail refuses a login or a change of credentials if the only proof for a user who has a role is an
-// email to an address that may be someone else's. Other users pass, because many imported addresses are unverified.
+// An unverified address may be someone else's, so its mailbox alone cannot act for a user who has a role. It can for
+// other users, because many imported addresses are unverified.
+
+var errUnverifiedEmail = node.Refusal{ //nolint:gochecknoglobals // an error value, which is never modified
+	Reason: node.Denied, Text: "an email to an unverified address is not enough for a user who has a role",
+}
+
+// checkUnverifiedEmail refuses a login, or a change of credentials, that rests on such a mailbox.
 func (s *State) checkUnverifiedEmail(p *Plan, env Env, user identity.Identity) error {
-	if user.EmailVerified(user.FirstValue(identity.AttributeEmail)) || user.Role(env.Settings.Roles) == realm.User ||
-		p.Name == tree.InvitationJourney || !s.combinedMethods(env, user.Name).HasOnly(account.EmailLink, account.EmailCode) {
-		return nil
+	if !user.EmailVerified(user.FirstValue(identity.AttributeEmail)) && s.needsMoreThanEmail(p, env, user) &&
+		s.combinedMethods(env, user.Name).Has(account.EmailLink, account.EmailCode) {
+		return errUnverifiedEmail
 	}
-	return node.Refusal{Reason: node.Denied, Text: "an email to an unverified address is not enough for a user who has a role"}
+	return nil
+}
+
+// needsMoreThanEmail reports whether the user has a role, and has proved at most access to a mailbox.
+func (s *State) needsMoreThanEmail(p *Plan, env Env, user identity.Identity) bool {
+	return user.Role(env.Settings.Roles) > realm.User && p.Name != tree.InvitationJourney &&
+		!s.combinedMethods(env, user.Name).HasOtherThan(account.EmailLink, account.EmailCode, account.RememberMe)
 }
