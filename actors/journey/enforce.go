@@ -65,6 +65,9 @@ func (s *State) AuthorizeChange(p *Plan, env Env, user identity.Identity, change
 		return errRevoked
 	}
 	if changes.EmailVerified && s.needsMoreThanEmail(p, env, user) {
+		if account.HasSecondFactor(user) {
+			return &WeakLoginError{Account: user, Gap: account.NeedsSecondFactor}
+		}
 		return errUnverifiedEmail
 	}
 	if !changes.NeedRecentLogin() {

@@ -1,6 +1,8 @@
 package journey
 
 import (
+	"slices"
+
 	"sojourn/actors/account"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
@@ -15,10 +17,14 @@ var errUnverifiedEmail = node.Refusal{ //nolint:gochecknoglobals // an error val
 	Reason: node.Denied, Text: "an email to an unverified address is not enough for a user who has a role",
 }
 
-// checkUnverifiedEmail refuses a login, or a change of credentials, that rests on such a mailbox.
+// checkUnverifiedEmail refuses a login, or a change of credentials, that may rest on such a mailbox. An email that
+// was confirmed before the user was known counts too. The login does not record which addresses it has used.
 func (s *State) checkUnverifiedEmail(p *Plan, env Env, user identity.Identity) error {
-	if !user.EmailVerified(user.FirstValue(identity.AttributeEmail)) && s.needsMoreThanEmail(p, env, user) &&
-		s.combinedMethods(env, user.Name).Has(account.EmailLink, account.EmailCode) {
+	isUnverified := func(address string) bool { return !user.EmailVerified(address) }
+	if !slices.ContainsFunc(user.Values(identity.AttributeEmail), isUnverified) || !s.needsMoreThanEmail(p, env, user) {
+		return nil
+	}
+	if s.Login.VerifiedEmail != "" || s.combinedMethods(env, user.Name).Has(account.EmailLink, account.EmailCode) {
 		return errUnverifiedEmail
 	}
 	return nil

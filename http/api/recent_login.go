@@ -55,7 +55,7 @@ func (r *Request) authorizeAdministrativeChange(_ identity.Identity, changes acc
 	if err != nil {
 		return err
 	}
-	if changes.NeedRecentLogin() || grantsRole {
+	if changes.NeedRecentLogin() || changes.EmailVerified || grantsRole {
 		return r.RequireRecentLogin()
 	}
 	return nil

@@ -30,6 +30,7 @@ func TestSensitiveOperationsRequireARecentLogin(t *testing.T) {
 		{true, "PUT", "/users/ann", `{"mobile":"+15550100"}`},
 		{true, "PUT", "/users/boss", `{"mail":"eve@example.com"}`},
 		{true, "PATCH", "/users/ann", `[{"operation":"replace","field":"/mail","value":"eve@example.com"}]`},
+		{true, "PUT", "/users/cy", `{"sojournUnverifiedMail":[]}`},
 		{true, "POST", "/users/ann/devices/2fa/oath?_action=reset", "{}"},
 		{true, "POST", "/users/ann?_action=invite", ""},
 		{false, "PUT", "/users/ann", `{"sn":"Lee","inetUserStatus":"Inactive"}`},
@@ -57,6 +58,7 @@ func TestSensitiveOperationsRequireARecentLogin(t *testing.T) {
 			settings.LoginPage = "https://login.example.com/"
 			r.Users.All[realm.Root] = map[string]identity.Identity{
 				"boss": identity.Identity{Realm: realm.Root, Name: "boss"}.WithAdmin(true),
+				"cy":   {Realm: realm.Root, Name: "cy", Attributes: map[string][]string{"mail": {"cy@example.com"}, identity.AttributeUnverifiedEmail: {"cy@example.com"}}},
 				"ann":  {Realm: realm.Root, Name: "ann", Attributes: map[string][]string{"oathDeviceProfiles": {`{"uuid":"app"}`}}},
 			}
 			if strings.HasPrefix(tt.path, node) {

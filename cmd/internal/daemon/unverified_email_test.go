@@ -33,22 +33,38 @@ func testResetWithUnverifiedEmailAndPasskey(t *testing.T, s signInServer) {
 	s.wantSession(s.answerPasskey(s.wantText(asksForKey, http.StatusOK, "webAuthnOutcome"), key.Authenticate))
 }
 
-func TestUnverifiedMailboxCannotVerifyItselfForAUserWhoHasARole(t *testing.T) {
+func TestUnverifiedMailboxInCustomJourneys(t *testing.T) {
 	t.Parallel()
 	s := newTestServer(t)
+	s.set(realm.DocumentSojourn, `{"account":{"notifications":false}}`)
 	s.requireOK(s.do(http.MethodPut, alphaPath+"/realm-config/emailTemplates/resume", `{"subject":{"en":"Link"},"message":{"en":"{{object.resumeURI}}"}}`, s.operatorHeader()...))
-	s.defineSequence("Verify",
-		[3]string{"AttributeCollectorNode", `{"attributesToCollect":["mail"]}`, "outcome"},
-		[3]string{"IdentifyExistingUserNode", `{"identityAttribute":"mail"}`, "true"},
-		[3]string{"EmailSuspendNode", `{"emailTemplateName":"resume"}`, "outcome"},
-		[3]string{"PatchObjectNode", `{"identityAttribute":"mail"}`, "PATCHED"})
-	for name, role := range map[string]string{"staff": `"support"`, "plain": `[]`} {
-		address := name + "@example.com"
-		s.requireOK(s.putUser(name, `{"mail":"`+address+`","sojournUnverifiedMail":"`+address+`","sojournRole":`+role+`}`))
-		s.requireOK(s.do(http.MethodPost, alphaPath+"/authenticate", strings.Replace(s.begin("Verify").text, `"IDToken1","value":""`, `"IDToken1","value":"`+address+`"`, 1)))
+	var (
+		collect  = [3]string{"AttributeCollectorNode", `{"attributesToCollect":["mail"]}`, "outcome"}
+		identify = [3]string{"IdentifyExistingUserNode", `{"identityAttribute":"mail"}`, "true"}
+		link     = [3]string{"EmailSuspendNode", `{"emailTemplateName":"resume"}`, "outcome"}
+		verify   = [3]string{"PatchObjectNode", `{"identityAttribute":"mail"}`, "PATCHED"}
+	)
+	s.addUserWithApp("app")
+	for _, tc := range []struct {
+		name, role, firstAddress, want string
+		nodes                          [][3]string
+	}{
+		{name: "plain", role: `[]`, nodes: [][3]string{collect, identify, link, verify}, want: "tokenId"},
+		{name: "verifying", role: `"support"`, nodes: [][3]string{collect, identify, link, verify}, want: "Login failure"},
+		{name: "app", role: `"support"`, nodes: [][3]string{collect, identify, link, verify}, want: "Enter verification code"},
+		{name: "late-plain", role: `[]`, nodes: [][3]string{collect, link, identify}, want: "tokenId"},
+		{name: "late", role: `"support"`, nodes: [][3]string{collect, link, identify}, want: "Login failure"},
+		{name: "second", role: `"support"`, firstAddress: `"first@example.com",`, nodes: [][3]string{collect, link, identify}, want: "Login failure"},
+	} {
+		address := tc.name + "@example.com"
+		s.requireOK(s.putUser(tc.name, `{"mail":[`+tc.firstAddress+`"`+address+`"],"sojournUnverifiedMail":"`+address+`","sojournRole":`+tc.role+`}`))
+		s.defineSequence(tc.name, tc.nodes...)
+		s.requireOK(s.do(http.MethodPost, alphaPath+"/authenticate", strings.Replace(s.begin(tc.name).text, `"IDToken1","value":""`, `"IDToken1","value":"`+address+`"`, 1)))
 		end := s.resume(s.emails.nextLink(t))
-		if user, err := s.store.Identity(t.Context(), alphaRealm, name); err != nil || user.EmailVerified(address) != (name == "plain") {
-			t.Errorf("%s has the attributes %v after the response %d: %v", name, user.Attributes, end.status, err)
+		user, err := s.store.Identity(t.Context(), alphaRealm, tc.name)
+		if err != nil || user.EmailVerified(address) != (tc.name == "plain") || !strings.Contains(end.text, tc.want) {
+			t.Errorf("%s has the attributes %v after the response %s: %v", tc.name, user.Attributes, end.text, err)
 		}
+		s.requireOK(s.do(http.MethodDelete, alphaPath+"/realm-config/authentication/authenticationtrees/trees/"+tc.name, "", s.operatorHeader()...))
 	}
 }
