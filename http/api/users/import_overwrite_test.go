@@ -18,7 +18,9 @@ func newFixtureWithRoles(t *testing.T) *apitest.Fixture {
 	r.Realms[realm.Root].Roles.Support = []string{"desk"}
 	all := r.Users.All[realm.Root]
 	all["boss"] = identity.Identity{Realm: realm.Root, Name: "boss", Hash: "x", Attributes: map[string][]string{"oathDeviceProfiles": {`{"uuid":"app"}`}}}.WithAdmin(true)
-	all["sam"] = identity.Identity{Realm: realm.Root, Name: "sam", Hash: "x", Attributes: map[string][]string{"memberOf": {"desk"}}}
+	all["sam"] = identity.Identity{Realm: realm.Root, Name: "sam", Hash: "x", Attributes: map[string][]string{
+		"memberOf": {"desk"}, "mail": {"sam@example.com"}, identity.AttributeUnverifiedEmail: {"sam@example.com"},
+	}}
 	return r
 }
 
@@ -34,6 +36,7 @@ func TestImportTakesNoAccountByAccident(t *testing.T) {
 		{"boss", `"oathDeviceProfiles":[]`, anyRole},
 		{"boss", `"entryUUID":"other"`, anyID + anyRole},
 		{"sam", `"mail":"eve@example.com"`, anyRole},
+		{"sam", `"sojournUnverifiedMail":[]`, anyRole},
 		{"sam", `"mobile":"+15550100"`, anyRole},
 		{"sam", `"aliasList":"google-9"`, anyRole},
 	} {

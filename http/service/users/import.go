@@ -98,7 +98,7 @@ func (r *Import) actorFor(stored identity.Identity) (account.Actor, error) {
 	actor.KeepSessions = false
 	actor.Bulk = role == realm.User
 	actor.Authorize = func(before identity.Identity, changes account.Changes) error {
-		if changes.NeedRecentLogin() && !r.AllowAdministrators {
+		if (changes.NeedRecentLogin() || changes.EmailVerified) && !r.AllowAdministrators {
 			if err := identity.CheckOverwriteCredentials(before.Name, role); err != nil {
 				return err
 			}
