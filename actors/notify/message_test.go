@@ -61,7 +61,7 @@ func TestWhoMadeTheChange(t *testing.T) {
 func singleChanges() []account.Changes {
 	var all []account.Changes
 	for i := range reflect.TypeFor[account.Changes]().NumField() {
-		if slices.Contains([]string{"FirstPhone", "Machine", "Promoted", "Joined"}, reflect.TypeFor[account.Changes]().Field(i).Name) { // these cause no notification
+		if slices.Contains([]string{"EmailVerified", "FirstPhone", "Machine", "Promoted", "Joined"}, reflect.TypeFor[account.Changes]().Field(i).Name) { // these cause no notification
 			continue
 		}
 		var c account.Changes
