@@ -27,4 +27,4 @@ const editor = await openPage('view');
 const page = await openPage('view', { add: 'start' }, { ...editor.fields, edit: 'add', type: 'PageNode' });
 await openPage('view', { add: 'page', node: page.node }, { ...page.fields, edit: 'add', type: 'SelectIdPNode' });
 const review = await openPage('publish');
-await openPage('publish', {}, { ...review.fields, 'accept-findings': true });
+await openPage('publish', {}, { ...review.fields, 'accept-findings': true, override: 'Login' }); // the draft is for export, and signs nobody in
