@@ -32,11 +32,11 @@ func (k Key) clone() Key {
 // Recorder records the requests that one member serves. It is safe for concurrent use. Callers must
 // record only clients that exist, because anyone can invent client IDs.
 type Recorder struct {
-	started time.Time
-
-	mu     sync.Mutex
-	usage  cache.Map[Key, *usage]
-	errors cache.Map[Key, []Error]
+	mu        sync.Mutex
+	started   time.Time
+	isChanged bool // since the last snapshot
+	usage     cache.Map[Key, *usage]
+	errors    cache.Map[Key, []Error]
 }
 
 // usage holds the successful requests of a client.
@@ -47,10 +47,11 @@ type usage struct {
 }
 
 // NewRecorder returns a Recorder that starts to record at now.
-func NewRecorder(now time.Time) *Recorder { return &Recorder{started: now} }
+func NewRecorder(now time.Time) *Recorder { return &Recorder{started: now, isChanged: true} }
 
-// usageOf returns a client's record, which it creates if necessary. The caller must hold r.mu.
+// usageOf returns a client's record for a change, and creates it if necessary. The caller must hold r.mu.
 func (r *Recorder) usageOf(key Key) *usage {
+	r.isChanged = true
 	u := r.usage[key]
 	if u == nil {
 		u = new(usage)
@@ -119,9 +120,9 @@ type Report struct {
 
 // Report returns what this member has recorded about the given clients.
 func (r *Recorder) Report(keys []Key, now time.Time) Report {
-	report := Report{Clients: make([]Activity, len(keys)), Coverage: Coverage{Since: r.started}}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	report := Report{Clients: make([]Activity, len(keys)), Coverage: Coverage{Since: r.started}}
 	for i, key := range keys {
 		if u := r.usage[key]; u != nil {
 			u.advanceTo(now)

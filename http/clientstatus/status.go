@@ -1,7 +1,7 @@
 // Package clientstatus describes how OAuth clients are doing: a summary of each client's settings,
 // its logins per day and its latest refused requests.
 //
-// Each member records its own requests in a Recorder, in memory, so that a request causes no
+// Each member records its own requests in its own Recorder, so that a request causes no
 // replicated write. A query merges the reports of all members.
 package clientstatus
 

@@ -260,12 +260,15 @@ func (d *Daemon) openLoginHistory(storeKey []byte) error {
 			return fmt.Errorf("derive login history key: %w", err)
 		}
 	}
+	clients := clientstatus.NewRecorder(d.clock.Now())
+	cfg.Clients = clients
 	history, err := logins.Open(cfg)
 	if err != nil {
 		return err
 	}
 	d.addCleanup(history.Close)
 	cfg.Dir = filepath.Join(c.Data, eventsDir)
+	cfg.Clients = nil
 	cfg.MaxLogins = (cfg.MaxLogins + loginsPerEvent - 1) / loginsPerEvent
 	events, err := logins.OpenEvents(cfg)
 	if err != nil {
@@ -273,7 +276,7 @@ func (d *Daemon) openLoginHistory(storeKey []byte) error {
 	}
 	d.addCleanup(events.Close)
 	d.logins = logins.Cluster{
-		History: history, Events: events, Clients: clientstatus.NewRecorder(d.clock.Now()),
+		History: history, Events: events, Clients: clients,
 		Self: d.links.ID(), Peers: d.links.LoginPeers(), LocalStatus: d.localStatus, Log: c.componentLog("logins"),
 	}
 	d.links.LoginPeers().Serve(d.logins.ServePeer)

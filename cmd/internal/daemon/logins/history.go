@@ -13,12 +13,15 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
+	"sojourn/http/clientstatus"
 	"sojourn/http/logbook"
 	"sojourn/internal/unavailable"
 )
 
 // Config specifies where a History stores logins and how many it retains.
 type Config struct {
+	// Clients, if not nil, is restored from Dir and saved there.
+	Clients *clientstatus.Recorder
 	// Member is this member's name, which is reported with each login step.
 	Member string
 	// Dir is the directory for the history files, and is created if it does not exist. Key is the

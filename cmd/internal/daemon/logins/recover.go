@@ -99,7 +99,7 @@ func (h *History) loadDir() error {
 		slices.SortFunc(a.files, compareFileNumbers)
 	}
 	slices.SortFunc(journals, compareFileNumbers)
-	return errors.Join(append(errs, h.rebuildTally(), h.replayJournals(journals), h.loadTraffic(entries))...)
+	return errors.Join(append(errs, h.rebuildTally(), h.replayJournals(journals), h.loadTraffic(entries), h.loadClients())...)
 }
 
 func compareFileNumbers(x, y fileInfo) int { return cmp.Compare(x.number, y.number) }

@@ -94,7 +94,12 @@ func (d *historyDir) writeTraffic(hour unixHour, all []storedTraffic) error {
 	if len(all) == 0 {
 		return d.remove(name)
 	}
-	body, err := json.Marshal(all)
+	return d.writeCounts(name, all)
+}
+
+// writeCounts replaces a file with the JSON of counts.
+func (d *historyDir) writeCounts(name string, counts any) error {
+	body, err := json.Marshal(counts)
 	if err != nil {
 		return err
 	}
@@ -122,8 +127,8 @@ func (h *History) loadTraffic(entries []fs.DirEntry) error {
 			errs = append(errs, err)
 			continue
 		}
-		all, err := h.dir.decodeTraffic(data)
-		if err != nil {
+		var all []storedTraffic
+		if err := h.dir.decodeCounts(data, &all); err != nil {
 			errs = append(errs, fmt.Errorf("discarded the journey counts in %s: %w", entry.Name(), err), h.dir.remove(entry.Name()))
 			continue
 		}
@@ -136,17 +141,16 @@ func (h *History) loadTraffic(entries []fs.DirEntry) error {
 	return errors.Join(errs...)
 }
 
-// decodeTraffic decrypts and decodes a file with the login counts of journeys.
-func (d *historyDir) decodeTraffic(data []byte) (all []storedTraffic, err error) {
+// decodeCounts decrypts and decodes a file that writeCounts has written.
+func (d *historyDir) decodeCounts(data []byte, counts any) (err error) {
 	body, keyMatches := bytes.CutPrefix(data, d.magic[:])
 	if !keyMatches {
-		return nil, errors.New("the file is damaged or was encrypted with a different key")
+		return errors.New("the file is damaged or was encrypted with a different key")
 	}
 	if d.aead != nil {
 		if body, err = d.aead.Open(nil, nil, body, nil); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	err = json.Unmarshal(body, &all)
-	return all, err
+	return json.Unmarshal(body, counts)
 }

@@ -217,7 +217,8 @@ func TestKillLosesOnlyUnsavedCounts(t *testing.T) {
 // countSavedLogins returns the number of logins in the file of the current hour.
 func countSavedLogins(h *History) (n int) {
 	data, _ := h.dir.ReadFile(fmt.Sprint(hourOf(h.config.Now()), trafficExtension)) // a missing file has no logins
-	all, _ := h.dir.decodeTraffic(data)
+	var all []storedTraffic
+	_ = h.dir.decodeCounts(data, &all)
 	for _, stored := range all {
 		n += stored.Started
 	}

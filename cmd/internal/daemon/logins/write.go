@@ -49,6 +49,7 @@ func (h *History) Close() error {
 	}
 	h.flush()
 	h.saveTraffic()
+	h.saveClients()
 	var errs []error
 	for _, a := range h.archives() {
 		errs = append(errs, h.finishFile(a))
@@ -66,6 +67,8 @@ func (h *History) runWriter() {
 	defer cleanup.Stop()
 	saveTraffic := time.NewTicker(trafficSaveInterval)
 	defer saveTraffic.Stop()
+	saveClients := time.NewTicker(clientsSaveInterval)
+	defer saveClients.Stop()
 	for {
 		select {
 		case <-h.stop:
@@ -74,6 +77,9 @@ func (h *History) runWriter() {
 		case <-cleanup.C:
 		case <-saveTraffic.C:
 			h.saveTraffic()
+			continue
+		case <-saveClients.C:
+			h.saveClients()
 			continue
 		}
 		select {
