@@ -73,6 +73,10 @@ func (s *testServer) refresh(token string) apiResponse {
 // tokens logs the demo user in, runs the authorization code flow, and returns the token response.
 func (s *testServer) tokens(more ...string) apiResponse {
 	s.t.Helper()
+	// A realm's first RSA key can take longer to generate than a request may wait.
+	for s.getPath("/oauth2/alpha/connect/jwk_uri").status == http.StatusServiceUnavailable && s.context().Err() == nil {
+		time.Sleep(10 * time.Millisecond)
+	}
 	code := s.authorize(s.token(), more...).Query().Get("code")
 	a := s.exchange(url.Values{"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {appRedirectURI}})
 	if a.status != http.StatusOK {
