@@ -17,6 +17,8 @@ type UserQuery struct {
 	// is one of Emails. Together they may have about 3 KiB.
 	NamePrefix    string
 	Names, Emails []string
+	// Only applies in addition to the other conditions. Releases before 0.5.0 ignore it.
+	Only wire.UserSelection
 	// Cursor is the one that the previous page returned. PageSize zero means the server's maximum.
 	Cursor   string
 	PageSize int
@@ -51,6 +53,9 @@ func (c *Client) UsersPage(ctx context.Context, realm string, q UserQuery) (user
 		query.Set("search", q.Search)
 	} else {
 		query.Set("_queryFilter", q.filter())
+	}
+	if q.Only != "" {
+		query.Set(wire.ParameterOnly, string(q.Only))
 	}
 	return fetchPageAt[wire.User](ctx, c, request{path: realmPath(realm) + "/users", query: query, version: usersVersion}, q.Cursor, q.PageSize)
 }

@@ -20,6 +20,8 @@ type InvitationRequest struct {
 	Locale string `json:"locale,omitempty"`
 	// ReturnLink returns the link to the caller instead of emailing it.
 	ReturnLink bool `json:"returnLink,omitempty"`
+	// RequireEmail refuses an invitation that cannot be emailed, instead of returning its link. It requires release 0.5.0.
+	RequireEmail bool `json:"requireEmail,omitempty"`
 }
 
 // Invitation describes a user's pending invitation.

@@ -163,16 +163,17 @@ func newUsersListCommand(env Env, member *command.Member) *cobra.Command {
 	asJSON := command.JSONFlag(cmd)
 	email := cmd.Flags().String("email", "", "list only the users with this email `ADDRESS`")
 	search := cmd.Flags().String("search", "", "list only the users with a name or an email address that starts with this `TEXT`")
+	only := cmd.Flags().String("only", "", "list only the users in this `STATE`: role, disabled, locked, invited, notInvited, secondFactor or noSecondFactor")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if *email != "" && *search != "" {
-			return command.UsageErrorf("pass either --email or --search")
+		if *email != "" && *search+*only != "" {
+			return command.UsageErrorf("pass either --email or --search and --only")
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realm string) error {
 			found := c.Users(ctx, realm)
 			if *email != "" {
 				found = c.UsersWithEmail(ctx, realm, *email)
-			} else if *search != "" {
-				found = searchUsers(ctx, env, c, realm, *search)
+			} else if *search+*only != "" {
+				found = searchUsers(ctx, env, c, realm, client.UserQuery{Search: *search, Only: wire.UserSelection(*only)})
 			}
 			var all []userRow
 			for user, err := range found {

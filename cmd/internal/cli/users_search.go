@@ -10,16 +10,16 @@ import (
 	"sojourn/http/wire"
 )
 
-// searchUsers yields the users that "users list --search" finds. An error ends the sequence.
-func searchUsers(ctx context.Context, env Env, c *client.Client, realm, text string) iter.Seq2[wire.User, error] {
+// searchUsers yields the users that "users list" finds with --search and --only. An error ends the sequence.
+func searchUsers(ctx context.Context, env Env, c *client.Client, realm string, q client.UserQuery) iter.Seq2[wire.User, error] {
 	return func(yield func(wire.User, error) bool) {
-		for cursor := ""; ; {
-			page, err := users.Find(ctx, c, realm, text, cursor, 0)
+		for {
+			page, err := users.Find(ctx, c, realm, q)
 			if err != nil {
 				yield(wire.User{}, err)
 				return
 			}
-			if page.Limited && cursor == "" {
+			if page.Limited && q.Cursor == "" {
 				fmt.Fprintln(env.Stderr, "warning: the server has too many users to search by name, so only user names and complete email addresses were searched")
 			}
 			for _, user := range page.Users {
@@ -27,7 +27,7 @@ func searchUsers(ctx context.Context, env Env, c *client.Client, realm, text str
 					return
 				}
 			}
-			if cursor = page.Next; cursor == "" {
+			if q.Cursor = page.Next; q.Cursor == "" {
 				return
 			}
 		}

@@ -100,6 +100,12 @@ func (c Config) issueInvitation(r *api.Request, user identity.Identity, role rea
 		return api.Error{Status: http.StatusConflict, Message: err.Error()}
 	}
 	_, addressErr := mail.NormalizeAddress(user.FirstValue(identity.AttributeEmail))
+	switch {
+	case request.RequireEmail && !c.Invitations.canEmail():
+		return api.Error{Status: http.StatusConflict, Message: "No invitation can be emailed, because there is no SMTP server"}
+	case request.RequireEmail && addressErr != nil:
+		return api.Error{Status: http.StatusConflict, Message: "The user has no valid email address", Cause: wire.Cause{Field: identity.AttributeEmail}}
+	}
 	invitation := account.Invitation{
 		Secret: secret, Expires: r.Now.Add(lifetime).UTC().Truncate(time.Second), BySupport: role == realm.Support,
 		Emailed: c.Invitations.canEmail() && addressErr == nil && !request.ReturnLink,

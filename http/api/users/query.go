@@ -101,16 +101,28 @@ func (c Config) queryUsers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
+	selects, isSelective, err := parseSelection(r)
+	if err != nil {
+		return err
+	}
+	batch := size
+	if isSelective {
+		batch = maxUserPageSize
+	}
 	var found []identity.Identity
 	after, cookie := string(last), ""
-	for len(found) < size {
-		candidates, err := c.Service.Candidates(r.Context(), r.Realm, queryFilter, after, size)
+	for examined := 0; len(found) < size; examined += batch {
+		if isSelective && examined >= maxExaminedUsers {
+			cookie = api.PageCookie([]byte(after))
+			break
+		}
+		candidates, err := c.Service.Candidates(r.Context(), r.Realm, queryFilter, after, batch)
 		if err != nil {
 			return err
 		}
 		for _, i := range candidates {
 			after = i.Name
-			if queryFilter.Matches(filterRecord(redactForRole(i, role))) { // redact before filtering, so that filters cannot probe hidden attributes
+			if selects(i) && queryFilter.Matches(filterRecord(redactForRole(i, role))) { // redact before filtering, so that filters cannot probe hidden attributes
 				found = append(found, i)
 			}
 			if len(found) == size {
@@ -118,7 +130,7 @@ func (c Config) queryUsers(r *api.Request) error {
 				break
 			}
 		}
-		if len(candidates) < size {
+		if len(candidates) < batch {
 			break
 		}
 	}

@@ -3,6 +3,7 @@ package users
 import (
 	"errors"
 	"net/http"
+	"slices"
 
 	"sojourn/cts/session"
 	"sojourn/http/api"
@@ -31,6 +32,10 @@ func (c Config) searchUsers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
+	selects, _, err := parseSelection(r)
+	if err != nil {
+		return err
+	}
 	var page identity.SearchPage
 	if identity.SearchKey(text) != "" { // mere punctuation would be the start of every name
 		page, err = c.Service.FindIdentities(r.Context(), r.Realm, text, string(after), size)
@@ -41,5 +46,6 @@ func (c Config) searchUsers(r *api.Request) error {
 	if err != nil {
 		return err
 	}
+	page.Users = slices.DeleteFunc(page.Users, func(user identity.Identity) bool { return !selects(user) })
 	return writeUserPage(r, page.Users, role, api.PageCookie([]byte(page.Next)))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	manage "sojourn/http/manage/users"
 	"sojourn/http/wire"
@@ -24,21 +25,57 @@ type userList struct {
 	Limited bool // see manage.Page
 	IsLDAP  bool
 	Pager   ui.Pager
+	// Only is the selected filter. IsShort is true if it has not filled the page, although more users may match.
+	Only    string
+	IsShort bool
+	// OffersInvitations is true if a listed user cannot sign in and has no invitation.
+	OffersInvitations bool
+	BulkURL           string
 }
 
-// listUsers shows one page of all users, or of those that the search finds.
+// Filters returns the choices for Only.
+func (userList) Filters() []ui.Option {
+	return []ui.Option{
+		{Label: "All users"},
+		{Value: string(wire.OnlyNotInvited), Label: "Cannot sign in, not invited"},
+		{Value: string(wire.OnlyInvited), Label: "Invited"},
+		{Value: string(wire.OnlyLocked), Label: "Locked"},
+		{Value: string(wire.OnlyDisabled), Label: "Disabled"},
+		{Value: string(wire.OnlyWithRole), Label: "With a role"},
+		{Value: string(wire.OnlyWithSecondFactor), Label: "With a second factor"},
+		{Value: string(wire.OnlyWithoutSecondFactor), Label: "Without a second factor"},
+	}
+}
+
+// Actions returns what can be done to the selected users.
+func (userList) Actions() []bulkAction { return bulkActions() }
+
+// listURL returns the URL of a page with the search and the filter of the current one.
+func listURL(r *ui.Request, path string) string {
+	return r.URL(path, "search", r.Query("search"), wire.ParameterOnly, r.Query(wire.ParameterOnly))
+}
+
+// listUsers shows one page of all users, or of those that the search and the filter find.
 func listUsers(r *ui.Request) error {
 	search := truncateSearch(r.Query("search"))
-	page, err := manage.Find(r.Context(), r.Client, r.RealmPath(), search, r.Cursor(), usersPerPage)
+	only := r.Query(wire.ParameterOnly)
+	query := client.UserQuery{Search: search, Only: wire.UserSelection(only), Cursor: r.Cursor(), PageSize: usersPerPage}
+	page, err := manage.Find(r.Context(), r.Client, r.RealmPath(), query)
 	if err != nil {
 		return err
 	}
-	list := userList{Users: summarize(page.Users), Search: search, Limited: page.Limited, Pager: r.Pager(page.Next)}
+	list := userList{Users: summarize(page.Users), Search: search, Only: only, Limited: page.Limited, Pager: r.Pager(page.Next), BulkURL: listURL(r, "/users/selected")}
 	list.IsLDAP = slices.ContainsFunc(list.Users, Summary.IsLDAP)
-	command := r.Command("users", "list")
+	list.IsShort = only != "" && page.Next != "" && len(page.Users) < usersPerPage
+	list.OffersInvitations = slices.ContainsFunc(list.Users, func(u Summary) bool { return u.State().Obstacle == noCredentials })
+	args := []string{"users", "list"}
 	if search != "" {
-		command = r.Command("users", "list", "--search", search)
+		args = append(args, "--search", search)
 	}
+	if only != "" {
+		args = append(args, "--only", only)
+	}
+	command := r.Command(args...)
 	return r.Render(ui.Page{Title: "Users", Template: "users", Data: list, Commands: []string{command}})
 }
 
@@ -60,7 +97,7 @@ func Find(r *ui.Request, text string) ([]Summary, error) {
 	if text = truncateSearch(text); text == "" {
 		return nil, nil
 	}
-	page, err := manage.Find(r.Context(), r.Client, r.RealmPath(), text, "", maxFoundUsers)
+	page, err := manage.Find(r.Context(), r.Client, r.RealmPath(), client.UserQuery{Search: text, PageSize: maxFoundUsers})
 	return summarize(page.Users), err
 }
 

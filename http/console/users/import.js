@@ -5,7 +5,7 @@ $('[data-max-bytes]')?.addEventListener('change', ({ target, currentTarget: { da
   target.reportValidity()
 })
 
-// An import continues by itself. Each step is safe to repeat, so a failed request is sent again.
+// An import, or the invitation of all users, continues by itself. Each step is safe to repeat, so a failed request is sent again.
 const importRetryDelay = 2000
 const runImportStep = async (form) => {
   const response = await fetch(form.action, { method: 'POST', body: new URLSearchParams(new FormData(form)) })

@@ -36,6 +36,8 @@ func Screen(random io.Reader) ui.Screen {
 			{Params: []string{"user"}, Get: showUser, Post: s.runAction, Role: realm.Reader, ShowsUsers: true},
 			form("/users/add", s.addUser),
 			form("/users/invite", inviteNewUser),
+			form("/users/invite-all", inviteAll),
+			{Path: "/users/selected", Get: returnToList, Post: runBulkAction, Role: realm.Administrator},
 			form("/users/edit", withUser(editProfile)),
 			form("/users/rename", withUser(renameUser)),
 			form("/users/role", withUser(changeRole)),

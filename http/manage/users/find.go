@@ -19,11 +19,14 @@ type Page struct {
 }
 
 // Find returns a page of the users who have a username, a name or an email address that starts with
-// text. Empty text finds all users. A size of zero means the server's maximum.
-func Find(ctx context.Context, c *client.Client, realmPath, text, cursor string, size int) (page Page, err error) {
-	page.Users, page.Next, err = c.UsersPage(ctx, realmPath, client.UserQuery{Search: text, Cursor: cursor, PageSize: size})
-	if page.Limited = text != "" && client.IsStatus(err, http.StatusConflict); page.Limited {
-		page.Users, page.Next, err = c.UsersPage(ctx, realmPath, client.UserQuery{NamePrefix: text, Emails: []string{text}, Cursor: cursor, PageSize: size})
+// q.Search, even if the server cannot search by name. An empty text finds all users.
+func Find(ctx context.Context, c *client.Client, realmPath string, q client.UserQuery) (page Page, err error) {
+	page.Users, page.Next, err = c.UsersPage(ctx, realmPath, q)
+	if page.Limited = q.Search != "" && client.IsStatus(err, http.StatusConflict); page.Limited {
+		q.NamePrefix = q.Search
+		q.Emails = []string{q.Search}
+		q.Search = ""
+		page.Users, page.Next, err = c.UsersPage(ctx, realmPath, q)
 	}
 	return page, err
 }
