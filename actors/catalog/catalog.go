@@ -130,7 +130,7 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 			}
 			return true
 		})
-	case realm.KindSettings, realm.KindIdentityProvider:
+	case realm.KindSettings, realm.KindIdentityProvider, realm.KindForwardAuthApp:
 		if value, ok := c.realms.Load(r); ok {
 			value.(*realmCache).invalidateSettings()
 		}
@@ -337,6 +337,9 @@ func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settin
 	}
 	if settings.IdentityProviders, err = c.readIdentityProviders(ctx, r); err != nil {
 		return nil, fmt.Errorf("read identity providers of %s: %w", r, err)
+	}
+	if settings.ForwardAuthApps, err = c.readForwardAuthApps(ctx, r); err != nil {
+		return nil, fmt.Errorf("read forward auth applications of %s: %w", r, err)
 	}
 	return &settings, nil
 }

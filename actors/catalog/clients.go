@@ -208,3 +208,18 @@ func (c *clientSet) summarize() clientSummary {
 	}
 	return s
 }
+
+// readForwardAuthApps reads a realm's forward auth applications. It logs and skips invalid ones, which nobody can then use.
+func (c *Catalog) readForwardAuthApps(ctx context.Context, r realm.Name) (realm.ForwardAuthApps, error) {
+	documents, err := c.documents.Documents(ctx, realm.KindForwardAuthApp, r)
+	var apps []realm.ForwardAuthApp
+	for _, d := range documents {
+		app, err := realm.DecodeForwardAuthApp(d.ID, d.Body)
+		if err != nil {
+			c.logger.Error("ignoring an invalid stored forward auth application: correct or delete it", "realm", r, "application", d.ID, "err", err)
+			continue
+		}
+		apps = append(apps, app)
+	}
+	return realm.NewForwardAuthApps(apps...), err
+}

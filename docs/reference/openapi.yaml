@@ -35,6 +35,7 @@ tags:
   - {name: Journeys and nodes, description: Manage journeys and their nodes. These operations require the administrator role.}
   - {name: Scripts, description: Manage scripts. These operations require the administrator role.}
   - {name: OAuth clients, description: Register applications. These operations require the administrator role.}
+  - {name: Forward auth applications, description: Register applications that a reverse proxy protects. These operations require the administrator role.}
   - name: Identity providers
     description: Configure social login and other external identity providers. These operations require the administrator role.
   - name: Email templates and webhooks
@@ -392,6 +393,10 @@ paths:
       description: Returns at most 500 users per page, sorted by name. Send either `_queryFilter` or `search`. Requires the reader role.
       parameters:
         - {name: _queryFilter, in: query, description: 'Filter, such as `mail eq "ann@example.com"`. Use `true` for all users.', schema: {type: string}}
+        - name: only
+          in: query
+          description: Selects users by their state. A request examines up to 2,000 users, so a page can be empty although it has a cookie.
+          schema: {type: string, enum: [role, disabled, locked, invited, notInvited, secondFactor, noSecondFactor]}
         - name: search
           in: query
           description: The start of a username, a name or an email address. The results are sorted by what matched.
@@ -585,6 +590,7 @@ paths:
                 goto: {type: string, description: 'For `invite`: the URL to open afterwards.'}
                 locale: {type: string, description: 'For `invite`: the language of the email.'}
                 returnLink: {type: boolean, description: 'For `invite`: returns the link instead of emailing it.'}
+                requireEmail: {type: boolean, description: 'For `invite`: returns 409 instead of the link if no email can be sent.'}
                 username: {type: string, description: New name. Required for `rename`.}
       responses:
         '200':
@@ -934,14 +940,45 @@ paths:
       tags: [Users]
       operationId: checkUserAccess
       summary: Check which applications a user can open
-      parameters: [{name: application, in: query, description: Part of an OAuth client's ID or name., schema: {type: string}}]
+      parameters: [{name: application, in: query, description: Part of an application's ID or name., schema: {type: string}}]
       responses:
         '200':
-          description: The access decisions for up to 10 OAuth clients.
+          description: The access decisions for up to 10 applications.
           content: {application/json: {schema: {$ref: '#/components/schemas/AccessList'}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/users/{username}/oauth2/claims:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: username, in: path, required: true, schema: {type: string}}]
+    post:
+      tags: [Users]
+      operationId: previewClaims
+      summary: Preview the claims that an OAuth client would get about a user
+      description: It runs the realm's claims scripts, but issues no token. It requires the administrator role.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [preview]}}
+        - {name: client, in: query, required: true, description: The client ID., schema: {type: string}}
+        - {name: scope, in: query, description: 'Scopes, separated by spaces. The default is all scopes of the client.', schema: {type: string}}
+      responses:
+        '200':
+          description: The claims. A part that the client would not get is omitted.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [allowed, scopes]
+                properties:
+                  allowed: {type: boolean, description: Whether the user can open the application.}
+                  scopes: {type: [array, 'null'], items: {type: string}}
+                  idToken: {type: object, additionalProperties: true}
+                  userinfo: {type: object, additionalProperties: true}
+                  accessToken: {type: object, additionalProperties: true}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
 
   /json/realms/{realm}/users/{username}/providers:
@@ -1641,6 +1678,7 @@ paths:
       security: [{sessionHeader: []}, {sessionCookie: []}]
       parameters:
         - {name: realm, in: query, description: 'Accept only sessions of this realm, such as `/`.', schema: {type: string}}
+        - {name: application, in: query, description: 'A stored application of `realm`, whose rules apply.', schema: {type: string}}
         - {name: acr, in: query, description: Required authentication level or journey name., schema: {type: string}}
         - {name: X-Forwarded-Method, in: header, schema: {type: string}}
         - {name: X-Forwarded-Proto, in: header, schema: {type: string}}
@@ -1670,6 +1708,7 @@ paths:
       security: [{sessionHeader: []}, {sessionCookie: []}]
       parameters:
         - {name: realm, in: query, description: 'Accept only sessions of this realm, such as `/`.', schema: {type: string}}
+        - {name: application, in: query, description: 'A stored application of `realm`, whose rules apply.', schema: {type: string}}
         - {name: acr, in: query, description: Required authentication level or journey name., schema: {type: string}}
         - {name: X-Original-URL, in: header, schema: {type: string}}
         - {name: X-Original-Method, in: header, schema: {type: string}}
@@ -3655,6 +3694,65 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/forwardAuthApps:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Forward auth applications]
+      operationId: listForwardAuthApps
+      summary: List forward auth applications
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The applications.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/ForwardAuthApp'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/forwardAuthApps/{id}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: id, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Forward auth applications]
+      operationId: getForwardAuthApp
+      summary: Get a forward auth application
+      responses:
+        '200': {description: The application., content: {application/json: {schema: {$ref: '#/components/schemas/ForwardAuthApp'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Forward auth applications]
+      operationId: putForwardAuthApp
+      summary: Create or replace a forward auth application
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/ForwardAuthApp'}}}}
+      responses:
+        '200': {description: The application was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/ForwardAuthApp'}}}}
+        '201': {description: The application was created., content: {application/json: {schema: {$ref: '#/components/schemas/ForwardAuthApp'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Forward auth applications]
+      operationId: deleteForwardAuthApp
+      summary: Delete a forward auth application
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted application., content: {application/json: {schema: {$ref: '#/components/schemas/ForwardAuthApp'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/emailTemplates:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -4591,17 +4689,28 @@ components:
         _providers: {type: array, items: {type: string}, description: The identity providers that grant the membership.}
         _fullName: {type: string, description: The member's full name.}
         _email: {type: string, description: The member's first email address.}
+    ForwardAuthApp:
+      type: object
+      required: [url]
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        url: {type: string, description: The start page. Users may return to any page of its origin after a login.}
+        name: {type: string, description: The name that users see.}
+        allowedGroups: {type: array, items: {type: string}, description: 'Without it, every user of the realm may use the application.'}
+        requireMfa: {type: boolean}
     GroupUsage:
       type: object
       required: [requiresMfa, applicationCount]
       properties:
         role: {type: string, enum: [administrator, support, reader], description: The role that the realm's settings give the members.}
         requiresMfa: {type: boolean, description: Whether the setting mfa.groups lists the group.}
-        applicationCount: {type: integer, description: The number of active OAuth clients that list the group as an allowed group.}
+        applicationCount: {type: integer, description: The number of active applications that list the group as an allowed group.}
         applications:
           type: array
-          description: The first 100 of those OAuth clients.
-          items: {type: object, properties: {_id: {type: string}, name: {type: string}}}
+          description: The first 100 of those applications.
+          items: {type: object, properties: {_id: {type: string}, name: {type: string}, forwardAuth: {type: boolean}}}
         identityProviders: {type: array, items: {type: string}, description: The identity providers that map one of their groups to the group.}
     Success: {type: object, required: [success], properties: {success: {type: boolean}}}
     BooleanResult: {type: object, required: [result], properties: {result: {type: boolean}}}

@@ -205,6 +205,10 @@ admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?check
 admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?startTrial
 admin	POST realm-config/services/SocialIdentityProviders/{type}/{id}?finishTrial
 admin	DELETE realm-config/services/SocialIdentityProviders/{type}/{id}
+admin	GET realm-config/forwardAuthApps
+admin	GET realm-config/forwardAuthApps/{id}
+admin	PUT realm-config/forwardAuthApps/{id}
+admin	DELETE realm-config/forwardAuthApps/{id}
 admin	GET realm-config/mailServers
 admin	GET realm-config/mailServers/{id}
 admin	PUT realm-config/mailServers/{id}
@@ -294,6 +298,7 @@ admin	PUT groups/{name}/members/{username}
 admin	DELETE groups/{name}/members/{username}
 caller	GET users/{id}/providers
 reader	GET users/{id}/access
+admin	POST users/{id}/oauth2/claims?preview
 caller	DELETE users/{id}/providers/{name}
 caller	GET users/{id}/devices/2fa/{kind}
 caller	POST users/{id}/devices/2fa/{kind}?check

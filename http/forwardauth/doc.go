@@ -8,7 +8,8 @@
 //	/forward-auth/nginx      X-Original-URL and -Method
 //	/forward-auth/envoy/...  the request's own method, host and rest of the path
 //
-// The proxy states its requirements for the session in the query, as in "?realm=/&group=staff". Envoy
+// The proxy states its requirements for the session in the query, as in "?realm=/&group=staff", or
+// names a stored application that has them, as in "?realm=/&application=wiki". Envoy
 // forwards the application's query, so its requirements precede the original path instead:
 // "/forward-auth/envoy;realm=root;acr=2/...".
 package forwardauth

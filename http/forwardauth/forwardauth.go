@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -56,9 +55,13 @@ func (g *Guard) Serve(r *api.Request, routeErr error) {
 		return
 	}
 	if orig.invalid != "" {
-		const message = "the forward auth URL has an invalid parameter: use realm, acr, group and requireMfa, and correct the proxy's configuration"
+		const message = "the forward auth URL has an invalid parameter: use realm, acr, requireMfa, and either group or application, and correct the proxy's configuration"
 		r.Logger().LogAttrs(r.Context(), r.WarnLevel(), message, slog.String("parameter", parameterName(orig.invalid)), slog.String("application", orig.host()))
 		r.WriteError(api.BadRequest("The forward auth URL has an invalid parameter: " + parameterName(orig.invalid)))
+		return
+	}
+	if err := orig.addApplication(r); err != nil {
+		r.WriteError(err)
 		return
 	}
 	sess, err := r.CallerSession()
@@ -186,7 +189,7 @@ func requireLogin(r *api.Request, orig originalRequest, parameters url.Values) {
 		return
 	}
 	isNavigation := orig.isPageNavigation(r.HTTP.Header)
-	if isNavigation && !cookieCoversHost(settings.Deployment.Cookies.Domains, loginURL.Hostname(), orig.host()) {
+	if isNavigation && !settings.Deployment.Cookies.Reach(orig.host(), loginURL.Hostname()) {
 		r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "forward auth denied a request, because the session cookie does not cover the application's host: add a parent domain to cookie.domains",
 			slog.String("application", orig.host()), slog.String("login", loginURL.Hostname()), slog.String("cookieDomains", strings.Join(settings.Deployment.Cookies.Domains, " ")))
 		r.Writer.WriteHeader(http.StatusForbidden)
@@ -196,7 +199,7 @@ func requireLogin(r *api.Request, orig originalRequest, parameters url.Values) {
 	if orig.url != "" {
 		query.Set("goto", orig.url)
 		if isNavigation && !canReturnAfterLogin(r, orig, settings) {
-			r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "users cannot return to this application after login: add it to the realm's validGotoDestinations", slog.String("application", orig.host()))
+			r.Logger().LogAttrs(r.Context(), r.WarnLevel(), "users cannot return to this application after login: add it as a forward auth application, or to the realm's validGotoDestinations", slog.String("application", orig.host()))
 		}
 	}
 	maps.Copy(query, parameters)
@@ -249,18 +252,6 @@ func siteURL(r *api.Request, settings *realm.Settings) string {
 func isLoopbackHost(host string) bool {
 	addr, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && addr.IsLoopback()
-}
-
-// cookieCoversHost reports whether a browser sends the session cookie to host. If no cookie domains
-// are configured, the cookie is sent only to loginHost, which set it.
-func cookieCoversHost(domains []string, loginHost, host string) bool {
-	if len(domains) == 0 {
-		return host == loginHost
-	}
-	return slices.ContainsFunc(domains, func(domain string) bool {
-		domain = strings.ToLower(strings.TrimPrefix(domain, "."))
-		return host == domain || strings.HasSuffix(host, "."+domain)
-	})
 }
 
 // compositeAdvice returns the XML with which PingAM's agents request a login. A numeric acr

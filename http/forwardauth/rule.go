@@ -2,6 +2,8 @@ package forwardauth
 
 import (
 	"cmp"
+	"log/slog"
+	"net/http"
 	"strconv"
 	"strings"
 
@@ -18,12 +20,16 @@ type rule struct {
 	realm, acr string
 	groups     realm.AllowedGroups
 	mfa        account.Requirement
+	// application is the ID of a stored application, whose requirements addApplication adds.
+	application string
 
 	// invalid is a parameter that is no requirement. Ignoring it could admit users whom the operator wants
 	// to keep out. hasRequirement is true if another parameter is valid.
 	invalid        string
 	hasRequirement bool
 }
+
+const parameterApplication = "application"
 
 // parseRule reads a rule. If it has groups but no realm, they are those of the top-level realm, because
 // any realm can have a group of the same name.
@@ -40,6 +46,9 @@ func parseRule(q api.Query) (r rule) {
 			r.realm = value
 		case name == "acr" && value != "" && (r.acr == "" || r.acr == value):
 			r.acr = value
+		case name == parameterApplication && value != "" && (r.application == "" || r.application == value):
+			r.application = value
+			continue // it counts only together with a realm, because visitors' queries often have this name
 		case name == "group":
 			r.groups = append(r.groups, value)
 		case name == journey.ParameterRequireMFA && (value == journey.RequireMFA || value == journey.RequireEnrolled || value == "false"):
@@ -51,10 +60,39 @@ func parseRule(q api.Query) (r rule) {
 		}
 		r.hasRequirement = true
 	}
+	if r.application != "" && (r.realm == "" || len(r.groups) > 0) {
+		r.application = ""
+		r.invalid = parameterApplication
+	}
 	if len(r.groups) > 0 {
 		r.realm = cmp.Or(r.realm, string(realm.Root))
 	}
 	return r
+}
+
+// addApplication adds the requirements of the stored application that the rule names, if any. Nobody may use one that
+// does not exist.
+func (r *rule) addApplication(req *api.Request) error {
+	if r.application == "" {
+		return nil
+	}
+	name, err := realm.Parse(r.realm)
+	if err != nil {
+		return api.BadRequest("The forward auth URL has an invalid parameter: realm")
+	}
+	settings, err := req.RealmSettings(name)
+	if err != nil {
+		return err
+	}
+	app, exists := settings.ForwardAuthApps.Find(r.application)
+	if !exists {
+		const message = "forward auth denied a request, because the proxy names an application that does not exist: add it, or correct the proxy's configuration"
+		req.Logger().LogAttrs(req.Context(), req.WarnLevel(), message, slog.String("application", api.Shorten(r.application)))
+		return api.Error{Status: http.StatusForbidden, Message: "The forward auth application does not exist"}
+	}
+	r.groups = app.AllowedGroups
+	r.mfa.MFA = r.mfa.MFA || app.RequireMFA
+	return nil
 }
 
 // acceptsRealm reports whether the rule accepts sessions of a realm.

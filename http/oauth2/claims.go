@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sojourn/actors/account"
 	"sojourn/actors/script"
 	"sojourn/cts/grant"
 	"sojourn/cts/session"
@@ -21,7 +22,7 @@ import (
 
 // userClaims returns the claims about a user for the userinfo response and the ID token. It runs
 // the realm's claims script if there is one, and otherwise uses the standard claims for the grant's
-// scopes.
+// scopes. The client's mapped claims apply in both cases.
 func (s *Server) userClaims(r *api.Request, c *realm.Client, g grant.Grant, u user) (map[string]json.RawMessage, error) {
 	p := r.Settings.Provider.ForClient(c)
 	defaults := map[string]any{"sub": subjectClaim(&p, g.Username, u.id)}
@@ -59,7 +60,8 @@ func (s *Server) userClaims(r *api.Request, c *realm.Client, g grant.Grant, u us
 			claims[name] = value
 		}
 	}
-	if _, decided := scriptClaims[claimEmailVerified]; !decided {
+	addMappedClaims(claims, c, u)
+	if _, decided := scriptClaims[realm.ClaimEmailVerified]; !decided || isMapped(c.ClaimMappings, "email") {
 		addEmailVerified(claims, u.Identity)
 	}
 	if err := limitGroupsClaim(claims, c); err != nil {
@@ -85,7 +87,7 @@ func (tr tokenRequest) tokenUserClaims(g *grant.Grant, u user) (map[string]json.
 		return nil, err
 	}
 	for name := range claims {
-		if name != "sub" && name != "subname" && isProtocolClaim(name) { // those two are among the script's inputs
+		if name != "sub" && name != "subname" && realm.IsProtocolClaim(name) { // those two are among the script's inputs
 			warnOfProtocolClaim(tr.r, tr.provider.ClaimsScript, name)
 			delete(claims, name)
 		}
@@ -99,14 +101,34 @@ func (tr tokenRequest) tokenUserClaims(g *grant.Grant, u user) (map[string]json.
 	return claims, nil
 }
 
-const claimEmailVerified = "email_verified"
+// addMappedClaims sets the claims that client c maps from attributes. A mapping replaces any other claim of its
+// name, even if the user has no value for it.
+func addMappedClaims(claims map[string]json.RawMessage, c *realm.Client, u user) {
+	for _, m := range c.ClaimMappings {
+		switch values := account.MappedValues(u.Identity, u.id, m.Source, c.ClaimGroups); {
+		case m.IsList:
+			claims[m.Claim], _ = json.Marshal(values) // strings can always be encoded
+		case len(values) > 0:
+			claims[m.Claim], _ = json.Marshal(values[0])
+		default:
+			delete(claims, m.Claim)
+		}
+		if m.Claim == "email" { // a script's verdict concerned another address
+			delete(claims, realm.ClaimEmailVerified)
+		}
+	}
+}
+
+func isMapped(mappings []realm.ClaimMapping, claim string) bool {
+	return slices.ContainsFunc(mappings, func(m realm.ClaimMapping) bool { return m.Claim == claim })
+}
 
 // addEmailVerified adds the email_verified claim if the email claim is one of the user's own
 // addresses. It adds nothing if a script has chosen another address, whose status is unknown.
 func addEmailVerified(claims map[string]json.RawMessage, ident identity.Identity) {
 	var email string
 	if json.Unmarshal(claims["email"], &email) == nil && slices.ContainsFunc(ident.Values(identity.AttributeEmail), func(candidate string) bool { return strings.EqualFold(candidate, email) }) {
-		claims[claimEmailVerified] = strconv.AppendBool(nil, ident.EmailVerified(email))
+		claims[realm.ClaimEmailVerified] = strconv.AppendBool(nil, ident.EmailVerified(email))
 	}
 }
 

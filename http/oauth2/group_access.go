@@ -3,7 +3,6 @@ package oauth2
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 
 	"sojourn/http/api"
 	"sojourn/http/clientstatus"
@@ -35,12 +34,6 @@ func (f *authorizeFlow) denyAccess(username string) error {
 	return nil
 }
 
-// claimedGroups returns those of a user's groups that client c may receive in the groups claim. The
-// result is never nil, so that it encodes as a list.
-func claimedGroups(groups []string, c *realm.Client) []string {
-	return slices.DeleteFunc(append([]string{}, groups...), func(group string) bool { return !c.ClaimGroups.Allows([]string{group}) })
-}
-
 // limitGroupsClaim reduces the groups claim to the groups that client c is allowed to receive, even
 // if a script has set that claim.
 func limitGroupsClaim(claims map[string]json.RawMessage, c *realm.Client) (err error) {
@@ -52,6 +45,6 @@ func limitGroupsClaim(claims map[string]json.RawMessage, c *realm.Client) (err e
 	if json.Unmarshal(raw, &groups) != nil {
 		return fmt.Errorf("build claims: client %s has claimGroups, but a script set groups to something other than a list of names", c.ID)
 	}
-	claims["groups"], err = json.Marshal(claimedGroups(groups, c))
+	claims["groups"], err = json.Marshal(c.ClaimGroups.Filter(groups))
 	return err
 }

@@ -30,6 +30,8 @@ type idToken struct {
 	// User holds the claims about the user, such as name and email. It is the result of
 	// tokenUserClaims, which has removed the protocol claims except sub and subname.
 	User map[string]json.RawMessage
+	// Mappings names the claims of User that the token has even if the realm leaves the others to userinfo.
+	Mappings []realm.ClaimMapping
 }
 
 // idTokenName is the value of PingAM's tokenName claim in an ID token.
@@ -55,7 +57,7 @@ func (t idToken) marshalClaims(provider realm.Provider) ([]byte, error) {
 	}
 	claims := map[string]any{"sub": subjectClaim(&provider, g.Username, g.UserID)}
 	for name, value := range t.User {
-		if provider.ClaimsInIDToken || name == "sub" { // sub is always included, because it must match the userinfo response
+		if provider.ClaimsInIDToken || isMapped(t.Mappings, name) || name == "sub" { // sub is always included, because it must match the userinfo response
 			claims[name] = value
 		}
 	}

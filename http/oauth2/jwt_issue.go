@@ -11,14 +11,12 @@ import (
 
 	"sojourn/actors/script"
 	"sojourn/cts/grant"
+	"sojourn/internal/realm"
 )
 
 const (
 	// AccessTokenType is the typ header of a JWT access token (RFC 9068 section 2.1).
 	AccessTokenType = "at+jwt"
-	// claimReference holds the encrypted grant. This server validates a JWT access token by its
-	// signature and this claim, so the checks are those of an opaque token and nothing is stored.
-	claimReference = "sojournGrant"
 	// maxAccessTokenBytes limits the size of a JWT access token, which grows with a user's groups.
 	maxAccessTokenBytes = 32 << 10
 )
@@ -33,15 +31,14 @@ func (tr tokenRequest) issueAccessToken(g grant.Grant, u user, userClaims map[st
 	if !tr.useJWT {
 		return tr.config.Grants.Seal(grant.Token{Grant: g, Kind: grant.Access}, tr.provider.AccessTokenLifetime), nil
 	}
-	claims := tr.grantClaims(g)
-	if g.Username != "" {
-		tr.addUserClaims(claims, g, u, userClaims)
-	}
-	if err := tr.runAccessTokenScript(claims, g, u); err != nil {
+	claims, err := tr.accessTokenClaims(g, u, userClaims)
+	if err != nil {
 		return "", err
 	}
+	// This server validates the token by its signature and this reference, so the checks are those of an opaque
+	// token and nothing is stored.
 	reference, issued, expires := tr.config.Grants.SealJWTReference(g, tr.provider.AccessTokenLifetime)
-	claims[claimReference], claims["jti"], claims["iat"], claims["exp"] = reference, halfHash(reference), issued.Unix(), expires.Unix()
+	claims[realm.ClaimGrant], claims["jti"], claims["iat"], claims["exp"] = reference, halfHash(reference), issued.Unix(), expires.Unix()
 	payload, err := json.Marshal(claims)
 	if err != nil {
 		return "", fmt.Errorf("write an access token: %w", err)
@@ -51,6 +48,15 @@ func (tr tokenRequest) issueAccessToken(g grant.Grant, u user, userClaims map[st
 		return "", invalidRequest("The access token would exceed 32 KiB: omit the scope groups, add fewer claims by script, or use opaque access tokens")
 	}
 	return token, err
+}
+
+// accessTokenClaims returns the claims of a JWT access token, except those that depend on the time of issue.
+func (tr tokenRequest) accessTokenClaims(g grant.Grant, u user, userClaims map[string]json.RawMessage) (map[string]any, error) {
+	claims := tr.grantClaims(g)
+	if g.Username != "" {
+		tr.addUserClaims(claims, g, u, userClaims)
+	}
+	return claims, tr.runAccessTokenScript(claims, g, u)
 }
 
 // grantClaims returns the access token claims that follow from g alone. Nonstandard claims use
@@ -78,13 +84,18 @@ func (tr tokenRequest) addUserClaims(claims map[string]any, g grant.Grant, u use
 	if g.ACR != "" {
 		claims["acr"] = g.ACR
 	}
+	for _, m := range tr.client.ClaimMappings {
+		if value, isSet := about[m.Claim]; isSet {
+			claims[m.Claim] = value
+		}
+	}
 	if !slices.Contains(g.Scopes, "groups") {
 		return
 	}
 	if groups, ok := about["groups"]; ok {
 		claims["groups"] = groups
 	} else {
-		claims["groups"] = claimedGroups(u.Groups(), tr.client)
+		claims["groups"] = tr.client.ClaimGroups.Filter(u.Groups())
 	}
 }
 
@@ -113,7 +124,7 @@ func (tr tokenRequest) runAccessTokenScript(claims map[string]any, g grant.Grant
 	}
 	for name, value := range changes {
 		switch {
-		case isProtocolClaim(name):
+		case realm.IsProtocolClaim(name):
 			warnOfProtocolClaim(r, id, name)
 		case string(value) == "null":
 			delete(claims, name)

@@ -22,7 +22,7 @@ type verifiedJWT struct {
 	token string
 	realm realm.Name
 	keys  *jose.JSONWebKeySet // the key set that verified the token
-	// reference is the encrypted grant, from the claim claimReference.
+	// reference is the encrypted grant, from the claim realm.ClaimGrant.
 	reference string
 	// customClaims holds the groups claim and the claims that a script added, as JSON key-value pairs
 	// that each start with a comma.
@@ -75,7 +75,7 @@ func (s *Server) verifyJWT(ctx context.Context, rawToken string) (*verifiedJWT, 
 	}
 	var claims map[string]json.RawMessage
 	verified := &verifiedJWT{token: strings.Clone(rawToken)}
-	if json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &claims) != nil || json.Unmarshal(claims[claimReference], &verified.reference) != nil {
+	if json.Unmarshal(signed.UnsafePayloadWithoutVerification(), &claims) != nil || json.Unmarshal(claims[realm.ClaimGrant], &verified.reference) != nil {
 		return nil, grant.ErrInvalidToken
 	}
 	// Decrypt the embedded grant before checking the signature. That rejects forgeries cheaply, and
@@ -126,7 +126,7 @@ func encodeCustomClaims(claims map[string]json.RawMessage) []byte {
 	for _, name := range slices.Sorted(maps.Keys(claims)) {
 		isResponseField := slices.ContainsFunc([]string{"active", "user_id", "username", "token_type", "auth_level", "expires_in"},
 			func(field string) bool { return strings.EqualFold(field, name) })
-		if !isResponseField && !isProtocolClaim(name) {
+		if !isResponseField && !realm.IsProtocolClaim(name) {
 			b = append(append(wire.AppendString(append(b, ','), name), ':'), claims[name]...)
 		}
 	}

@@ -247,7 +247,7 @@ func (tr tokenRequest) issueTokens(fullGrant, g grant.Grant, u user, code string
 	if !slices.Contains(g.Scopes, scopeOpenID) {
 		return resp, nil
 	}
-	token := idToken{Grant: g, Issuer: tr.issuer(tr.r), Now: tr.r.Now, Access: resp.Access, Code: code, User: userClaims}
+	token := idToken{Grant: g, Issuer: tr.issuer(tr.r), Now: tr.r.Now, Access: resp.Access, Code: code, User: userClaims, Mappings: tr.client.ClaimMappings}
 	claims, err := token.marshalClaims(tr.provider)
 	if err != nil {
 		return resp, err

@@ -73,7 +73,7 @@ const (
 // listLaunchers sets v.Launchers to the applications that the user may open, sorted by name. During
 // an outage it sets an alert instead, so that the user can still sign out.
 func (p *Pages) listLaunchers(v *view, username string) {
-	if p.AllowedClients == nil || v.r.Settings.Provider == nil {
+	if p.AllowedClients == nil {
 		return
 	}
 	clients, err := p.AllowedClients(v.r.Context(), v.r.Realm, username)

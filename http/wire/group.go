@@ -65,4 +65,6 @@ type GroupUsage struct {
 type GroupApplication struct {
 	ID   string `json:"_id"`
 	Name string `json:"name"`
+	// ForwardAuth is true if ID names a forward auth application instead of an OAuth client.
+	ForwardAuth bool `json:"forwardAuth,omitempty"`
 }

@@ -18,6 +18,11 @@ func (a AllowedGroups) Allows(groups []string) bool {
 	})
 }
 
+// Filter returns those of the groups that a allows. The result is never nil, so that it encodes as a list.
+func (a AllowedGroups) Filter(groups []string) []string {
+	return slices.DeleteFunc(append([]string{}, groups...), func(group string) bool { return !a.Allows([]string{group}) })
+}
+
 // ServiceRole returns the client's own administrative role. Only a confidential client that an
 // administrator has added, and that may use the client credentials grant, can have one.
 func (c *Client) ServiceRole() Role {
@@ -31,7 +36,7 @@ func (c *Client) ServiceRole() Role {
 // URL, and otherwise the origin of the first redirect URI that a browser can open. It returns "" for a
 // client that has neither, and for a client that does not sign users in.
 func (c *Client) LaunchURL(home string) string {
-	if !slices.Contains(c.GrantTypes, "authorization_code") {
+	if !c.ForwardAuth && !slices.Contains(c.GrantTypes, "authorization_code") {
 		return ""
 	}
 	if WebOrigin(home) != "" {

@@ -143,6 +143,17 @@ func (c Cookies) CheckName(name string) error {
 	return nil
 }
 
+// Reach reports whether a browser sends the cookies that loginHost has set to the lowercase host.
+func (c Cookies) Reach(host, loginHost string) bool {
+	if len(c.Domains) == 0 {
+		return host == loginHost
+	}
+	return slices.ContainsFunc(c.Domains, func(domain string) bool {
+		domain = strings.ToLower(strings.TrimPrefix(domain, "."))
+		return host == domain || strings.HasSuffix(host, "."+domain)
+	})
+}
+
 // CookieRequirements lists the attributes that a cookie must have because of its name prefix.
 type CookieRequirements struct {
 	Secure, HTTPOnly bool

@@ -27,6 +27,8 @@ const (
 
 	KindIdentityProvider DocumentKind = "identityProvider" // ID is the identity provider's name; the body keeps _type
 
+	KindForwardAuthApp DocumentKind = "forwardAuthApp" // see ForwardAuthApp
+
 	KindGroup DocumentKind = "group" // ID is the GroupKey of the group's name; package groups defines the body
 )
 

@@ -21,9 +21,12 @@ const MaxURLBytes = 2000
 const maxAuthorizeURLBytes = 8 << 10
 
 // AllowsGoto reports whether a user may be redirected to target after a login in this realm. target
-// must be a relative URL, match GotoPatterns, or be on the server's public origin.
+// must be a relative URL, match GotoPatterns, or be on the server's public origin or that of a forward auth application.
 func (s *Settings) AllowsGoto(target string) bool {
-	return len(target) <= s.Deployment.MaxGotoBytes && (IsGotoAllowed(s.GotoPatterns, target) || IsSameOrigin(s.Deployment.PublicOrigin, target)) || IsAuthorizeURL(target)
+	if len(target) > s.Deployment.MaxGotoBytes {
+		return IsAuthorizeURL(target)
+	}
+	return IsGotoAllowed(s.GotoPatterns, target) || IsSameOrigin(s.Deployment.PublicOrigin, target) || s.ForwardAuthApps.contains(target) || IsAuthorizeURL(target)
 }
 
 // IsAuthorizeURL reports whether target is a relative URL of this server's OAuth authorization

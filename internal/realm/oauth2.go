@@ -117,9 +117,13 @@ type Client struct {
 	AllowedGroups AllowedGroups
 	// ClaimGroups, unless empty, lists the only groups that the client's groups claim may contain.
 	ClaimGroups AllowedGroups
+	// ClaimMappings lists the claims that the client gets in addition to those of its scopes.
+	ClaimMappings []ClaimMapping
 	// Dynamic marks a client that no administrator has added (see DynamicClientPolicy). Its name is
 	// unverified, it must use PKCE, and users must consent to each of its authorization requests.
 	Dynamic bool
+	// ForwardAuth marks an entry of ForwardAuthApps.AsClients.
+	ForwardAuth bool
 	// Disabled makes the server treat the client as if it did not exist.
 	Disabled bool
 	// Unenforceable holds the paths of the client's settings that demand a protection that Sojourn

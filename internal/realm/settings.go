@@ -98,6 +98,8 @@ type Settings struct {
 	// GotoPatterns is the allowlist of redirect URLs for the goto parameter
 	// (validGotoDestinations). If it is empty, only URLs on this site are allowed.
 	GotoPatterns []string
+	// ForwardAuthApps holds the realm's stored forward auth applications.
+	ForwardAuthApps ForwardAuthApps
 
 	// ProfileRequired makes a login fail if the authenticated username has no account in the
 	// realm's user store (userprofile.dynamicProfileCreation="false").

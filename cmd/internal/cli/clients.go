@@ -19,7 +19,7 @@ import (
 func newClientsCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "clients", Short: "Manage OAuth 2.0 and OpenID Connect clients (applications)"}
 	member := command.AddRealmFlags(env, cmd)
-	return command.Group(cmd, newClientsAddCommand(env, member), newClientsListCommand(env, member), newClientsShowCommand(env, member), newClientsSetCommand(env, member),
+	return command.Group(cmd, newClientsAddCommand(env, member), newClientsListCommand(env, member), newClientsShowCommand(env, member), newClientsSetCommand(env, member), newClientsPreviewCommand(env, member),
 		newClientsRotateSecretCommand(env, member), newClientsStatusCommand(env, member), newClientsErrorsCommand(env, member), newClientsFailedLogoutsCommand(env, member),
 		newClientsRemoveCommand(env, member), newClientsRegistrationCommand(env, member))
 }
@@ -122,6 +122,7 @@ func printClient(ctx context.Context, env Env, c *client.Client, app clients.Cli
 		{"role", app.Role},
 		{"groups", quoteGroups(app.Groups)},
 		{"claim groups", quoteGroups(app.ClaimGroups)},
+		{"claims", strings.Join(app.Claims, " ")},
 		{"name", app.Name},
 		{"URL", app.URL},
 		{"no effect", strings.Join(app.NoEffect, " ")},

@@ -29,7 +29,6 @@ offline_access. Users see no consent page unless you pass --consent.`,
 	fs := cmd.Flags()
 	fs.BoolVar(&r.Public, "public", false, "create a public client without a secret, for single-page, mobile and command-line apps")
 	fs.BoolVar(&r.Service, "service", false, "create a machine-to-machine client that uses the client credentials grant")
-	fs.BoolVar(&r.Consent, "consent", false, "show users a consent page")
 	presetName := fs.String("preset", "", "use the settings for the application of this `name`, and print its configuration; most products need --url: "+clients.PresetNames())
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {

@@ -41,7 +41,7 @@ func newUsersTimelineCommand(env Env, member *command.Member) *cobra.Command {
 func newUsersCheckAccessCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "check-access NAME APPLICATION", Short: "Show whether a user can open an application", Args: command.RequireArgs("NAME", "APPLICATION"),
-		Long: `Show whether a user can open the OAuth clients whose ID or name contains APPLICATION. The answer
+		Long: `Show whether a user can open the applications whose ID or name contains APPLICATION. The answer
 comes from the same decision as at a login. It assumes that the user completes the login.`,
 	}
 	asJSON := command.JSONFlag(cmd)

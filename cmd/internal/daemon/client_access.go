@@ -10,6 +10,7 @@ import (
 	"sojourn/cmd/internal/daemon/audit"
 	"sojourn/http/api"
 	"sojourn/http/logbook"
+	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userstore"
@@ -31,13 +32,23 @@ func (d *Daemon) recordAccessDenied(component string) func(*api.Request, string,
 	}
 }
 
-// newAllowedClientsLookup returns a function that lists the active OAuth clients that a user may
+// newAllowedClientsLookup returns a function that lists the applications that a user may
 // use. It loads the user only if a client has an access rule.
 func newAllowedClientsLookup(catalog *catalog.Catalog, users userstore.ByRealm) func(context.Context, realm.Name, string) ([]*realm.Client, error) {
 	return func(ctx context.Context, r realm.Name, username string) ([]*realm.Client, error) {
-		clients, err := catalog.ActiveClients(ctx, r)
-		if err != nil || !slices.ContainsFunc(clients, func(c *realm.Client) bool { return len(c.AllowedGroups) > 0 }) {
-			return clients, err
+		settings, err := catalog.Settings(ctx, r)
+		if err != nil {
+			return nil, err
+		}
+		var clients []*realm.Client
+		if settings.Provider != nil {
+			if clients, err = catalog.ActiveClients(ctx, r); err != nil {
+				return nil, err
+			}
+		}
+		clients = append(clients, settings.ForwardAuthApps.AsClients()...)
+		if !slices.ContainsFunc(clients, func(c *realm.Client) bool { return len(c.AllowedGroups) > 0 }) {
+			return clients, nil
 		}
 		user, err := users.Lookup(ctx, r, username)
 		if err != nil && !errors.Is(err, identity.ErrNotFound) {
@@ -46,4 +57,9 @@ func newAllowedClientsLookup(catalog *catalog.Catalog, users userstore.ByRealm) 
 		groups := user.GroupsAndDNs()
 		return slices.DeleteFunc(clients, func(c *realm.Client) bool { return !c.AllowedGroups.Allows(groups) }), nil
 	}
+}
+
+// previewClaims calls the OpenID provider, which is built after the REST API.
+func (d *Daemon) previewClaims(r *api.Request, c *realm.Client, user identity.Identity, scope string) (wire.ClaimsPreview, error) {
+	return d.oauth.PreviewClaims(r, c, user, scope)
 }

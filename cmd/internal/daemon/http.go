@@ -242,7 +242,8 @@ func (d *Daemon) newAPIHandler(
 			Stream:   server.Stream,
 			Exported: d.audit.LogUserExport,
 
-			Invitations: d.invitationsConfig(listenAddr),
+			Invitations:   d.invitationsConfig(listenAddr),
+			PreviewClaims: d.previewClaims,
 		},
 		groups.Config{Groups: d.groups, User: d.users.Identity, Clients: catalog.ActiveClients},
 		admin.Config{

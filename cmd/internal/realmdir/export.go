@@ -136,7 +136,7 @@ func (e *exporter) addDocument(d realm.Document) (err error) {
 	}
 	name := d.ID
 	if kind.DisplayName != nil {
-		name = kind.DisplayName(d.Body)
+		name = cmp.Or(kind.DisplayName(d.Body), name)
 	}
 	content := config.Object{kind.Form.Section: config.Object{d.ID: config.DecodeObject(body)}}
 	e.files.add(name, kind.Form.Suffix, exportFile{data: indentJSON(content), isPrivate: e.hasSecrets(d)})

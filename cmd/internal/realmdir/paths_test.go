@@ -86,6 +86,10 @@ func specimens() (all []specimen) {
 		return newSpecimen(realm.KindWebhook, "bye", "PUT /realm-config/webhooks/bye", body, "webhooks: {bye: "+body+"}")
 	}, `{"url":"https://example.com/bye"}`, `{"url":"ftp://example.com"}`, `{"url":"https://example.com/bye","heders":{}}`)
 	add(func(more string) specimen {
+		body := `{"url":"https://wiki.example.com",` + more + `}`
+		return newSpecimen(realm.KindForwardAuthApp, "wiki", "PUT /realm-config/forwardAuthApps/wiki", body, "forwardAuthApps: {wiki: "+body+"}")
+	}, `"allowedGroups":["staff"]`, `"allowedGroups":[""]`, `"requireMfa":"yes"`, `"alowedGroups":["staff"]`)
+	add(func(more string) specimen {
 		body := `{"host":"smtp.example.com","from":"a@example.com","user":"a",` + more + `}`
 		return newSpecimen(realm.KindMailServer, "default", "PUT /realm-config/mailServers/default", body, "mailServers: {default: "+body+"}")
 	}, `"password":"b"`, `"password":"&{esv.unset}"`, `"port":"high"`, `"tls":"none"`, `"pasword":"b"`)

@@ -66,6 +66,7 @@ func (g generator) fill() {
 		}
 		g.send(http.MethodPatch, "/global-config/"+settings.DocumentPath(s.Document), patch)
 	}
+	g.send(http.MethodPut, "/realm-config/forwardAuthApps/wiki", config.Object{"url": "https://wiki.example.com", "requireMfa": g.IntN(2) == 0})
 	g.send(http.MethodPut, "/realm-config/mailServers/default", config.Object{"host": "smtp.example.com", "port": g.IntN(600), "from": "a@example.com"})
 	for _, prefix := range []string{"", "/realms/root/realms/alpha"} {
 		if g.IntN(3) > 0 {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -137,7 +138,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 			AdmitLogin:        func(context.Context) bool { return true },
 		},
 		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: userService.Editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
-		Users:   users.Config{Service: userService, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Clients: r.Docs.clients, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
+		Users:   users.Config{Service: userService, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Clients: r.Docs.clients, PreviewClaims: previewSubject, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
 		Groups:  groups.Config{Groups: groupService, User: userService.Identity, Clients: r.Docs.clients},
 		Admin: admin.Config{
 			SignIn:  plainSignIn{},
@@ -243,4 +244,10 @@ func (noJourneys) Resume(context.Context, journey.ResumeRequest) (journey.Reply,
 
 func (noJourneys) ResumeSuspended(context.Context, journey.ResumeSuspendedRequest) (journey.Reply, error) {
 	return journey.Reply{}, errNoJourneys
+}
+
+// previewSubject stands in for the OpenID provider, with an ID token that has only a subject.
+func previewSubject(_ *api.Request, _ *realm.Client, user identity.Identity, _ string) (wire.ClaimsPreview, error) {
+	token, err := json.Marshal(map[string]string{"sub": user.Name})
+	return wire.ClaimsPreview{Allowed: true, Scopes: []string{"openid"}, IDToken: token}, err
 }

@@ -32,7 +32,7 @@ func (c Config) readUserGroupUsage(r *api.Request) error {
 	return c.writeUsage(r, user.GroupsAndDNs())
 }
 
-// writeUsage responds with the settings, active OAuth clients and identity providers that name one of
+// writeUsage responds with the settings, applications and identity providers that name one of
 // the groups.
 func (c Config) writeUsage(r *api.Request, groups []string) error {
 	clients, err := c.Clients(r.Context(), r.Realm)
@@ -44,12 +44,13 @@ func (c Config) writeUsage(r *api.Request, groups []string) error {
 	if role := r.Settings.Roles.HighestRole(groups); role > realm.User {
 		usage.Role = role.String()
 	}
-	for _, client := range clients {
+	for _, client := range append(clients, r.Settings.ForwardAuthApps.AsClients()...) {
 		if !namesGroup(client.AllowedGroups) {
 			continue
 		}
 		if usage.ApplicationCount++; len(usage.Applications) < maxListedApplications {
-			usage.Applications = append(usage.Applications, wire.GroupApplication{ID: client.ID, Name: cmp.Or(node.Localize(client.Name, r.Locales(), ""), client.ID)})
+			name := cmp.Or(node.Localize(client.Name, r.Locales(), ""), client.ID)
+			usage.Applications = append(usage.Applications, wire.GroupApplication{ID: client.ID, Name: name, ForwardAuth: client.ForwardAuth})
 		}
 	}
 	for _, provider := range r.Settings.IdentityProviders {

@@ -13,7 +13,7 @@ import (
 	"sojourn/internal/realm"
 )
 
-// listAccess responds with whether the user in the path can open the OAuth clients whose ID or name contains the
+// listAccess responds with whether the user in the path can open the applications whose ID or name contains the
 // parameter "application". A client with exactly that ID comes first.
 func (c Config) listAccess(r *api.Request) error {
 	user, err := c.Service.Identity(r.Context(), r.Realm, r.Path[0])
@@ -31,9 +31,9 @@ func (c Config) listAccess(r *api.Request) error {
 	switches := r.Settings.SignIn
 	result.LacksMethod = switches.IsDisabled(realm.MethodPassword) && !account.HasFirstFactor(user, r.Settings, c.Invitations.canEmail(), realm.ByJourneys)
 	lacksFactor := switches.IsDisabled(realm.MethodPasskey) && switches.IsDisabled(realm.MethodAuthenticatorApp) && !account.HasSecondFactor(user)
-	for _, client := range clients {
+	for _, client := range append(clients, r.Settings.ForwardAuthApps.AsClients()...) {
 		name := cmp.Or(node.Localize(client.Name, locales, ""), client.ID)
-		hasUsers := len(client.RedirectURIs) > 0 || client.AllowsDeviceFlow()
+		hasUsers := client.ForwardAuth || len(client.RedirectURIs) > 0 || client.AllowsDeviceFlow()
 		if !hasUsers || !strings.Contains(strings.ToLower(client.ID+"\n"+name), search) {
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 	"sojourn/http/service/users"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Limits on user requests.
@@ -38,6 +39,8 @@ type Config struct {
 	Client func(ctx context.Context, r realm.Name, id string) (*realm.Client, error)
 	// Clients returns the active OAuth clients of a realm.
 	Clients func(context.Context, realm.Name) ([]*realm.Client, error)
+	// PreviewClaims returns what an OAuth client that requests scope would learn about a user.
+	PreviewClaims func(r *api.Request, c *realm.Client, user identity.Identity, scope string) (wire.ClaimsPreview, error)
 	// Rand is the random source for password attempt IDs and recovery codes. It must be safe for
 	// concurrent use.
 	Rand io.Reader
@@ -56,7 +59,7 @@ type Config struct {
 // Mount returns the operations of the PingAM-compatible users endpoint, or an error if a Config
 // field is missing.
 func (c Config) Mount() (api.RouteTable, error) {
-	if c.Service == nil || c.Sessions == nil || c.Grants == nil || c.Client == nil || c.Clients == nil || c.Rand == nil || c.Stream == nil || c.Exported == nil {
+	if c.Service == nil || c.Sessions == nil || c.Grants == nil || c.Client == nil || c.Clients == nil || c.PreviewClaims == nil || c.Rand == nil || c.Stream == nil || c.Exported == nil {
 		return api.RouteTable{}, errors.New("users: every field is required")
 	}
 	return api.RouteTable{
@@ -81,6 +84,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 			{Method: "DELETE", Path: "{id}", Access: api.AnySession, Run: c.deleteUser},
 			{Method: "GET", Path: "{id}/oauth2/applications", Access: api.AnySession, Run: c.listApplications},
 			{Method: "DELETE", Path: "{id}/oauth2/applications/{client}", Access: api.AnySession, Run: c.revokeApplication},
+			{Method: "POST", Path: "{id}/oauth2/claims", Action: "preview", Access: api.Admin, Run: c.previewClaims},
 			{Method: "GET", Path: "{id}/access", Access: api.Reader, Run: c.listAccess},
 			{Method: "GET", Path: "{id}/groups", Access: api.AnySession, Run: c.listGroups},
 			{Method: "GET", Path: "{id}/providers", Access: api.AnySession, Run: c.listProviders},

@@ -42,7 +42,11 @@ func loadApplication(r *ui.Request, currentPath string) (view applicationView, e
 	for _, e := range status.Errors {
 		view.Problems = append(view.Problems, newProblem(r, status, e))
 	}
-	for _, tab := range [][2]string{{"Overview", viewPath}, {"Configuration to paste", setupPath}} {
+	tabs := [][2]string{{"Overview", viewPath}, {"Configuration to paste", setupPath}}
+	if view.Row.HasUsers() {
+		tabs = append(tabs, [2]string{"Claims and token preview", claimsPath})
+	}
+	for _, tab := range tabs {
 		view.Tabs = append(view.Tabs, ui.Link{Text: tab[0], URL: r.URL(tab[1], "name", status.ID), Current: tab[1] == currentPath})
 	}
 	return view, nil

@@ -124,6 +124,7 @@ func newSignInFields(r *ui.Request, app clients.Client) ([]ui.Field, error) {
 	return []ui.Field{
 		{Type: ui.Heading, Label: "Access"},
 		groups, mfaField(app.RequireMFA), journey,
+		{Type: ui.Checkbox, Name: "consent", Label: "Ask users for consent", Checked: app.Consent, Help: "For applications of other organizations: users see what it requests, and can refuse."},
 		deviceField(app.Device),
 		{Type: ui.Heading, Label: "URLs"},
 		{Type: ui.URL, Name: "url", Label: "Start page", Value: app.URL, Code: true, Help: "Optional. Users' list of applications links to it."},

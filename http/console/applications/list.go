@@ -12,6 +12,7 @@ import (
 	"sojourn/http/clientstatus"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/clients"
+	"sojourn/http/wire"
 )
 
 const (
@@ -31,6 +32,9 @@ type listView struct {
 	Rows     []row
 	Problems []*problem
 	Pager    ui.Pager
+	// Proxied holds the first of ProxiedTotal forward auth applications, on the first page.
+	Proxied      []wire.ForwardAuthApp
+	ProxiedTotal int
 }
 
 // row is an application as the list shows it.
@@ -53,6 +57,11 @@ func showList(r *ui.Request) error {
 		view.Rows = append(view.Rows, newRow(r, status))
 		if status.State == clientstatus.Failing && len(view.Problems) < maxProblems {
 			view.Problems = append(view.Problems, newProblem(r, status, *status.Failure()))
+		}
+	}
+	if r.Cursor() == "" {
+		if view.Proxied, view.ProxiedTotal, err = listProxied(r, view.Search); err != nil {
+			return err
 		}
 	}
 	command := []string{"clients", "status"}

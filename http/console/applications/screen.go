@@ -1,4 +1,4 @@
-// Package applications is the console's screen for OAuth clients, which it calls applications. It
+// Package applications is the console's screen for OAuth clients and forward auth applications. It
 // lists them with their state, adds them from presets, and changes and deletes them.
 package applications
 
@@ -24,10 +24,15 @@ const (
 	addPath      = "/applications/add"
 	viewPath     = "/applications/view"
 	setupPath    = "/applications/setup"
+	claimsPath   = "/applications/claims"
 	editPath     = "/applications/edit"
 	redirectPath = "/applications/review-redirect"
 	rotatePath   = "/applications/rotate-secret"
 	deletePath   = "/applications/delete"
+
+	proxiedPath       = "/applications/forward-auth"
+	editProxiedPath   = "/applications/forward-auth/edit"
+	deleteProxiedPath = "/applications/forward-auth/delete"
 
 	registeredPath       = "/applications/registered"
 	deleteRegisteredPath = "/applications/registered/delete"
@@ -39,11 +44,15 @@ func Screen() ui.Screen {
 		{Path: listPath, Get: showList},
 		{Path: viewPath, Get: showApplication},
 		{Path: setupPath, Get: showSetup},
+		{Path: claimsPath, Get: editClaims, Post: editClaims},
 		{Path: addPath, Get: addApplication, Post: addApplication},
 		{Path: editPath, Get: editApplication, Post: editApplication, MaxBodyBytes: 2 * logo.MaxFileBytes},
 		{Path: redirectPath, Get: reviewRedirect, Post: reviewRedirect},
 		{Path: rotatePath, Get: rotateSecret, Post: rotateSecret},
 		{Path: deletePath, Get: deleteApplication, Post: deleteApplication},
+		{Path: proxiedPath, Get: showProxied},
+		{Path: editProxiedPath, Get: editProxied, Post: editProxied},
+		{Path: deleteProxiedPath, Get: deleteProxied, Post: deleteProxied},
 		{Path: registeredPath, Get: showRegistered},
 		{Path: deleteRegisteredPath, Get: deleteRegistered, Post: deleteRegistered},
 	}

@@ -21,8 +21,8 @@ type Registration struct {
 	ID string
 	Options
 	// Public creates a client without a secret. Service creates a machine-to-machine client that
-	// uses the client credentials grant. Consent shows users a consent page.
-	Public, Service, Consent bool
+	// uses the client credentials grant.
+	Public, Service bool
 }
 
 // Check returns an *OptionError if the registration is invalid.
@@ -32,7 +32,7 @@ func (r Registration) Check() error {
 		return &OptionError{Err: err}
 	case r.Service == (len(r.Redirects) > 0 || valueOf(r.Device)):
 		return optionErrorf("", "pass either --redirect URL, --device or both, or --service; the application's documentation gives its redirect URI (callback URL)")
-	case r.Service && (r.Public || r.Consent || valueOf(r.RequireMFA) || len(r.Groups) > 0):
+	case r.Service && (r.Public || valueOf(r.Consent) || valueOf(r.RequireMFA) || len(r.Groups) > 0):
 		return optionErrorf("", "a --service client has a secret and no users: omit --public, --consent, --group and --require-mfa")
 	case r.grantsRole() && !r.Service:
 		return errRoleNeedsService
@@ -55,7 +55,7 @@ func (r Registration) buildClient() (body attributes, secret string) {
 	}
 	body = r.buildAttributes()
 	body.set(groupAdvanced, "grantTypes", grants)
-	body.set(groupAdvanced, "isConsentImplied", !r.Consent)
+	body.set(groupAdvanced, "isConsentImplied", !valueOf(r.Consent))
 	if valueOf(r.JWT) && r.AccessTokenLifetime == nil {
 		body.set(groupCore, "accessTokenLifetime", newJWTLifetimeSeconds)
 	}
@@ -75,10 +75,10 @@ func Add(ctx context.Context, c *client.Client, realmPath string, r Registration
 	if err := r.Check(); err != nil {
 		return Client{}, nil, err
 	}
-	if err := r.checkRoleSupport(ctx, c); err != nil {
+	if err := r.checkSupport(ctx, c); err != nil {
 		return Client{}, nil, err
 	}
-	notes, err := EnsureOpenIDProvider(ctx, c, realmPath, r.Consent || len(r.Redirects) == 0)
+	notes, err := EnsureOpenIDProvider(ctx, c, realmPath, valueOf(r.Consent) || len(r.Redirects) == 0)
 	if err != nil {
 		return Client{}, nil, err
 	}

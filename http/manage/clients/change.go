@@ -44,7 +44,7 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 	if app.Public && o.Secret != nil {
 		return nil, errSecretOfPublicClient
 	}
-	if err := o.checkRoleSupport(ctx, c); err != nil {
+	if err := o.checkSupport(ctx, c); err != nil {
 		return nil, err
 	}
 	patch := o.buildAttributes()
@@ -71,6 +71,10 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 	}
 	if o.BackchannelLogout != nil {
 		app.BackchannelLogout = *o.BackchannelLogout
+	}
+	if o.Consent != nil && !*o.Consent {
+		hint, _ := noteRequiredConsent(ctx, c, realmPath) // the change is stored, so an error only loses the hint
+		notes = append(notes, hint...)
 	}
 	notes = append(notes, WarnOfLogoutProblems(ctx, c, app)...)
 	return append(notes, o.WarnOfMissingReferences(ctx, c, realmPath)...), nil

@@ -61,6 +61,8 @@ type Client struct {
 	NoEffect    []string               `json:"noEffect,omitempty"`
 	Ineffective []settings.Ineffective `json:"-"`
 
+	Consent           bool     `json:"consent,omitempty"`
+	Claims            []string `json:"claims,omitempty"`
 	ClaimGroups       []string `json:"claimGroups,omitempty"`
 	Audiences         []string `json:"audiences,omitempty"`
 	AccessTokenFormat string   `json:"accessTokenFormat,omitempty"`
@@ -111,6 +113,8 @@ func decode(decoder settings.ClientDecoder, realmPath string, raw json.RawMessag
 	app.NoEffect = slices.Compact(app.NoEffect)
 	app.Audiences = list(c.Audiences)
 	app.ClaimGroups = list(c.ClaimGroups)
+	app.Claims = realm.FormatClaimMappings(c.ClaimMappings)
+	app.Consent = !c.ImpliedConsent && HasUsers(c.GrantTypes)
 	app.AccessTokenFormat = describeTokenFormat(c)
 	app.BackchannelLogout, app.BackchannelLogoutOnTimeout = c.BackchannelLogout.URI, c.BackchannelLogout.OnTimeout
 	seconds := func(d time.Duration) int64 { return int64(d / time.Second) }

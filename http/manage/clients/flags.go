@@ -31,6 +31,8 @@ func (o Options) Flags(logoFile string) []string {
 	f.addList("scope", o.Scopes)
 	f.addList("audience", o.Audiences, "--audience", "")
 	f.addList("claim-group", o.ClaimGroups, "--claim-group", "")
+	f.addList("claim", o.Claims, "--claim", "")
+	f.addSwitch("consent", o.Consent)
 	f.addSwitch("jwt", o.JWT)
 	f.addDuration("access-token-lifetime", o.AccessTokenLifetime)
 	f.addDuration("refresh-token-lifetime", o.RefreshTokenLifetime)

@@ -42,6 +42,10 @@ type Options struct {
 	AccessTokenLifetime, RefreshTokenLifetime, IDTokenLifetime *time.Duration
 	// ClaimGroups limits the groups claim to these groups. An empty list removes the limit.
 	ClaimGroups []string
+	// Claims holds the entries that realm.ParseClaimMappings reads.
+	Claims []string
+	// Consent shows users a consent page.
+	Consent *bool
 
 	// BackchannelLogout is the URI that receives logout tokens.
 	BackchannelLogout          *string
@@ -94,6 +98,9 @@ func (o Options) Check() error {
 	if err := realm.CheckBackchannelLogoutURI(valueOf(o.BackchannelLogout)); err != nil {
 		return &OptionError{Flag: "backchannel-logout", Err: err}
 	}
+	if _, err := realm.ParseClaimMappings(o.Claims); err != nil {
+		return &OptionError{Flag: "claim", Err: err}
+	}
 	if o.Secret != nil {
 		if err := realm.CheckClientSecret(*o.Secret); err != nil {
 			return &OptionError{Flag: "client-secret-file", Err: err}
@@ -123,9 +130,13 @@ var errRoleNeedsService = optionErrorf("role", "only a --service client can have
 
 var errSecretOfPublicClient = optionErrorf("client-secret-file", "a public client has no secret: omit the flag")
 
-// checkRoleSupport returns an error if the options grant a role, and the server would store it without effect.
-func (o Options) checkRoleSupport(ctx context.Context, c *client.Client) error {
-	if !o.grantsRole() {
+// checkSupport returns an error if the options grant a role or map claims, and the server would store that
+// without effect.
+func (o Options) checkSupport(ctx context.Context, c *client.Client) error {
+	flag := "--role"
+	if len(o.Claims) > 0 {
+		flag = "--claim"
+	} else if !o.grantsRole() {
 		return nil
 	}
 	version, err := c.Version(ctx)
@@ -133,7 +144,7 @@ func (o Options) checkRoleSupport(ctx context.Context, c *client.Client) error {
 		return fmt.Errorf("read the server's release: %w", err)
 	}
 	if strings.HasPrefix(version.FullVersion, "Sojourn 0.4.") {
-		return errors.New("the server runs release 0.4.0, which would ignore --role: upgrade all members first")
+		return fmt.Errorf("the server runs release 0.4.0, which would ignore %s: upgrade all members first", flag)
 	}
 	return nil
 }
@@ -213,6 +224,7 @@ func (o Options) buildAttributes() attributes {
 	body.setList(groupCore, "scopes", o.Scopes)
 	body.setList(groupSojourn, "allowedGroups", o.Groups)
 	body.setList(groupSojourn, "claimGroups", o.ClaimGroups)
+	body.setList(groupSojourn, "claimMappings", o.Claims)
 	body.setList(groupAdvanced, "allowedResourceServerAudienceValues", o.Audiences)
 	if slices.ContainsFunc(o.Redirects, isLoopbackWithoutPort) {
 		body.set(groupCore, "loopbackInterfaceRedirection", true)
@@ -222,6 +234,9 @@ func (o Options) buildAttributes() attributes {
 	}
 	if o.RequireMFA != nil {
 		body.set(groupSojourn, "requireMfa", *o.RequireMFA)
+	}
+	if o.Consent != nil {
+		body.set(groupAdvanced, "isConsentImplied", !*o.Consent)
 	}
 	if o.Role != nil {
 		body.set(groupSojourn, "role", *o.Role)

@@ -26,6 +26,11 @@ func EnsureOpenIDProvider(ctx context.Context, c *client.Client, realmPath strin
 	if skipConsentHint {
 		return nil, nil
 	}
+	return noteRequiredConsent(ctx, c, realmPath)
+}
+
+// noteRequiredConsent returns a note if the realm shows the consent page for all clients.
+func noteRequiredConsent(ctx context.Context, c *client.Client, realmPath string) ([]Note, error) {
 	raw, err := c.Settings(ctx, realmPath, realm.DocumentProvider)
 	if err != nil {
 		return nil, fmt.Errorf("read %s of realm %s: %w", realm.DocumentProvider, realmPath, err)

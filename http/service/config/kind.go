@@ -134,6 +134,11 @@ func Kinds() Table {
 			Secrets: fixedSecrets("advancedOAuth2ClientConfig.customProperties", "signEncOAuth2ClientConfig.jwkSet"),
 		},
 		{
+			Name: realm.KindForwardAuthApp, Noun: "forward auth application", InFiles: true, GrantsLogin: true, Form: forwardAuthForm(),
+			Resource: Resource{Path: "forwardAuthApps", Title: "Forward Auth Applications"},
+			Prepare:  prepareForwardAuthApp, Groups: forwardAuthGroups,
+		},
+		{
 			Name: realm.KindIdentityProvider, Noun: "identity provider", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Form: providerForm(),
 			Prepare: prepareProvider, References: providerReferences, Groups: providerGroups, Minimize: minimizeProvider, Redact: redactProvider,
 		},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
 
@@ -23,11 +24,28 @@ func clientAccessAttributes(b *clientBuilder) []attribute {
 		groups,
 		stringListAttr(groupSojourn, "claimGroups", (*[]string)(&b.ClaimGroups), checkAllowedGroup).
 			withDescription("The only groups that this client's `groups` claim may contain. If the list is empty, the claim has all of the user's groups."),
+		claimMappingsAttr(&b.ClaimMappings).
+			withDescription("Additional claims in the client's ID tokens, JWT access tokens and userinfo responses. " +
+				"The source is a profile attribute, or `username`, `id` or `groups`. With `[]`, the claim lists all of its values."),
 		stringAttr(groupSojourn, "logo", &b.Logo, "image data URL of at most 16 KiB, or a path on this site", realm.CheckLogo).
 			withDescription("The client's logo, which users see."),
 		localizedStringAttr(groupClientAdvanced, "clientUri", &b.HomeURL).
 			withDescription("The http or https URL that the signed-in page links to. If there is none, the page links to the host of the first redirect URI."),
 	}
+}
+
+func claimMappingsAttr(dst *[]realm.ClaimMapping) attribute {
+	decode := func(raw json.RawMessage) ([]realm.ClaimMapping, error) {
+		entries, err := amjson.Strings(raw)
+		if err != nil {
+			return nil, err
+		}
+		return realm.ParseClaimMappings(entries)
+	}
+	encode := func(mappings []realm.ClaimMapping) any { return realm.FormatClaimMappings(mappings) }
+	a := newAttribute(groupSojourn, "claimMappings", "list of `claim=source` or `claim=source[]`", dst, decode, encode)
+	a.isList = true
+	return a
 }
 
 func checkAllowedGroup(name string) error {
