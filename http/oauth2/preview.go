@@ -3,6 +3,7 @@ package oauth2
 import (
 	"cmp"
 	"encoding/json"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -41,11 +42,13 @@ func (tr tokenRequest) previewTokens(preview *wire.ClaimsPreview, g grant.Grant,
 	if err != nil {
 		return err
 	}
+	issuer := tr.rootIssuer(tr.r) + strings.TrimSuffix((&url.URL{Path: string(g.Realm)}).EscapedPath(), "/") // the form that the setup instructions use
 	if tr.useJWT {
 		claims, err := tr.accessTokenClaims(g, u, about)
 		if err != nil {
 			return err
 		}
+		claims["iss"] = issuer
 		delete(claims, "authGrantId") // there is no grant
 		if preview.AccessToken, err = json.Marshal(claims); err != nil {
 			return err
@@ -54,7 +57,7 @@ func (tr tokenRequest) previewTokens(preview *wire.ClaimsPreview, g grant.Grant,
 	if !slices.Contains(g.Scopes, scopeOpenID) {
 		return nil
 	}
-	token := idToken{Grant: g, Issuer: tr.issuer(tr.r), Now: tr.r.Now, User: about, Mappings: tr.client.ClaimMappings}
+	token := idToken{Grant: g, Issuer: issuer, Now: tr.r.Now, User: about, Mappings: tr.client.ClaimMappings}
 	if preview.IDToken, err = token.marshalClaims(tr.provider); err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func TestMappedClaims(t *testing.T) {
 			t.Errorf("%s has %s, want %s", part, got, want)
 		}
 		previewed, _ := preview[part].(map[string]any)
-		for name := range strings.FieldsSeq("iss iat exp jti auth_time acr amr sid at_hash c_hash authGrantId sojournGrant") { // these depend on the login
+		for name := range strings.FieldsSeq("iat exp jti auth_time acr amr sid at_hash c_hash authGrantId sojournGrant") { // these depend on the login
 			delete(claims, name)
 			delete(previewed, name)
 		}

@@ -9,6 +9,7 @@ selectAll?.addEventListener('change', () => {
 const fullListRows = 50
 const continueSearch = async () => {
   const rows = $('#user-list tbody')
+  const isFirstPage = !$('#user-pager a:not([rel])')
   while ($('[data-searches]') && rows.children.length < fullListRows) {
     $('[data-searches]').textContent = 'Searching further…'
     const response = await fetch($('#user-pager [rel=next]').href).catch(() => null)
@@ -19,6 +20,7 @@ const continueSearch = async () => {
     const page = new DOMParser().parseFromString(await response.text(), 'text/html')
     rows.append(...page.querySelectorAll('#user-list tbody tr'))
     $('#user-pager').replaceChildren(...page.querySelector('#user-pager').childNodes)
+    if (isFirstPage) $('#user-pager a:not([rel])').remove()
     if (rows.children.length === 0 && !$('[data-searches]')) $('#user-list').replaceWith(page.querySelector('#user-list'))
   }
   $('[data-searches]')?.remove()
