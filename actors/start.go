@@ -10,6 +10,7 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/actors/internal/record"
 	"sojourn/actors/journey"
+	"sojourn/actors/tree"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -49,12 +50,21 @@ func (js *Journeys) startStateless(
 	return journey.Reply{Ref: ref, Ask: &ask, Realm: req.Realm}, nil, nil
 }
 
+// chooseStore returns where a new login is stored. Like every login that follows a link, that of an invitation
+// is in the token store, from which any member can repeat its prompt after a reload.
+func chooseStore(plan *catalog.Plan, settings *realm.Settings) realm.JourneyStore {
+	if plan.Name == tree.InvitationJourney {
+		return realm.CTS
+	}
+	return settings.JourneyStore
+}
+
 // newStartMessage runs a journey's first nodes as far as possible without side effects, and returns
 // the message with which a journey actor continues from there.
 func (js *Journeys) newStartMessage(ctx context.Context, id journey.ID, req journey.StartRequest, plan *catalog.Plan, settings *realm.Settings) *startMessage {
 	state, step, _ := plan.Start(js.newEnv(id, record.Digest{}, settings, &req.Request), req.NoSession, req.Transaction) // the only error is that a node needs a side effect; runNodes then runs the start again
 	state.Attribution = js.attributeLogin(ctx, &req, plan, settings)
-	msg := &startMessage{ID: id, Store: settings.JourneyStore, Request: req, plan: plan, state: state, step: step}
+	msg := &startMessage{ID: id, Store: chooseStore(plan, settings), Request: req, plan: plan, state: state, step: step}
 	msg.NewLogin, msg.Settings = true, settings
 	return msg
 }

@@ -3,7 +3,9 @@ package page
 import (
 	"net/url"
 	"slices"
+	"time"
 
+	"sojourn/actors/callback"
 	"sojourn/http/api"
 	"sojourn/http/page/form"
 	"sojourn/http/wire"
@@ -43,8 +45,7 @@ func (p *Pages) addAppSetup(v *view) {
 	}
 	setup := form.New(step, v.Locale, form.Answers{})
 	shown := slices.DeleteFunc(setup.Fields, func(field form.Field) bool { return field.Widget != form.AsNote && field.Widget != form.AsQRCode })
-	sealed := p.sealFormData(wire.AppendStep(nil, wire.Step{AuthID: "skipped", Callbacks: step.Callbacks}), v.r.Now)
-	f.Fields = slices.Concat(shown, []form.Field{{Widget: form.AsHidden, Name: fieldAppSetup, Value: sealed}}, f.Fields)
+	f.Fields = slices.Concat(shown, []form.Field{{Widget: form.AsHidden, Name: fieldAppSetup, Value: p.sealAppSetup(step, v.r.Now)}}, f.Fields)
 	f.Title = setup.Title
 }
 
@@ -55,7 +56,19 @@ func (p *Pages) submittedAppSetup(v *view) *wire.Step {
 		return nil
 	}
 	fields, _ := url.ParseQuery(string(v.rawForm)) // readForm has already validated the form
-	raw, err := p.openFormData(fields.Get(fieldAppSetup), v.r.Now)
+	return p.openAppSetup(fields.Get(fieldAppSetup), v.r.Now)
+}
+
+// sealAppSetup encrypts the step with the QR code. The result expires sealedFormTTL after the time from. It
+// omits PingAM's script for drawing the code, so that it fits in a cookie.
+func (p *Pages) sealAppSetup(step *wire.Step, from time.Time) string {
+	callbacks := slices.DeleteFunc(slices.Clone(step.Callbacks), func(c callback.Callback) bool { return c.Out("messageType") == "4" })
+	return p.sealFormData(wire.AppendStep(nil, wire.Step{AuthID: "skipped", Callbacks: callbacks}), from)
+}
+
+// openAppSetup decrypts the result of sealAppSetup. It returns nil if that is missing, invalid or has expired.
+func (p *Pages) openAppSetup(sealed string, now time.Time) *wire.Step {
+	raw, err := p.openFormData(sealed, now)
 	if err != nil {
 		return nil
 	}

@@ -103,6 +103,8 @@ func (v *view) linksForForm(f *form.Form) formLinks {
 		return formLinks{Switch: linkAction(cancel, v.Base+accountPath)}
 	case f.Has(form.AsQRCode) && v.CancelURL == "":
 		return formLinks{Switch: linkAction(cancel, v.signInPageURL())}
+	case v.hasInvitation() && f.HasNewPassword:
+		return v.invitationLinks()
 	case v.isRegistrationForm(f):
 		return v.registrationLinks()
 	case f.HasUsername && (asksPassword || v.IsFirstStep && !v.isLinkedJourney()):
@@ -113,6 +115,14 @@ func (v *view) linksForForm(f *form.Form) formLinks {
 		return formLinks{Switch: linkAction(v.Locale.BackToSignIn, v.signInPageURL())}
 	}
 	return formLinks{}
+}
+
+// invitationLinks returns the link from an invitation's password form back to the other sign-in methods, if any.
+func (v *view) invitationLinks() formLinks {
+	if all := v.loginLinks(); all.passkey.URL == "" && len(all.providers) == 0 {
+		return formLinks{}
+	}
+	return formLinks{Switch: linkAction(v.Locale.OtherSignInMethod, v.loginURLWithout("arg")+"&arg="+argRestart)}
 }
 
 // isRegistrationForm reports whether f is the first form of a journey that creates an account.

@@ -165,7 +165,7 @@ func (p *Pages) submitAnswers(v *view, answers form.Answers) {
 func (p *Pages) renderReply(v *view, reply wire.Reply, resp *api.InternalResponse, msg *alert, previous form.Answers) {
 	reply, resp = p.skipToAppCode(v, reply, resp)
 	v.failureReason = node.Reason(resp.Header().Get(wire.ReasonHeader))
-	v.trackLinkStep(reply)
+	p.trackLinkStep(v, reply)
 	switch {
 	case reply.Step != nil:
 		p.renderStep(v, reply.Step, msg, previous)
@@ -219,7 +219,7 @@ func (p *Pages) renderStep(v *view, step *wire.Step, msg *alert, previous form.A
 		v.Subtitle = strings.ReplaceAll(v.Locale.ContinueTo, "{host}", destination)
 	}
 	if v.hasLink() { // turn the history entry into a GET, so that a reload shows the step without a warning
-		v.DisplayURL = v.loginURLWithout()
+		v.DisplayURL = v.loginURLWithout("arg")
 	}
 	if f.Suspended {
 		v.offerEmailActions(previous)

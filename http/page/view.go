@@ -67,7 +67,7 @@ type view struct {
 	IsPreview bool
 
 	links         *realm.TreeLinks
-	appSetup      *wire.Step  // the step with an authenticator app's QR code, if this request skipped it
+	appSetup      *wire.Step  // the step with an authenticator app's QR code, if this request skipped or repeats it
 	failureReason node.Reason // why the API rejected the last answers
 	csp           string
 	cacheKey      *pageCacheKey // if set, the rendered page is cached under this key

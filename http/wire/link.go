@@ -3,7 +3,7 @@ package wire
 import "time"
 
 // ParamRepeatStep is the query parameter of the authenticate endpoint that returns the step of the
-// submitted authId again, instead of answering it. It works after an emailed link has resumed the login.
+// submitted authId again, instead of answering it. It works for the login of an emailed link or an invitation.
 const ParamRepeatStep = "sojournRepeatStep"
 
 // ParamDefaultJourney is the query parameter, with the value "true", that creates a realm together with the

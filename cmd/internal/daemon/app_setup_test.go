@@ -1,13 +1,10 @@
 package daemon
 
 import (
-	"encoding/base32"
-	"encoding/hex"
 	"html"
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
@@ -73,12 +70,7 @@ func TestEnrollmentRetainsItsSecretInOneBrowser(t *testing.T) {
 	if again := browser.enrollmentURI("ann").Get("secret"); again != scanned {
 		t.Fatalf("a second login shows the secret %s instead of %s", again, scanned)
 	}
-	secret, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(scanned)
-	if err != nil {
-		t.Fatal(err)
-	}
-	code := factor.Generator{Secret: factor.Secret(hex.EncodeToString(secret))}.TOTPCode(time.Now(), 30*time.Second)
-	browser.submit("IDToken1", "IDToken1", code, "IDToken2", "0").want("recovery-codes.txt")
+	browser.enterAppCode(scanned).want("recovery-codes.txt")
 	removal := identity.SetAttributes{Attributes: map[string][]string{string(factor.OATH): nil}}
 	if _, err := s.store.UpdateIdentity(s.context(), alphaRealm, "ann", removal); err != nil {
 		t.Fatal(err)

@@ -51,7 +51,7 @@ func (j RecordingJourneys) Start(ctx context.Context, r journey.StartRequest) (j
 // Resume submits a step of a login, and records a failed request in the login history.
 func (j RecordingJourneys) Resume(ctx context.Context, r journey.ResumeRequest) (journey.Reply, error) {
 	reply, err := j.Journeys.Resume(ctx, r)
-	if err != nil {
+	if err != nil && !r.RepeatPrompt { // after a failed repeat, the page opens the link again
 		j.History.RecordRefusal(logbook.Login{ID: formatJourneyID(r.Ref.Journey), Realm: string(r.Ref.Realm), Began: r.Ref.Started, Expires: r.Ref.Expires}, &r.Request, err)
 	}
 	return reply, err
