@@ -318,6 +318,9 @@ func (f *authorizeFlow) issueCode(sess session.Session, u user) (string, error) 
 	g.SetResources(f.validated.resources)
 	f.r.Touch(sess)
 	f.r.CallerID = sess.Principal.UniversalID // records the authorizing user for the audit log
+	if f.config.OnAuthorized != nil {
+		f.config.OnAuthorized(f.r.Realm, f.client.ID, sess.Principal.Username, f.forDevice)
+	}
 	kind := grant.Code
 	if f.forDevice {
 		kind = grant.DeviceApproval

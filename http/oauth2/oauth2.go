@@ -154,6 +154,8 @@ type Config struct {
 	Access *access.Cache
 	// OnAccessDenied, if not nil, is called for each user who is in none of a client's allowed groups.
 	OnAccessDenied func(r *api.Request, clientID, username string, allowed realm.AllowedGroups)
+	// OnAuthorized, if not nil, is called for each authorization code and each approval of a device.
+	OnAuthorized func(r realm.Name, clientID, username string, forDevice bool)
 	// Claims runs the realm's script with the given ID to compute a user's OpenID Connect claims.
 	// Its result found is false if the script does not exist. The function argument session returns
 	// the properties of the user's session, or nil if the session has ended. If Claims is nil,
