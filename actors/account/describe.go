@@ -43,7 +43,8 @@ func (e Event) Describe() (phrases []string) {
 		phrases = append(phrases, nameOfFactor(kind)+" added")
 	}
 	addIf(e.Changes.RecoveryCodes && len(e.Changes.Added) == 0, "new recovery codes issued")
-	addIf(e.Changes.Providers, "identity provider linked or unlinked")
+	addIf(hasOtherLink(before, after), "identity provider unlinked")
+	addIf(hasOtherLink(after, before), "identity provider linked")
 	addIf(e.Changes.SecurityQuestions, "security questions changed")
 	role := after.Role(realm.RoleGroups{})
 	addIf(before.Role(realm.RoleGroups{}) != role, "role set to "+role.String())
@@ -62,6 +63,11 @@ func (e Event) Describe() (phrases []string) {
 	}
 	addIf(len(phrases) == 0 && e.Actor.Tracking == "" && before.Revocation() != after.Revocation(), "all sessions revoked")
 	return phrases
+}
+
+// hasOtherLink reports whether a has a link to an identity provider that b lacks.
+func hasOtherLink(a, b identity.Identity) bool {
+	return slices.ContainsFunc(a.Links(), func(link string) bool { return !slices.Contains(b.Links(), link) })
 }
 
 func (e Event) describeStatus() string {

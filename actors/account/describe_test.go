@@ -12,6 +12,7 @@ import (
 
 func TestDescribe(t *testing.T) {
 	before := identity.Identity{Name: "ann", Hash: "old", Status: identity.Active, Attributes: attributes("oathDeviceProfiles", app)}
+	before.Attributes[identity.AttributeLinks] = []string{"work-2"}
 	fail := func(lock time.Duration) identity.Change {
 		return identity.CountFailure{At: noon(), Policy: realm.Lockout{Enabled: true, Failures: 1, Duration: lock}}
 	}
@@ -25,6 +26,8 @@ func TestDescribe(t *testing.T) {
 		"a new password":      {change: identity.SetPassword{Hash: "new"}, inLogin: true, want: "password changed"},
 		"a lost phone":        {change: identity.SetAttributes{Attributes: map[string][]string{"oathDeviceProfiles": nil}}, want: "authenticator app removed"},
 		"a passkey":           {change: setAttributes("webauthnDeviceProfiles", passkey), want: "passkey added"},
+		"a provider":          {change: identity.SetAttributes{Attributes: map[string][]string{identity.AttributeLinks: {"work-2", "office-7"}}}, want: "identity provider linked"},
+		"another provider":    {change: setAttributes(identity.AttributeLinks, "home-1"), want: "identity provider unlinked; identity provider linked"},
 		"an address":          {change: setAttributes("mail", "private@example.com"), want: "profile changed: mail"},
 		"a role":              {change: identity.CompareAndSet{Admin: new(true)}, want: "role set to administrator"},
 		"a rename":            {change: identity.CompareAndSet{Name: "anna"}, want: "renamed from ann to anna"},

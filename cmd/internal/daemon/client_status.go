@@ -33,13 +33,19 @@ func (s clientStatuses) Activity(ctx context.Context, keys []clientstatus.Key) (
 	if err != nil {
 		return report, err
 	}
-	for _, m := range members {
-		if !m.Alive {
-			_, m.Name, _ = s.members.describeAbsent(m)
+	report.MissingMembers = s.members.nameMissing(members, responded)
+	return report, membersErr
+}
+
+// nameMissing returns the names of the other members that serve requests and are not among those that have responded.
+func (m memberAdmin) nameMissing(members []cts.Member, responded []string) (names []string) {
+	for _, other := range members {
+		if !other.Alive {
+			_, other.Name, _ = m.describeAbsent(other)
 		}
-		if !m.Self && !slices.Contains(responded, m.Name) && !s.members.store.Site.IsStandbyStore(m.ID) {
-			report.MissingMembers = append(report.MissingMembers, cmp.Or(m.Name, m.ID))
+		if !other.Self && !slices.Contains(responded, other.Name) && !m.store.Site.IsStandbyStore(other.ID) {
+			names = append(names, cmp.Or(other.Name, other.ID))
 		}
 	}
-	return report, membersErr
+	return names
 }

@@ -275,7 +275,7 @@ func (d *Daemon) newAPIHandler(
 			Keys:    d.keys,
 			Backups: recordedBackups{backups, d},
 			Setup:   setupChecker{d, catalog}.checkSetup,
-			Logins:  d.logins,
+			Logins:  loginQueries{Cluster: d.logins, members: d.newMemberAdmin(), now: d.clock.Now},
 			Traffic: d.newMemberAdmin().countTraffic,
 			Build:   c.Build,
 

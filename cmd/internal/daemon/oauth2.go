@@ -20,7 +20,7 @@ func (d *Daemon) newOAuthHandler(
 ) (http.Handler, error) {
 	provider, err := oauth2.New(oauth2.Config{
 		Site: issuerBaseURL(d.config.Config, listenAddr), Clients: allClients{catalog, d.clients}, Grants: d.grants, Logouts: d.logouts, Signer: d.keys, Sessions: d.sessions, Pages: pages, Activity: d.logins.Clients, Call: client.Call,
-		User: users.Lookup, Access: d.access, OnAccessDenied: d.recordAccessDenied("OAuth"),
+		User: users.Lookup, Access: d.access, OnAccessDenied: d.recordAccessDenied("OAuth"), OnAuthorized: d.recordAuthorization,
 		Dynamic: d.clients, OnRegistered: d.recordRegistration,
 		Claims: effect.ClaimsRunner{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.LoadScript}.Claims,
 	})

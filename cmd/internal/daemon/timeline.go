@@ -2,16 +2,51 @@ package daemon
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"sojourn/actors/account"
 	"sojourn/actors/outbox"
+	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cts/job"
 	"sojourn/http/logbook"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
+
+// loginQueries implements admin.Logins.
+type loginQueries struct {
+	logins.Cluster
+
+	members memberAdmin
+	now     func() time.Time
+}
+
+// Timeline returns a user's events from all members. It begins with a notice if some have not reported theirs.
+func (l loginQueries) Timeline(ctx context.Context, q logbook.Query) ([]logbook.Event, error) {
+	events, responded, err := l.Cluster.Timeline(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	members, err := l.members.store.Cluster.Members(ctx)
+	if missing := l.members.nameMissing(members, responded); len(missing) > 0 {
+		text := "events may be missing, because these members did not respond: " + strings.Join(missing, ", ")
+		gap := logbook.Event{Time: l.now(), Kind: logbook.GapEvent, Realm: q.Realm, User: q.User, Text: text, Failed: true}
+		events = logbook.Timeline(nil, append(events, gap), q.Limit)
+	}
+	return events, err
+}
+
+// recordAuthorization adds to a user's timeline that an OAuth client has got a code or a device's approval.
+func (d *Daemon) recordAuthorization(r realm.Name, clientID, username string, forDevice bool) {
+	text := "opened with single sign-on"
+	if forDevice {
+		text = "approved for a device"
+	}
+	d.logins.Events.Add(logbook.Event{Kind: logbook.AccessEvent, Realm: string(r), User: username, Application: clientID, Text: text})
+}
 
 // recordAccountChange adds a stored change to the timeline of its user. Imports and restores are left out,
 // because one of them could displace all other changes.

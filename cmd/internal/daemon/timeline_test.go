@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/cts"
 	"sojourn/http/logbook"
 	"sojourn/internal/testenv"
 )
@@ -43,6 +44,9 @@ func TestTimelineSaysWhatHasHappenedToAUser(t *testing.T) {
 	wantAccess(`"allowed":false,"reason":"the user is in none of the allowed groups: staff"`)
 	s.changeAs(http.MethodPut, alphaPath+"/groups/staff", `{"uniquemember":["kim"]}`)
 	wantAccess(`"allowed":true}`)
+	for range 3 {
+		wantResponse(t, "the application", s.getPath(authorizeURL(), "Cookie", cookie), http.StatusFound, "")
+	}
 	s.changeAs(http.MethodPatch, alphaPath+"/realm-config/agents/OAuth2Client/app", `{"sojournConfig":{"requireMfa":true}}`)
 	wantAccess(`"allowed":true,"reason":"requires a second factor"`)
 	s.set("sojourn", `{"signIn":{"passkey":"disabled","authenticatorApp":"disabled"}}`)
@@ -55,9 +59,10 @@ func TestTimelineSaysWhatHasHappenedToAUser(t *testing.T) {
 
 	want := []string{
 		"change operator account created",
-		"login succeeded",
+		"login signed in",
 		"refusal app the user is in none of the allowed groups: staff",
 		"change operator added to the group staff",
+		"access app opened with single sign-on",
 		"change operator disabled; profile changed: sn",
 		"change operator account deleted",
 	}
@@ -86,6 +91,17 @@ func TestTimelineCoversAllMembers(t *testing.T) {
 	members[0].changeAs(http.MethodPut, alphaPath+"/users/kim", `{}`)
 	members[1].changeAs(http.MethodPut, alphaPath+"/users/kim", `{"sn":"Lee"}`)
 	want := []string{"change operator account created", "change operator profile changed: sn"}
+	if got := members[2].readTimeline(alphaPath, "kim"); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	eventually(t, "all members vote", func() bool {
+		all, err := members[0].store.Cluster.Members(t.Context())
+		return err == nil && !slices.ContainsFunc(all, func(m cts.Member) bool { return !m.Voter })
+	})
+	if err := members[1].stop(); err != nil {
+		t.Fatal(err)
+	}
+	want[1] = "gap events may be missing, because these members did not respond: m2"
 	if got := members[2].readTimeline(alphaPath, "kim"); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

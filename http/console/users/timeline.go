@@ -60,5 +60,6 @@ func (t timeline) LastSuccess() *event {
 func (e event) Label() string {
 	return map[logbook.EventKind]string{
 		logbook.LoginEvent: "Login", logbook.RefusalEvent: "Refused", logbook.EmailEvent: "Message", logbook.ChangeEvent: "Change",
+		logbook.AccessEvent: "Application", logbook.GapEvent: "Incomplete",
 	}[e.Kind]
 }

@@ -38,6 +38,7 @@ func TestChangesSurviveARestartAndAFloodOfOtherEvents(t *testing.T) {
 		}
 		events.Add(want[1])
 		for i := range 10 * limit {
+			events.Add(logbook.Event{Kind: logbook.AccessEvent, Realm: "/", User: fmt.Sprint("user", i)})
 			events.Add(logbook.Event{Kind: logbook.RefusalEvent, Realm: "/", User: fmt.Sprint("user", i), Failed: true})
 		}
 	})
