@@ -64,7 +64,7 @@ for (const field of await again.locator('input[type=password]').all()) {
 await again.click('button:has-text("Continue")');
 await heads(again, 'The admin console requires an administrative role');
 await desk.waitForFunction(() => document.querySelector('h1').innerText === 'anna can sign in'); // by itself
-await desk.waitForSelector('.logins td:has-text("succeeded")');
+await desk.waitForSelector('.logins td:has-text("signed in")');
 await desk.click('summary:has-text("Revoke all sessions")');
 await desk.click('button:has-text("Revoke now")');
 await desk.waitForSelector('[role=status]:has-text("All sessions were revoked.")');
