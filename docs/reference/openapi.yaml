@@ -4949,7 +4949,7 @@ components:
       required: [time, kind, realm, user, text, failed]
       properties:
         time: {type: string, format: date-time}
-        kind: {type: string, enum: [login, refusal, email, change]}
+        kind: {type: string, enum: [login, access, refusal, email, change, gap]}
         realm: {type: string}
         user: {type: string}
         text: {type: string, description: What has happened. The wording may change.}
