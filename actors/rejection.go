@@ -7,8 +7,8 @@ import (
 	"sojourn/actors/node"
 )
 
-// describeRejection returns why this step rejected a password, code or security answer, or "" if
-// it rejected none. It is for steps after which the login continues.
+// describeRejection returns why this step rejected a password, code, security answer or login at an
+// identity provider, or "" if it rejected none. It is for steps after which the login continues.
 func (j *Journey) describeRejection() string {
 	if j.ask == nil {
 		return ""
@@ -31,6 +31,13 @@ func (j *Journey) describeRejection() string {
 		general = "the account is locked"
 	case node.AccountInactive:
 		general = "the account is inactive"
+	case node.NoProvider:
+		for _, visit := range slices.Backward(j.state.Visits()) {
+			if visit.Found != "" {
+				return visit.Found
+			}
+		}
+		return "the login at the identity provider failed"
 	default:
 		return ""
 	}

@@ -248,8 +248,8 @@ type Report struct {
 	// Suspended is true if the login now waits for the user to open a resume link. Resumed is true
 	// if this step was triggered by such a link.
 	Suspended, Resumed bool
-	// Rejected says why this step rejected a password, code or security answer without ending the
-	// login. It is empty if nothing was rejected or the login has ended.
+	// Rejected says why this step rejected a credential or a login at an identity provider without
+	// ending the login. It is empty if nothing was rejected or the login has ended.
 	Rejected string
 	// Done is set if the login has finished. For a failed login, FailureText describes the cause,
 	// and FailureReason is its code if it has one.

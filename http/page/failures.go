@@ -176,7 +176,8 @@ func (v *view) alertForForm(msg *alert, f *form.Form) *alert {
 	if f.Captcha != nil && v.failureReason == node.Repeated { // the browser has validated the fields, so only the token can be missing
 		v.failureReason = node.NoCaptcha
 	}
-	if msg == nil && v.failureReason != "" && !f.HasExplanation && (f.HasTextInput || v.failureReason != node.Repeated) {
+	isExplained := f.HasExplanation && !v.hasInvitation() // an invitation's note only asks for a choice
+	if msg == nil && v.failureReason != "" && !isExplained && (f.HasTextInput || v.failureReason != node.Repeated) {
 		if v.failureReason == node.NoPasskey && f.Passkey == "" || v.failureReason == node.PasswordExpired && f.HasNewPassword || v.failureReason == node.NotLinked && !isSignInForm(f) {
 			return nil // no alert: the journey offers another method, asks for a new password or creates an account
 		}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -54,4 +55,22 @@ func TestInvitationWithProvider(t *testing.T) {
 	choose(s.visit(link)).returnFromProvider("code=7").want("already linked")
 	s.set(realm.DocumentSojourn, `{"mfa":{"mode":"always"}}`)
 	choose(s.visit(link)).returnFromProvider("code=8").want("otpauth://")
+}
+
+func TestInvitationWithUnreachableProvider(t *testing.T) {
+	t.Parallel()
+	provider := newOAuthProvider(t, new(atomic.Int32))
+	s := newTestServer(t, func(c *config.Config) { c.Scripts.Hosts = []string{provider.Listener.Addr().String()} })
+	s.addProvider(provider.URL)
+	provider.Close()
+	s.addInvitee("ivy")
+	link := s.requireOK(s.invite("ivy", `{"returnLink":true}`)).field(t, "link")
+
+	b := s.visit(link).submit("Sign in with office", "IDToken2", "2").want("/authorize?")
+	b.open(link).submit("Sign in with office", "IDToken2", "2") // the user has come back from the browser's error page
+	b.returnFromProvider("code=7").want("Signing in with the other service failed", "Sign in with office")
+	b.submit("Choose a password", "IDToken2", "0").choosePassword().want("/am/console")
+	eventually(t, "the timeline has the reason", func() bool {
+		return slices.ContainsFunc(s.readTimeline(alphaPath, "ivy"), func(line string) bool { return strings.HasPrefix(line, `login identity provider "office": `) })
+	})
 }
