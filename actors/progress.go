@@ -19,7 +19,7 @@ type Progress struct {
 	Tree    string
 	Started time.Time
 	// From and To hold the login's current node in each nested journey, before and after the request.
-	// From is empty if the request has started the login.
+	// From is empty if the request has started the login, or is the first answer to a background login.
 	From, To []journey.Frame
 	Visits   []journey.Visit
 	// Done is set if the login has finished.

@@ -46,7 +46,9 @@ func (js *Journeys) startStateless(
 	if settings.AllowlistClaims {
 		js.setAllowlistValue(&ref)
 	}
-	js.reportProgress(Progress{Realm: req.Realm, Visits: msg.state.Visits()}, &msg.state)
+	if !journey.IsBackground(&trace.Request) {
+		js.reportProgress(Progress{Realm: req.Realm, Visits: msg.state.Visits()}, &msg.state)
+	}
 	return journey.Reply{Ref: ref, Ask: &ask, Realm: req.Realm}, nil, nil
 }
 

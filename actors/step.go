@@ -235,6 +235,9 @@ type Report struct {
 	Tree    string
 	// Attribution holds the login's version number and application.
 	Attribution journey.Attribution
+	// CountsStart is true for the first answer to a background login, whose start has not been counted.
+	CountsStart bool
+	Store       realm.JourneyStore
 	// User is the username that the login refers to so far, or empty if there is none yet.
 	User string
 	// AuthLevel is the authentication level that the login has reached.
@@ -264,14 +267,20 @@ func (j *Journey) reportStep() {
 	if j.err != nil || j.verdict != verdictAdvance {
 		return
 	}
-	j.journeys.reportProgress(Progress{Realm: j.ref.Realm, From: j.previousFrames, Visits: j.state.Visits()[j.replayedVisits:], Done: j.done}, &j.state)
+	progress := Progress{Realm: j.ref.Realm, Visits: j.state.Visits(), Done: j.done}
+	countsStart := journey.IsBackground(&j.trace.Request)
+	if !countsStart {
+		progress.From = j.previousFrames
+		progress.Visits = progress.Visits[j.replayedVisits:]
+	}
+	j.journeys.reportProgress(progress, &j.state)
 	if j.journeys.config.OnStep == nil {
 		return
 	}
 	r := Report{
 		Journey: j.id, Realm: j.ref.Realm, Tree: j.treeName(), User: j.state.UserForLog(), AuthLevel: int(j.state.Values.GetNumber(node.KeyAuthLevel)), Started: j.state.Started, StepStarted: j.startedAt, At: j.journeys.config.Now(),
 		Expires: j.reply.Ref.Expires, Request: j.env.Request, Visits: j.state.Visits(), Suspended: j.state.Suspended != nil, Resumed: j.isResuming(), Done: j.done,
-		Attribution: j.state.Attribution,
+		Attribution: j.state.Attribution, CountsStart: countsStart, Store: j.ref.Store,
 	}
 	switch {
 	case j.done == nil:

@@ -9,7 +9,9 @@ import (
 	"slices"
 	"testing"
 
+	"sojourn/actors/tree"
 	"sojourn/http/logbook"
+	"sojourn/internal/realm"
 	"sojourn/internal/testenv"
 )
 
@@ -199,4 +201,21 @@ func TestJourneyCountsStartWithTheChoiceOfAJourney(t *testing.T) {
 	advice := `<Advices><AttributeValuePair><Attribute name="AuthenticateToServiceConditionAdvice"/><Value>Asking</Value><Value>Login</Value></AttributeValuePair></Advices>`
 	s.reply(s.do(http.MethodPost, alphaPath+"/authenticate?authIndexType=composite_advice&authIndexValue="+url.QueryEscape(advice), ""), "0")
 	expectedCounts{{}: {"started": 1, "left at 00000001-0000-4000-8000-000000000000": 1}}.await(s, "Asking")
+}
+
+func TestBackgroundLoginCountsOnceAnswered(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	const page = "?realm=/alpha&service=Passkey"
+	s.visit(page + "&sojournBackground=true")
+	b := s.visit(page + "&sojournBackground=true")
+	if counts, _ := s.journeyCounts("Passkey", logbook.Segment{}); len(counts) > 0 {
+		t.Errorf("before any answer, the counts are %v", counts)
+	}
+	b.at.RawQuery = page[1:]
+	b.submit("webAuthnOutcome", "IDToken3", "unsupported").want("password")
+	want := expectedCounts{}
+	want.add(logbook.Segment{}, "started", "Use a passkey unsupported", "left at "+string(tree.DerivedID("Passkey", "Name and password")))
+	want.await(s, "Passkey")
+	eventually(t, "the metrics have one start", func() bool { return s.monitoring.logins.Counts().Started[realm.InMemory] == 1 })
 }

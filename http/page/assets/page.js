@@ -238,7 +238,7 @@
     if (!link || !await window.PublicKeyCredential?.isConditionalMediationAvailable?.()) return;
     for (let round = 0; round < 20; round += 1) {
       if (document.hidden) await new Promise((resolve) => { document.addEventListener('visibilitychange', resolve, { once: true }); });
-      const response = await fetch(link.href, { redirect: 'manual' });
+      const response = await fetch(`${link.href}&sojournBackground=true`, { redirect: 'manual' }); // counted only if it is answered
       const form = $('form[data-passkey]', new DOMParser().parseFromString(await response.text(), 'text/html'));
       if (!form) return;
       const [data, expiry] = [JSON.parse(form.dataset.passkey), AbortSignal.timeout(3 * 60 * 1000)];

@@ -42,10 +42,13 @@ func (j RecordingJourneys) Start(ctx context.Context, r journey.StartRequest) (j
 		if r.Tree == "" && r.Goal == nil && errors.Is(err, journey.ErrNoTree) { // the default journey cannot run
 			j.History.countServerError(l.Realm, "", describeError(err))
 		}
-	} else if !reply.Existing { // no login starts if the client already has a session
+		return reply, err
+	}
+	countsLater := len(reply.Ref.Trace) > 0 && journey.IsBackground(&r.Request) // see actors.Report.CountsStart
+	if !reply.Existing && !countsLater {                                        // no login starts if the client already has a session
 		j.OnStart(reply.Ref.Store)
 	}
-	return reply, err
+	return reply, nil
 }
 
 // Resume submits a step of a login, and records a failed request in the login history.

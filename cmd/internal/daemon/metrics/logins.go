@@ -61,6 +61,9 @@ func (c *LoginCounter) Counts() LoginCounts {
 
 // ObserveStep counts a successful or failed login if the reported step ended the login.
 func (c *LoginCounter) ObserveStep(r actors.Report) {
+	if r.CountsStart {
+		c.CountStart(r.Store)
+	}
 	switch {
 	case r.Done == nil:
 	case r.Done.Success:
