@@ -110,7 +110,7 @@ func (orig originalRequest) loginParameters() url.Values {
 		parameters.Set("authIndexType", "composite_advice")
 		parameters.Set("authIndexValue", compositeAdvice(orig.acr))
 	}
-	if value := journey.RequireMFAValue(orig.mfa); value != "" {
+	if value := journey.RequireMFAValue(orig.mfa); value != "" && len(orig.groups) == 0 { // nobody should enroll a factor only to be refused
 		parameters.Set(journey.ParameterRequireMFA, value)
 	}
 	return parameters

@@ -56,3 +56,15 @@ func TestMFAPolicy(t *testing.T) {
 		})
 	}
 }
+
+func TestGroupsAreCheckedBeforeMFA(t *testing.T) {
+	s := newFixture(t)
+	s.http = s.MountPage(api.AllRealms, s.guard().Serve)
+	for query, want := range map[string]bool{"requireMfa=true": true, "requireMfa=true&group=staff": false} {
+		out := s.request("/am/forward-auth?realm=/alpha&"+query, forwardedHeaders("GET", acceptHTML)...)
+		to, err := url.Parse(out.Header().Get("Location"))
+		if err != nil || out.Code != 302 || to.Query().Has("requireMfa") != want {
+			t.Errorf("%s: %d %v, %v", query, out.Code, to, err)
+		}
+	}
+}
