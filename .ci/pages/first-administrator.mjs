@@ -27,6 +27,13 @@ const newPerson = async () => {
 };
 let page = await newPerson();
 
+// reloadAt waits for a step, and checks that a reload shows the same content.
+const reloadAt = async (selector) => {
+  const shown = await page.locator(selector).evaluate((element) => element.outerHTML);
+  await page.reload();
+  if (await page.locator(selector).evaluate((element) => element.outerHTML) !== shown) throw new Error(`a reload has changed ${selector}`);
+};
+
 const onboardUser = async () => {
   const admin = operate(page, 'mouse');
   await page.goto(new URL('/am/operate', link).href);
@@ -70,15 +77,18 @@ try {
     await page.getByRole('button', { name: 'Create a passkey' }).click();
   } else {
     await page.getByRole('button', { name: 'Choose a password' }).click();
-    await page.waitForSelector('[autocomplete=new-password]');
+    await reloadAt('label[for=IDToken1]');
     for (const field of await page.locator('[autocomplete=new-password]').all()) await field.fill('Chosen-Horse-8');
     await page.keyboard.press('Enter');
+    await reloadAt('button:text("Set up an authenticator app")');
+    await page.getByRole('button', { name: 'Set up an authenticator app' }).click();
+    await reloadAt('.qr');
     const secret = new URL(await page.getAttribute('main a[href^="otpauth:"]', 'href')).searchParams.get('secret');
     if (await page.locator('[autocomplete=one-time-code]').count() === 0) await page.click('button.first');
     await page.fill('[autocomplete=one-time-code]', totpCode(secret));
     await page.keyboard.press('Enter');
   }
-  await page.waitForSelector('.codes');
+  await reloadAt('.codes');
   await page.click('button.first');
   await page.waitForURL('**/am/operate');
   await page.getByRole('link', { name: 'Users', exact: true }).waitFor();

@@ -1,16 +1,13 @@
 package nodes
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"sojourn/actors/account"
-	"sojourn/actors/callback"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
-	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
@@ -121,74 +118,6 @@ func (invitationCheck) Process(c *node.Context) (node.Action, error) {
 	return node.Goto(node.Next), nil
 }
 
-// credentialChoice is the node that lets an invited user choose how to sign in.
-type credentialChoice struct{ offerPasskey, offerProviders bool }
-
-func credentialChoiceType() node.Type {
-	return node.Type{
-		Name: credentialChoiceName,
-		New: func(c *node.Config) (node.Node, error) {
-			c.Outcomes(choosePassword, choosePasskey, chooseProvider)
-			return credentialChoice{offerPasskey: c.Bool("offerPasskey", "Offer Passkey"), offerProviders: c.Bool("offerProviders", "Offer Providers")}, nil
-		},
-	}
-}
-
-// credentialOption is one button of a credentialChoice.
-type credentialOption struct {
-	outcome         tree.Outcome
-	label, provider string
-}
-
-func (n credentialChoice) listOptions(c *node.Context, texts invitationTexts) []credentialOption {
-	var options []credentialOption
-	if !c.Settings.SignIn.IsDisabled(realm.MethodPassword) {
-		options = append(options, credentialOption{outcome: choosePassword, label: texts.password})
-	}
-	if n.offerPasskey && !c.Settings.SignIn.IsDisabled(realm.MethodPasskey) {
-		options = append(options, credentialOption{outcome: choosePasskey, label: texts.passkey})
-	}
-	for _, p := range c.Settings.IdentityProviders {
-		if n.offerProviders && !p.Disabled && !c.Settings.SignIn.IsDisabled(realm.MethodProviders) {
-			options = append(options, credentialOption{outcome: chooseProvider, label: fmt.Sprintf(texts.signInWith, p.DisplayName()), provider: p.Name})
-		}
-	}
-	return options
-}
-
-// Process takes the outcome "password", "passkey" or "provider". A user who has a second factor is asked for it first.
-func (n credentialChoice) Process(c *node.Context) (node.Action, error) {
-	texts := lookupInvitationTexts(c)
-	options := n.listOptions(c, texts)
-	if len(c.Answers) > 0 {
-		pressed, err := c.Answer(1).Index(0, len(options))
-		if err != nil {
-			return nil, err
-		}
-		c.State.PutShared(keySelectedProvider, options[pressed].provider)
-		return node.Goto(options[pressed].outcome), nil
-	}
-	node.Do(c, node.Lookup{User: c.User(), BeforeChange: true})
-	switch {
-	case len(options) == 0:
-		return nil, node.Refusal{Reason: node.Denied, Text: "the realm has disabled all sign-in methods that an invitation can set up"}
-	case len(options) == 1 && options[0].outcome == choosePassword:
-		return node.Goto(choosePassword), nil
-	}
-	question := texts.question
-	labels := make([]string, len(options))
-	for i, option := range options {
-		labels[i] = option.label
-		if option.outcome == choosePasskey {
-			question = texts.question + " " + texts.aboutPasskeys
-		}
-	}
-	return node.Ask{Header: texts.header, Callbacks: []callback.Callback{
-		callback.NewTextOutput(callback.Information, question),
-		callback.NewConfirmation(callback.Information, labels, 0, 0),
-	}}, nil
-}
-
 // firstPassword is a Platform Password node with the heading of an invitation.
 type firstPassword struct{ node.Node }
 
@@ -207,37 +136,8 @@ func firstPasswordType() node.Type {
 func (n firstPassword) Process(c *node.Context) (node.Action, error) {
 	action, err := n.Node.Process(c)
 	if ask, prompts := action.(node.Ask); prompts {
-		ask.Header = lookupInvitationTexts(c).password
+		ask.Header = lookupChoiceTexts(c).password
 		return ask, err
 	}
 	return action, err
-}
-
-// invitationTexts holds the translated strings of the invitation journey for one language.
-type invitationTexts struct{ header, question, aboutPasskeys, password, passkey, signInWith string }
-
-func lookupInvitationTexts(c *node.Context) invitationTexts {
-	all := map[string]invitationTexts{
-		"en": {
-			header: "Set up your account", question: "How do you want to sign in?", aboutPasskeys: "A passkey uses your fingerprint, face or screen lock.",
-			password: "Choose a password", passkey: "Create a passkey", signInWith: "Sign in with %s",
-		},
-		"de": {
-			header: "Richten Sie Ihr Konto ein", question: "Wie möchten Sie sich anmelden?", aboutPasskeys: "Ein Passkey nutzt Ihren Fingerabdruck, Ihr Gesicht oder Ihre Displaysperre.",
-			password: "Passwort wählen", passkey: "Passkey erstellen", signInWith: "Mit %s anmelden",
-		},
-		"fr": {
-			header: "Configurez votre compte", question: "Comment voulez-vous vous connecter ?", aboutPasskeys: "Une clé d’accès utilise votre empreinte, votre visage ou le verrouillage de l’écran.",
-			password: "Choisir un mot de passe", passkey: "Créer une clé d’accès", signInWith: "Se connecter avec %s",
-		},
-		"es": {
-			header: "Configure su cuenta", question: "¿Cómo quiere iniciar sesión?", aboutPasskeys: "Una llave de acceso usa su huella, su cara o el bloqueo de pantalla.",
-			password: "Elegir una contraseña", passkey: "Crear una llave de acceso", signInWith: "Iniciar sesión con %s",
-		},
-		"ar": {
-			header: "إعداد حسابك", question: "كيف تريد تسجيل الدخول؟", aboutPasskeys: "يستخدم مفتاح المرور بصمتك أو وجهك أو قفل الشاشة.",
-			password: "اختيار كلمة مرور", passkey: "إنشاء مفتاح مرور", signInWith: "تسجيل الدخول باستخدام %s",
-		},
-	}
-	return all[node.PickLanguage(all, c.Request.Locales)]
 }

@@ -16,6 +16,7 @@ import (
 const (
 	secondFactorChoiceName   = "SecondFactorChoiceNode"
 	storedTokenVerifierName  = "StoredTokenVerifierNode"
+	enrollmentChoiceName     = "EnrollmentChoiceNode"
 	appEnrollmentName        = "AppEnrollmentNode"
 	passwordConfirmationName = "PasswordConfirmationNode"
 )

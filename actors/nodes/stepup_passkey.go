@@ -28,15 +28,20 @@ func requiredPasskeyNodes(journey map[tree.NodeID]tree.Config) []stepUpNode {
 // newPasskeyNodes returns the nodes of the step-up journey that enrolls a passkey.
 func newPasskeyNodes(journey map[tree.NodeID]tree.Config) []stepUpNode {
 	const create, again, codes = "Create the required passkey", "Create the required passkey again", "Show the passkey's recovery codes"
-	settings := inheritAttributes(journey, "WebAuthn", "relyingPartyDomain", "origins", "asScript")
-	maps.Copy(settings, attributes{"requiresResidentKey": true, "userVerificationRequirement": "REQUIRED"})
 	return []stepUpNode{
-		{id: create, typeName: passkeyEnrollmentName, attributes: settings, next: connections{
+		{id: create, typeName: passkeyEnrollmentName, attributes: newPasskeyAttributes(journey), next: connections{
 			outcomeSuccess: codes, outcomeFailure: again, outcomeClientError: again, outcomeUnsupported: tree.Failure,
 		}},
 		newRetryNode(again, create),
 		{id: codes, typeName: "RecoveryCodeDisplayNode", next: connections{node.Next: tree.Success}},
 	}
+}
+
+// newPasskeyAttributes returns the settings of a node that creates a passkey during the given journey.
+func newPasskeyAttributes(journey map[tree.NodeID]tree.Config) attributes {
+	settings := inheritAttributes(journey, "WebAuthn", "relyingPartyDomain", "origins", "asScript")
+	maps.Copy(settings, attributes{"requiresResidentKey": true, "userVerificationRequirement": "REQUIRED"})
+	return settings
 }
 
 // passkeyEnrollment is a WebAuthn Registration node that says why it asks, and uses the realm's or the server's name.

@@ -38,11 +38,11 @@ type stepUpNode struct {
 // newStepUpBuilder returns a function that builds the step-up authentication journeys (second
 // factor, enrollment and password confirmation) for a journey with the given nodes.
 func newStepUpBuilder(publicTypes *node.Registry) func(map[tree.NodeID]tree.Config) node.StepUps {
-	types := publicTypes.Extend(secondFactorChoiceType(), storedOATHVerifierType(), appEnrollmentType(), passwordConfirmationType(), passkeyEnrollmentType())
+	types := publicTypes.Extend(secondFactorChoiceType(), storedOATHVerifierType(), enrollmentChoiceType(), appEnrollmentType(), passwordConfirmationType(), passkeyEnrollmentType())
 	return func(journey map[tree.NodeID]tree.Config) node.StepUps {
 		set := &tree.Set{Trees: map[string]*tree.Tree{}, Nodes: map[tree.NodeID]tree.Config{}}
 		addStepUpTree(set, stepUpSecondFactor, secondFactorNodes(journey))
-		addStepUpTree(set, stepUpEnrollment, enrollmentNodes())
+		addStepUpTree(set, stepUpEnrollment, enrollmentNodes(journey))
 		addStepUpTree(set, stepUpPassword, passwordNodes())
 		addStepUpTree(set, stepUpPasskey, requiredPasskeyNodes(journey))
 		addStepUpTree(set, stepUpNewPasskey, newPasskeyNodes(journey))
@@ -100,11 +100,15 @@ func secondFactorNodes(journey map[tree.NodeID]tree.Config) []stepUpNode {
 	}
 }
 
-// enrollmentNodes returns the nodes of the step-up journey that enrolls a second factor. It enrolls
-// an authenticator app, because that works with every client.
-func enrollmentNodes() []stepUpNode {
+// enrollmentNodes returns the nodes of the step-up journey that enrolls a passkey or an authenticator app.
+func enrollmentNodes(journey map[tree.NodeID]tree.Config) []stepUpNode {
+	const choose, passkey = "Passkey or authenticator app", "Create the chosen passkey"
 	const scan, confirm, again, store, codes = "Scan the QR code", "Confirm the new app", "Confirm the new app again", "Store the new app", "Show recovery codes"
 	return []stepUpNode{
+		{id: choose, typeName: enrollmentChoiceName, next: connections{choosePasskey: passkey, chooseTOTP: scan}},
+		{id: passkey, typeName: passkeyEnrollmentName, attributes: newPasskeyAttributes(journey), next: connections{
+			outcomeSuccess: codes, outcomeFailure: choose, outcomeClientError: choose, outcomeUnsupported: choose,
+		}},
 		{scan, appEnrollmentName, attributes{"postponeDeviceProfileStorage": true, "scanQRCodeMessage": enrollmentMessages()}, connections{mfaSuccess: confirm, mfaFailure: tree.Failure}},
 		{confirm, "OathTokenVerifierNode", nil, connections{mfaSuccess: store, mfaFailure: again, oathNotRegistered: tree.Failure}},
 		newRetryNode(again, confirm),

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/factor"
 	"sojourn/internal/users/identity"
@@ -26,8 +27,11 @@ const enrollmentPage = "?realm=/alpha&service=Login&requireMfa=true"
 // enrollmentURI signs a user in at a page that asks for an authenticator app, and returns what the QR code holds.
 func (b *formBrowser) enrollmentURI(name string) url.Values {
 	b.s.t.Helper()
-	b.open(enrollmentPage).submit("IDToken1", "IDToken1", name, "IDToken2", firstPassword).want("otpauth://")
-	_, uri, _ := strings.Cut(b.page, "otpauth://")
+	b.open(enrollmentPage).submit("IDToken1", "IDToken1", name, "IDToken2", firstPassword)
+	if strings.Contains(b.page, "Create a passkey") {
+		b.submit("Set up an authenticator app", "IDToken2", "1")
+	}
+	_, uri, _ := strings.Cut(b.want("otpauth://").page, "otpauth://")
 	uri, _, _ = strings.Cut(uri, `"`)
 	_, query, _ := strings.Cut(html.UnescapeString(uri), "?")
 	values, err := url.ParseQuery(query)
@@ -78,4 +82,24 @@ func TestEnrollmentRetainsItsSecretInOneBrowser(t *testing.T) {
 	if browser.enrollmentURI("ann").Get("secret") == scanned {
 		t.Error("the replacement of a removed app gets its secret")
 	}
+}
+
+func TestEnrollmentOffersTheAllowedFactors(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	s.addWithEmail("ann", "ann@example.com")
+	signIn := func(s *testServer) *formBrowser {
+		return s.visit(enrollmentPage).submit("IDToken1", "IDToken1", "ann", "IDToken2", firstPassword)
+	}
+	b := signIn(s).want("Create a passkey", "Set up an authenticator app")
+	b.submit("Create a passkey", "IDToken2", "0").want("pubKeyCredParams")
+	b.submit("webAuthnOutcome", "IDToken3", "unsupported").submit("Set up an authenticator app", "IDToken2", "1").want("otpauth://")
+	for _, state := range []string{"disabled", "journeys"} {
+		s.set(realm.DocumentSojourn, `{"signIn":{"passkey":"`+state+`"}}`)
+		signIn(s).want("otpauth://")
+	}
+
+	atAddress := newTestServer(t, func(c *config.Config) { c.HTTP.PublicURL = "https://192.0.2.1" })
+	atAddress.addWithEmail("ann", "ann@example.com")
+	signIn(atAddress).want("otpauth://")
 }
