@@ -29,8 +29,7 @@ func TestVersionsAreRecorded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	demos := slices.DeleteFunc(slices.Clone(c.dev.Journeys), func(j tree.Journey) bool { return c.files[j.Tree.Name] == "" })
-	missing := slices.DeleteFunc(listVersions(slices.Concat(c.builtIn.Journeys, demos)), func(line string) bool { return strings.Contains(versions, line) })
+	missing := slices.DeleteFunc(listVersions(c.builtIn.Journeys), func(line string) bool { return strings.Contains(versions, line) })
 	slices.Sort(missing)
 	lines := strings.Join(slices.Compact(missing), "")
 	switch {

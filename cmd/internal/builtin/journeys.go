@@ -93,8 +93,7 @@ func LoadJourneys(names ...string) (tree.Export, error) {
 	return tree.MergeExports(all), nil
 }
 
-// LoadDevJourneys returns the journeys that "serve --dev" stores in addition to the built-in ones.
-// They replace built-in journeys of the same name.
+// LoadDevJourneys returns the sample journeys that "serve --dev" stores in addition to the built-in ones.
 func LoadDevJourneys() (tree.Export, error) { return Decode(devJourneys) }
 
 // LoadAllJourneys returns all built-in journeys.

@@ -45,18 +45,14 @@ func (i Item) NeedsWrite() bool {
 
 // Catalog holds the built-in journeys of this release and the fingerprints of earlier versions.
 type Catalog struct {
-	builtIn, dev tree.Export
-	files        map[string]string // file names, by journey name
-	versions     string
+	builtIn  tree.Export
+	files    map[string]string // file names, by journey name
+	versions string
 }
 
 // LoadCatalog decodes the built-in journeys.
 func LoadCatalog() (Catalog, error) {
-	dev, err := LoadDevJourneys()
-	if err != nil {
-		return Catalog{}, err
-	}
-	c := Catalog{dev: dev, files: map[string]string{}, versions: versions}
+	c := Catalog{files: map[string]string{}, versions: versions}
 	var all []tree.Export
 	for _, f := range Files() {
 		export, err := Decode(f.Text)
@@ -115,7 +111,7 @@ type planner struct {
 // current, outdated or edited), keyed by journey name.
 func (c Catalog) classifyJourneys(stored []tree.Journey) map[string]Item {
 	current := map[string]bool{}
-	for _, j := range slices.Concat(c.builtIn.Journeys, c.dev.Journeys) {
+	for _, j := range c.builtIn.Journeys {
 		current[fingerprintJourney(j)] = true
 	}
 	items := map[string]Item{}

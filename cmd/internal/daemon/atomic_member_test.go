@@ -94,7 +94,7 @@ func smallDemo() []realm.DocumentWrite {
 	writes := slices.DeleteFunc(slices.Clone(must(sharedDemoDocuments())), func(w realm.DocumentWrite) bool {
 		return w.Kind == realm.KindTree || w.Kind == realm.KindNode || w.Kind == realm.KindScript || w.Kind == realm.KindEmailTemplate
 	})
-	for _, j := range must(builtin.LoadDevJourneys()).Journeys {
+	for _, j := range must(builtin.LoadAllJourneys()).Journeys {
 		if j.Tree.Name != "Login" {
 			continue
 		}

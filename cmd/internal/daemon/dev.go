@@ -105,9 +105,12 @@ func retryUnavailable(ctx context.Context, write func() error) error {
 // forward auth.
 const devGotoSettings = `{"validGotoDestinations":["http://127.0.0.1:*/*","http://127.0.0.1:*/*?*","http://localhost:*/*","http://localhost:*/*?*"]}`
 
-// loadDemoJourneys returns the built-in journeys together with the development journeys
-// (builtin.LoadDevJourneys), which replace built-in journeys of the same name. It omits the login by
-// emailed code, which the sign-in methods provide on demand.
+// devSignIn enables the sign-in methods of a new realm, and those that need only the demo's printed emails or an
+// identity provider.
+const devSignIn = `{"signIn":{"passkey":"enabled","authenticatorApp":"enabled","passwordReset":"enabled","providers":"enabled","registration":"enabled"}}`
+
+// loadDemoJourneys returns the sample journeys and the built-in ones, unchanged. The switches would provide some of
+// them, but programs can read and export only stored journeys. It omits the login by emailed code, whose switch is off.
 func loadDemoJourneys() ([]tree.Journey, error) {
 	dev, err := builtin.LoadDevJourneys()
 	if err != nil {
@@ -117,13 +120,8 @@ func loadDemoJourneys() ([]tree.Journey, error) {
 	if err != nil {
 		return nil, err
 	}
-	journeys := dev.Journeys
-	for _, j := range all.Journeys {
-		if j.Tree.Name != realm.JourneyEmailSignIn && !slices.ContainsFunc(dev.Journeys, func(o tree.Journey) bool { return o.Tree.Name == j.Tree.Name }) {
-			journeys = append(journeys, j)
-		}
-	}
-	return journeys, nil
+	isEmailSignIn := func(j tree.Journey) bool { return j.Tree.Name == realm.JourneyEmailSignIn }
+	return slices.DeleteFunc(slices.Concat(dev.Journeys, all.Journeys), isEmailSignIn), nil
 }
 
 // demoRealm is the sub-realm of development mode.
@@ -141,10 +139,12 @@ func demoDocuments() ([]realm.DocumentWrite, error) {
 	if err != nil {
 		return nil, err
 	}
-	writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(demoRealm), Body: body}}, initialSignIn(demoRealm))
+	writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindRealm, Realm: realm.Root, ID: string(demoRealm), Body: body}})
+	writes = slices.DeleteFunc(writes, func(w realm.DocumentWrite) bool { return w.Kind == realm.KindSettings && w.ID == realm.DocumentSojourn })
 	types := nodes.Builtin()
 	for _, r := range []realm.Name{realm.Root, demoRealm} {
 		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentValidation, Body: json.RawMessage(devGotoSettings)}})
+		writes = append(writes, realm.DocumentWrite{Document: realm.Document{Kind: realm.KindSettings, Realm: r, ID: realm.DocumentSojourn, Body: json.RawMessage(devSignIn)}})
 		for _, j := range journeys {
 			documents, err := j.Documents(r, types)
 			if err != nil {

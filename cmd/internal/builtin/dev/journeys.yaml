@@ -1,32 +1,5 @@
-# Journeys that "serve --dev" adds to the built-in ones.
+# Sample journeys that "serve --dev" adds to the built-in ones.
 journeys:
-  Login:
-    description: Asks for the name and password on one page, then for a second factor if the user has one.
-    categories: [Demonstration]
-    nodes:
-      Sign in:
-        type: PageNode
-        pageHeader: {en: Sign in}
-        pageDescription: {en: The demo user and its password are on the server's terminal.}
-        stage: DefaultLogin
-        nodes: [UsernameCollectorNode, PasswordCollectorNode]
-        then: Check
-      Check:
-        type: IdentityStoreDecisionNode
-        then: {TRUE: Code, else: failure}
-      Code:
-        type: OathTokenVerifierNode
-        isRecoveryCodeAllowed: true
-        then: {recoveryCodeOutcome: Recovery code, failureOutcome: Try again, else: success}
-      Recovery code:
-        type: RecoveryCodeCollectorDecisionNode
-        then: {true: success, false: Try again}
-      Try again:
-        type: RetryLimitDecisionNode
-        retryLimit: 4
-        incrementUserAttributeOnFailure: false
-        then: {Retry: Code, Reject: failure}
-
   Retry:
     description: Like Login, but allows two more attempts after a wrong password.
     categories: [Demonstration]
