@@ -125,7 +125,8 @@ func IsRefusal(err error) bool {
 // may succeed, or account.Satisfied.
 func (e *executor) missingFactor(user identity.Identity) account.Gap {
 	settings, requested := e.env.Settings, e.state.Request.Parameters[ParameterRequireMFA]
-	mfa := slices.Contains(requested, RequireMFA) || account.PolicyRequiresMFA(settings, user)
+	isSetup := e.plan.Name == tree.InvitationJourney && e.state.Values.Get(node.KeySetupLink) != nil
+	mfa := isSetup || slices.Contains(requested, RequireMFA) || account.PolicyRequiresMFA(settings, user)
 	enrolled := mfa || slices.Contains(requested, RequireEnrolled) || settings.MFA.Mode == realm.MFAEnrolled ||
 		settings.MFA.Mode == realm.MFABuiltIn && e.plan.builtIn
 	if !enrolled || !mfa && !account.HasSecondFactor(user) {

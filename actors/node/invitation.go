@@ -9,6 +9,9 @@ const InvitationHeader = "Sojourn-Invitation"
 // KeyInvitation is the state key for the hash of the invitation's secret, in hexadecimal.
 const KeyInvitation = "invitation"
 
+// KeySetupLink is the state key that is set if the invitation is the first administrator's, who needs a second factor.
+const KeySetupLink = "setupLink"
+
 // InvitationBuilder builds tree.InvitationJourney for one realm, and returns it with the node types to
 // compile it with. siteName is the name under which browsers save a passkey. loginNodes are the nodes of
 // the journeys on the realm's login page.

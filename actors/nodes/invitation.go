@@ -111,6 +111,9 @@ func (invitationCheck) Process(c *node.Context) (node.Action, error) {
 	setIdentifiedUser(c, found.Identity, found.UniversalID)
 	c.State.PutShared(node.KeyUsername, found.Identity.Name)
 	c.State.PutShared(node.KeyInvitation, secret.String())
+	if invitation.Setup {
+		c.State.PutShared(node.KeySetupLink, true)
+	}
 	c.Verified(found.Identity.Name, account.EmailLink)
 	if invitation.Emailed {
 		c.VerifiedEmail = firstAttributeValue(found.Identity, identity.AttributeEmail)

@@ -53,7 +53,7 @@ func createBootstrapMarker(c config.Config) error {
 
 // finishBootstrap installs the default journey and the setup link in a new cluster, and logs how to add
 // an administrator. It acts only if the marker file from createBootstrapMarker exists, and removes
-// that file on success. If several members try at once, only one installs the journey. Nothing is
+// that file on success. If several members try at once, only one installs the journey. No journey is
 // installed if realms are loaded from files (realmsDir).
 func (d *Daemon) finishBootstrap(ctx context.Context) {
 	marker := bootstrapMarkerPath(d.config.Config)
@@ -78,18 +78,25 @@ func (d *Daemon) finishBootstrap(ctx context.Context) {
 	}
 	name := realm.DefaultSettings().DefaultTree
 	switch {
-	case installed && d.config.UsesLDAPAtTopLevel(): // no command can add an administrator to an LDAP directory
-		d.config.Log.Info("new cluster: installed the default journey", "tree", name)
+	case d.config.UsesLDAPAtTopLevel() && d.realmsDir != nil:
+		d.config.Log.Info("new cluster: " + noSetupLinkForLDAP + "; list the administrators' LDAP group in roles.administrators " +
+			"in the top-level realm's settings \"sojourn\" in realmsDir")
+	case installed && d.config.UsesLDAPAtTopLevel():
+		d.config.Log.Info("new cluster: installed the default journey; "+noSetupLinkForLDAP+"; make an LDAP group the administrators with this command",
+			"tree", name, "command", d.operatorCommand(`realms set / sojourn 'roles.administrators=["GROUP_DN"]' mfa.role=administrator`))
 	case installed && d.config.Setup.Administrator != "":
 		d.config.Log.Info("new cluster: installed the default journey; open the link that \"sojourn init\" printed", "tree", name)
 	case installed:
-		d.config.Log.Info("new cluster: installed the default journey; add the first administrator with this command", "tree", name, "command", d.addAdminCommand())
+		d.config.Log.Info("new cluster: installed the default journey; add the first administrator with this command",
+			"tree", name, "command", d.operatorCommand("users add "+DemoAdmin+" --admin --password-stdin"))
 	}
 }
 
-// addAdminCommand returns the shell command with which an operator on this machine can add the
-// first administrator.
-func (d *Daemon) addAdminCommand() string {
+const noSetupLinkForLDAP = "a setup link does not work, because the top-level realm's users are in an LDAP directory"
+
+// operatorCommand returns the shell command that runs "sojourn" with the given arguments against this member, for
+// an operator on this machine.
+func (d *Daemon) operatorCommand(arguments string) string {
 	c := d.config
 	host, port, _ := net.SplitHostPort(d.Addr().String())
 	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
@@ -99,7 +106,7 @@ func (d *Daemon) addAdminCommand() string {
 	if c.HTTP.TLSCert != "" || c.ACME.Enabled { // the certificate may be valid only for the public host name
 		base = cmp.Or(c.HTTP.PublicURL, "https://"+net.JoinHostPort(host, port))
 	}
-	command := "sojourn users add " + DemoAdmin + " --admin --password-stdin --server " + shellword.Quote(base+c.HTTP.Path)
+	command := "sojourn " + arguments + " --server " + shellword.Quote(base+c.HTTP.Path)
 	if c.SecretFile != "" { // without a file, the secret comes from the environment
 		file, err := filepath.Abs(c.SecretFile)
 		if err != nil {

@@ -20,11 +20,7 @@ import (
 // the cluster has an administrator. The account has no credentials, and the link is its invitation.
 func (d *Daemon) inviteFirstAdministrator(ctx context.Context) error {
 	c := d.config
-	if c.Setup.Administrator == "" {
-		return nil
-	}
-	if d.realmsDir != nil || c.UsesLDAPAtTopLevel() {
-		c.Log.Warn("the setup link does not work with realmsDir, or with LDAP in the top-level realm")
+	if c.Setup.Administrator == "" || c.UsesLDAPAtTopLevel() { // LDAP users cannot be invited
 		return nil
 	}
 	settings, err := d.changes.realms.SettingsIncludingInactive(ctx, realm.Root)
@@ -56,9 +52,14 @@ func (d *Daemon) inviteFirstAdministrator(ctx context.Context) error {
 	return nil
 }
 
-// requireAdministratorMFA sets the MFA policy of the top-level realm. Unlike a step of the invitation, the
-// policy still applies if the first administrator closes the browser after choosing a password.
+// requireAdministratorMFA sets the MFA policy of the top-level realm. Unlike the setup link's own demand for a
+// second factor, the policy still applies if the first administrator closes the browser after choosing a password.
 func (d *Daemon) requireAdministratorMFA(ctx context.Context) error {
+	if d.realmsDir != nil { // the files would overwrite the policy
+		d.config.Log.Info("new cluster: open the link that \"sojourn init\" printed; to require MFA for all administrators, " +
+			"set mfa.role to administrator in the top-level realm's settings \"sojourn\" in realmsDir")
+		return nil
+	}
 	service := d.changes.newService(func(context.Context) changelog.Origin { return changelog.Origin{Via: changelog.ViaServer} }, "")
 	doc := realm.Document{Kind: realm.KindSettings, Realm: realm.Root, ID: realm.DocumentSojourn}
 	_, err := service.Apply(ctx, d.config.Log, func(tx *configuration.Tx) error {

@@ -4,6 +4,8 @@ import (
 	"crypto/rand"
 	"errors"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -18,7 +20,7 @@ const deadInvitation = "This invitation has been used or has expired"
 
 // startWithSetupLink starts a new server without demo data, whose setup link for the user "boss" has the given
 // lifetime. It returns that link.
-func startWithSetupLink(t *testing.T, lifetime time.Duration) (*testServer, string) {
+func startWithSetupLink(t *testing.T, lifetime time.Duration, changes ...func(*config.Config)) (*testServer, string) {
 	t.Helper()
 	token, hash, err := account.NewInvitationToken(rand.Reader, "boss")
 	if err != nil {
@@ -26,6 +28,9 @@ func startWithSetupLink(t *testing.T, lifetime time.Duration) (*testServer, stri
 	}
 	c := testConfig(t, func(c *config.Config) {
 		c.Setup = config.Setup{Administrator: "boss", LinkHash: hash.String(), Expires: time.Now().Add(lifetime).Format(time.RFC3339)}
+		for _, change := range changes {
+			change(c)
+		}
 	})
 	c.Hashing = password.Params{Memory: 64, Time: 1, Threads: 1}
 	d, err := New(t.Context(), c)
@@ -107,5 +112,27 @@ func TestSetupLinkNeedsAClusterWithoutAdministrator(t *testing.T) {
 	}
 	if _, err := s.store.Identity(t.Context(), realm.Root, "late"); err == nil {
 		t.Error("a second setup link has created an account")
+	}
+}
+
+func TestSetupLinkWithRealmsDirectory(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "Other.json"), []byte(journeyFile("Other", "UsernameCollectorNode")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s, link := startWithSetupLink(t, time.Hour, func(c *config.Config) { c.RealmsDir = dir })
+	b := s.openPasswordForm(link).choosePassword()
+	b.enterAppCode(b.find(`secret=(\w+)`)).submit("authId").want("/am/console")
+	if settings := must(s.changes.realms.SettingsIncludingInactive(t.Context(), realm.Root)); settings.MFA.IsRequiredForAnyUser() {
+		t.Error("the server has stored a policy that the files do not have")
+	}
+}
+
+func TestNewClusterSaysHowAnLDAPUserBecomesAdministrator(t *testing.T) {
+	t.Parallel()
+	c := testConfig(t, func(c *config.Config) { c.LDAP = []config.LDAP{directoryServer(t, 0)} })
+	if log := founded(t, c, func(*Daemon) {}); !strings.Contains(log, `sojourn realms set / sojourn 'roles.administrators=[\"GROUP_DN\"]' mfa.role=administrator --server http`) {
+		t.Errorf("the log lacks the command:\n%s", log)
 	}
 }
