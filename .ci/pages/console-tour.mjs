@@ -54,10 +54,11 @@ await session.run(async ({ page, newPage, expect }) => {
   await submit();
 
   await userPage.goto(app); // the application requires MFA, so the user has to enroll
-  while (!await userPage.locator('[autocomplete=one-time-code]').count()) {
+  while (!await userPage.getByText('Set up an authenticator app').count()) {
     for (const field of await userPage.locator('[type=password]').all()) await user.typeInto(field, 'Chosen-Horse-8');
     await submit();
   }
+  await user.press('Set up an authenticator app');
   const secret = new URL(await userPage.getAttribute('main a[href^="otpauth:"]', 'href')).searchParams.get('secret');
   await user.typeInto(userPage.locator('[autocomplete=one-time-code]'), totpCode(secret));
   await submit();
