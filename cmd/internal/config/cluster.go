@@ -11,6 +11,54 @@ import (
 	"sojourn/cluster/placement"
 )
 
+// Cluster configures the connections between members. All members share the cluster secret.
+type Cluster struct {
+	// Addr is the HOST:PORT on which to listen for other members, with both TCP and UDP. Port 0
+	// selects a free port. Default: none, which runs a single server.
+	Addr string `yaml:"addr"`
+	// Advertise is the HOST:PORT at which other members reach this member. Port 0 means the port
+	// that the listener bound. Default: Addr, which then must not be a wildcard address (0.0.0.0 or
+	// [::]).
+	Advertise string `yaml:"advertise"`
+	// Join lists the HOST:PORT addresses of the members to connect to. It may include this member,
+	// so that all members can use the same list. Unreachable members are retried indefinitely.
+	// Default: none.
+	Join []string `yaml:"join"`
+	// Expect is the number of members required to bootstrap a new cluster, from 1 to 9. It must be
+	// more than half of the planned members, so that two partitioned groups cannot both bootstrap.
+	// With 1, the member bootstraps immediately, unless Join lists members to connect to: then it
+	// waits for their cluster. A member whose data directory already belongs to a cluster never
+	// bootstraps. Default 1.
+	Expect int `yaml:"expect"`
+	// InitialMembers lists the names of the only members that may bootstrap a new cluster. The
+	// bootstrap waits for all of them, instead of for the number of members in the setting Expect.
+	// Default: none.
+	InitialMembers []string `yaml:"initialMembers"`
+	// Zone is the member's availability zone: up to 63 letters, digits and the characters . _ : and
+	// -. Default: none.
+	Zone string `yaml:"zone"`
+	// ZoneFile is the path of a file that contains the name of the member's availability zone. It
+	// is used if the setting Zone is empty. Default: none.
+	ZoneFile string `yaml:"zoneFile"`
+	// Standby makes this member part of a standby site for disaster recovery. Default false.
+	Standby bool `yaml:"standby"`
+	// CompatibleWith names the previous release, to keep the cluster's feature level from rising so
+	// that members can be rolled back to it. One member with this setting holds the level. Default:
+	// none, and the level rises when all members are upgraded.
+	CompatibleWith string `yaml:"compatibleWith"`
+	// TimeoutFactor multiplies all timeouts and intervals between members, from 1 to 10, for hosts
+	// or networks that stall. A failed member is detected correspondingly later. Use the same value
+	// on all members. Default 1.
+	TimeoutFactor int `yaml:"slow"`
+	// TLSCert, TLSKey and TLSCA are the paths of PEM files for mutual TLS with the operator's own
+	// PKI: this member's certificate (used as both client and server certificate), its private key,
+	// and the trusted CA certificates. Set all three or none. Default: none, and certificates are
+	// derived from the cluster secret.
+	TLSCert string `yaml:"tlsCert"`
+	TLSKey  string `yaml:"tlsKey"`
+	TLSCA   string `yaml:"tlsCA"`
+}
+
 // These are the upper limits of Cluster.Expect and Cluster.TimeoutFactor. Bootstrapping with more
 // members is not supported, and longer timeouts are not useful.
 const (

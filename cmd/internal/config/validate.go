@@ -3,18 +3,11 @@ package config
 import (
 	"fmt"
 	"net"
-	"net/mail"
-	"net/netip"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	"golang.org/x/net/http/httpguts"
-
-	"sojourn/http/wire"
-	"sojourn/internal/realm"
 	"sojourn/internal/users/argon2"
 )
 
@@ -80,31 +73,6 @@ func (c Config) findProblems() []Problem {
 		seen[d.Realm] = true
 	}
 	return v.problems
-}
-
-func (m Metrics) validate(v *validator) {
-	if m.User == "" || strings.Contains(m.User, ":") {
-		v.addProblem("metrics.user", "%q is not valid for HTTP basic authentication: use a name without a colon", m.User)
-	}
-	switch {
-	case m.Addr == "" && m.WithoutPassword:
-		v.addProblem("metrics.withoutPassword", "applies only to metrics.addr: set that too")
-	case m.Addr == "":
-	case v.checkHostPort("metrics.addr", m.Addr) && m.PasswordFile == "" && !m.WithoutPassword:
-		v.addProblem("metrics.addr", "set metrics.passwordFile, or set metrics.withoutPassword if anyone who can reach %s may read the metrics", m.Addr)
-	}
-}
-
-func (a Audit) validate(v *validator) {
-	if a.MaxFileMiB < 1 {
-		v.addProblem("audit.size", "%d MiB is too small: use at least 1", a.MaxFileMiB)
-	}
-	if a.MaxRotatedFiles < 0 {
-		v.addProblem("audit.keep", "%d is negative: use 0 or more", a.MaxRotatedFiles)
-	}
-	if u, err := url.Parse(a.Syslog); a.Syslog != "" && a.Syslog != "local" && (err != nil || u.Host == "" || u.Scheme != "udp" && u.Scheme != "tcp") {
-		v.addProblem("audit.syslog", "%q is not a syslog destination: use local, or a URL such as udp://logs.example.com:514", a.Syslog)
-	}
 }
 
 func (m Migration) validate(v *validator) {
@@ -206,124 +174,6 @@ func (c Config) validateDataAndSecret(v *validator) {
 	}
 }
 
-func (h HTTP) validate(v *validator, dev bool) {
-	v.checkHostPort("http.addr", h.Addr)
-	if dev && !isLoopbackAddr(h.Addr) {
-		v.addProblem("http.addr", "--dev listens only on loopback, not on %q: use 127.0.0.1, or omit --dev", h.Addr)
-	}
-	if len(h.Path) < 2 || h.Path[0] != '/' || strings.HasSuffix(h.Path, "/") || strings.ContainsAny(h.Path, "?#% {}") || strings.Contains(h.Path, "//") {
-		v.addProblem("http.path", "%q is not a path such as /am", h.Path)
-	}
-	if (h.TLSCert == "") != (h.TLSKey == "") {
-		v.addProblem("http.tlsCert", "set both tlsCert and tlsKey, or neither")
-	}
-	if h.PublicURL != "" && !isBaseURL(h.PublicURL) {
-		v.addProblem("http.publicURL", "%q is not a URL without a path, such as https://login.example.com", h.PublicURL)
-	}
-	if h.HSTS < 0 {
-		v.addProblem("http.hsts", "%s is negative: use 0s to disable HSTS", h.HSTS)
-	}
-	for _, o := range h.Origins {
-		if _, err := wire.ParseOrigin(o); err != nil {
-			v.addProblem("http.origins", "%v", err)
-		}
-	}
-	for _, p := range h.Proxies {
-		if _, err := netip.ParsePrefix(p); err != nil {
-			if _, err := netip.ParseAddr(p); err != nil {
-				v.addProblem("http.proxies", "%q is not an IP address or a network such as 10.0.0.0/8", p)
-			}
-		}
-	}
-}
-
-func isLoopbackAddr(hostPort string) bool {
-	host, _, _ := net.SplitHostPort(hostPort)
-	addr, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && addr.IsLoopback()
-}
-
-// isBaseURL reports whether s has exactly the form http[s]://host[:port], without a path, query or
-// wildcard.
-func isBaseURL(s string) bool {
-	u, err := url.Parse(s)
-	return err == nil && (u.Scheme == "http" || u.Scheme == "https") &&
-		u.Host != "" && !strings.Contains(u.Host, "*") && u.User == nil && s == u.Scheme+"://"+u.Host
-}
-
-func (c Cookie) validate(v *validator) {
-	names := map[string]string{"cookie.name": c.Name, "cookie.lbName": c.LBName, "cookie.lbValue": c.LBValue}
-	for _, key := range []string{"cookie.name", "cookie.lbName", "cookie.lbValue"} {
-		if !httpguts.ValidHeaderFieldName(names[key]) {
-			v.addProblem(key, "%q is empty or not valid in a cookie: use letters, digits, - and _", names[key])
-		}
-	}
-	if c.Name == c.LBName {
-		v.addProblem("cookie.lbName", "is the same as cookie.name: choose another name")
-	}
-	cookies := realm.Cookies{Secure: c.Secure, HTTPOnly: c.HTTPOnly, Domains: c.Domains}
-	for _, key := range []string{"cookie.name", "cookie.lbName"} {
-		if err := cookies.CheckName(names[key]); err != nil {
-			v.addProblem(key, "%v", err)
-		}
-	}
-	v.checkOneOf("cookie.sameSite", c.SameSite, "off", "lax", "strict", "none")
-	if c.SameSite == "none" && !c.Secure {
-		v.addProblem("cookie.sameSite", "browsers reject a SameSite=None cookie without the Secure attribute: set cookie.secure")
-	}
-	for _, d := range c.Domains {
-		if d == "" || strings.ContainsAny(d, "/:;, \t\r\n") {
-			v.addProblem("cookie.domains", "%q is not a domain such as example.com", d)
-		}
-	}
-}
-
-func (l Limits) validate(v *validator) {
-	for _, x := range []struct {
-		key         string
-		value, from Size
-	}{
-		{"limits.body", l.Body, 4 << 10},
-		{"limits.adminBody", l.AdminBody, 4 << 10},
-		{"limits.header", l.Header, 4 << 10},
-		{"limits.minFreeDisk", l.MinFreeDisk, 16 << 20},
-	} {
-		if x.value < x.from {
-			v.addProblem(x.key, "%s is less than the minimum, %s", x.value, x.from)
-		}
-	}
-	for _, x := range []struct {
-		key   string
-		value time.Duration
-	}{
-		{"limits.headerTime", l.HeaderTime},
-		{"limits.readTime", l.ReadTime},
-		{"limits.writeTime", l.WriteTime},
-		{"limits.idleTime", l.IdleTime},
-		{"limits.requestTime", l.RequestTime},
-		{"limits.drainTime", l.DrainTime},
-		{"limits.handoverTime", l.HandoverTime},
-	} {
-		if x.value < 10*time.Millisecond || x.value > time.Hour {
-			v.addProblem(x.key, "%s is not between 10ms and 1h", x.value)
-		}
-	}
-	if l.NoticeTime < 0 || l.NoticeTime > l.HandoverTime {
-		v.addProblem("limits.noticeTime", "%s is not between 0s and limits.handoverTime, %s", l.NoticeTime, l.HandoverTime)
-	}
-	v.checkMin("limits.connections", l.Connections, 1)
-	v.checkMin("limits.streams", l.Streams, 1)
-	v.checkMin("limits.requests", l.Requests, 2)
-	v.checkMin("limits.reserved", l.Reserved, 1)
-	if l.Reserved >= l.Requests {
-		v.addProblem("limits.reserved", "reserving %d of %d requests leaves none for new logins: use less than limits.requests", l.Reserved, l.Requests)
-	}
-	v.checkMin("limits.hashWorkers", l.HashWorkers, 0)
-	v.checkMin("limits.hashQueue", l.HashQueue, 1)
-	v.checkMin("limits.journeys", l.Journeys, 1)
-	v.checkMin("limits.sessions", l.Sessions, 1)
-}
-
 func (d LDAP) validate(v *validator, keyPrefix string) {
 	if !strings.HasPrefix(d.Realm, "/") || d.Realm != "/" && strings.HasSuffix(d.Realm, "/") {
 		v.addProblem(keyPrefix+"realm", "%q is not a realm such as / or /alpha", d.Realm)
@@ -358,31 +208,5 @@ func (d LDAP) validate(v *validator, keyPrefix string) {
 	v.checkMin(keyPrefix+"connections", d.Connections, 1)
 	if d.Timeout <= 0 {
 		v.addProblem(keyPrefix+"timeout", "must be positive")
-	}
-}
-
-func (m Mail) validate(v *validator) {
-	v.checkOneOf("mail.tls", m.TLS, "starttls", "tls", "none")
-	if m.MaxPerMinute < 0 {
-		v.addProblem("mail.maxPerMinute", "%d is negative: use 0 for no limit", m.MaxPerMinute)
-	}
-	if m.Port < 0 || m.Port > 65535 {
-		v.addProblem("mail.port", "%d is not a port number between 0 and 65535", m.Port)
-	}
-	m.validateCredentials(v)
-	if m.User != "" && m.TLS == "none" {
-		v.addProblem("mail.tls", "the SMTP password is never sent unencrypted: use starttls or tls")
-	}
-	if m.Host == "" {
-		if m.User != "" || m.From != "" || m.CAFile != "" {
-			v.addProblem("mail.host", "is required when other mail keys are set: set it to your SMTP server")
-		}
-		return
-	}
-	if strings.ContainsAny(m.Host, ":/@ ") {
-		v.addProblem("mail.host", "%q is not a host name: set only the name here, and the port in mail.port", m.Host)
-	}
-	if _, err := mail.ParseAddress(m.From); err != nil {
-		v.addProblem("mail.from", "%q is not a sender such as Accounts <no-reply@example.com>", m.From)
 	}
 }
