@@ -96,7 +96,9 @@ func accounting(t *testing.T, change func(*Config)) (*testCluster, *accounts) {
 func TestCredentialsAreBoundToTheOriginalAccount(t *testing.T) {
 	t.Parallel()
 	sent := &linkRecorder{}
-	c, users := accounting(t, func(own *Config) { own.LoginPage, own.Effects.Meter = "https://login.example.com/", sent })
+	c, users := accounting(t, func(own *Config) {
+		own.LoginPage, own.Effects.Meter = func() string { return "https://login.example.com/" }, sent
+	})
 	press := func(ref journey.Ref) (journey.Reply, error) {
 		return c.members[2].Resume(t.Context(), journey.ResumeRequest{Ref: ref, Answers: []callback.Answer{
 			{Type: callback.TextOutput}, {Type: callback.Confirmation, Values: []any{0.0}},

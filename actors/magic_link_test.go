@@ -41,7 +41,7 @@ func (o *outbox) Send(m mail.Message) error {
 func TestMagicLink(t *testing.T) {
 	var sent outbox
 	c := newClusterWith(t, 3, func(own *Config) {
-		own.Effects.Mail, own.LoginPage = &sent, "https://login.example/am/XUI/?x=1"
+		own.Effects.Mail, own.LoginPage = &sent, func() string { return "https://login.example/am/XUI/?x=1" }
 	})
 	c.members[0].publishMagicLink("Link")
 	ask := func(user string) *journey.Ask {

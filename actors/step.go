@@ -374,10 +374,14 @@ func (j *Journey) loadPlan(ctx context.Context) error {
 // newEnv returns the environment in which the nodes of one login step run. It has no effect
 // function yet, so a node that needs a side effect fails.
 func (js *Journeys) newEnv(id journey.ID, answersDigest record.Digest, settings *realm.Settings, req *node.Request) journey.Env {
-	return journey.Env{
+	env := journey.Env{
 		Now: js.config.Now(), Rand: js.config.Rand, Settings: settings, Request: req,
-		SuspendIDs: js, JourneyID: id, AnswersDigest: answersDigest, LoginPage: js.config.LoginPage,
+		SuspendIDs: js, JourneyID: id, AnswersDigest: answersDigest,
 	}
+	if js.config.LoginPage != nil {
+		env.LoginPage = js.config.LoginPage()
+	}
+	return env
 }
 
 // loadTracePlan loads the compiled journey version that the authId of the login's first page names,

@@ -120,7 +120,7 @@ const maxRetiredPlans = 64
 // invalidates everything in all realms. Invalidate never blocks.
 func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 	switch kind {
-	case realm.KindRealm, realm.KindGlobal, realm.KindMailServer, "": // some sign-in methods need email
+	case realm.KindRealm, realm.KindGlobal, realm.KindPublicURL, realm.KindMailServer, "": // some sign-in methods need email
 		c.realmsGeneration.Add(1)
 		c.realms.Range(func(_, value any) bool {
 			cache := value.(*realmCache)
@@ -308,8 +308,11 @@ func (c *Catalog) realmExists(ctx context.Context, r realm.Name) (bool, error) {
 // readSettings reads a realm's settings from the store. Invalid values, which an older release may
 // have stored without validation, are logged and ignored, so that the realm stays usable.
 func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settings, error) {
-	layers := settings.Layers{Process: c.deployment}
-	var err error
+	public, err := c.readDocumentBodies(ctx, realm.KindPublicURL, realm.Root)
+	if err != nil {
+		return nil, fmt.Errorf("read the public URL: %w", err)
+	}
+	layers := settings.Layers{Process: c.deployment.WithPublicURL(public[realm.DocumentDefault])}
 	if layers.Global, err = c.readDocumentBodies(ctx, realm.KindGlobal, realm.Root); err != nil {
 		return nil, fmt.Errorf("read global settings: %w", err)
 	}

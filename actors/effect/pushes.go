@@ -57,9 +57,9 @@ type PushesConfig struct {
 	// Gateway sends a push notification by calling the realm's webhook of the given name with
 	// values. It has a timeout and does not retry.
 	Gateway func(ctx context.Context, r realm.Name, webhook string, values map[string]string) error
-	// BaseURL is the public URL of this server, including its path, to which phones send their
+	// BaseURL returns the public URL of this server, including its path, to which phones send their
 	// responses.
-	BaseURL string
+	BaseURL func() string
 	Now     func() time.Time
 	Rand    io.Reader
 }
@@ -119,7 +119,7 @@ func (p *Pushes) createAndSend(ctx context.Context, inv Invocation, r realm.Name
 	if err != nil {
 		return node.PushResult{}, err
 	}
-	pushed := node.PushResult{Message: m, Endpoint: p.config.BaseURL + "/json/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(r), "/"), "/", "/realms/") + "/push/sns/message"}
+	pushed := node.PushResult{Message: m, Endpoint: p.config.BaseURL() + "/json/realms/root" + strings.ReplaceAll(strings.TrimSuffix(string(r), "/"), "/", "/realms/") + "/push/sns/message"}
 	if !m.IsRegistration && m.ResponseHash == "" {
 		pushed.ErrorMessage = p.sendToGateway(ctx, r, m)
 	}

@@ -33,7 +33,7 @@ func newPushing(t *testing.T) *pushFixture {
 	t.Helper()
 	p := &pushFixture{t: t, store: &fakeTokenStore{stored: map[token.ID]token.Token{}}, phone: phonetest.Phone{Mechanism: "m", Secret: []byte(strings.Repeat("p", 32))}}
 	var err error
-	p.Pushes, err = NewPushes(PushesConfig{Tokens: p.store, Key: []byte("key"), Now: time.Now, Rand: zeroReader{}, Gateway: func(_ context.Context, _ realm.Name, _ string, values map[string]string) error {
+	p.Pushes, err = NewPushes(PushesConfig{Tokens: p.store, Key: []byte("key"), Now: time.Now, Rand: zeroReader{}, BaseURL: func() string { return "" }, Gateway: func(_ context.Context, _ realm.Name, _ string, values map[string]string) error {
 		p.sent = append(p.sent, values)
 		return nil
 	}})

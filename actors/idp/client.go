@@ -41,8 +41,8 @@ const (
 type Config struct {
 	// SendRequest sends an outbound HTTP request, if the operator's allowlist permits the host.
 	SendRequest func(ctx context.Context, r script.Request) (script.Response, error)
-	// DefaultRedirectURI is the redirect URI for providers that have none configured.
-	DefaultRedirectURI string
+	// DefaultRedirectURI returns the redirect URI for providers that have none configured.
+	DefaultRedirectURI func() string
 	Now                func() time.Time
 }
 

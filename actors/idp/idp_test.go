@@ -56,7 +56,7 @@ func newFakeProvider() (*fakeProvider, *Client) {
 		}
 		w.responses[issuer+"/keys"] = jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: w.key.Public()}}}
 	}
-	return w, New(Config{SendRequest: w.call, DefaultRedirectURI: "https://login.example/return", Now: time.Now})
+	return w, New(Config{SendRequest: w.call, DefaultRedirectURI: func() string { return "https://login.example/return" }, Now: time.Now})
 }
 
 func (p *fakeProvider) call(ctx context.Context, r script.Request) (script.Response, error) {

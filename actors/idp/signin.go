@@ -68,7 +68,7 @@ func (c *Client) oauth2Config(p *realm.IdentityProvider, m *metadata) *oauth2.Co
 		style = oauth2.AuthStyleInHeader
 	}
 	return &oauth2.Config{
-		ClientID: p.ClientID, ClientSecret: string(p.Secret), RedirectURL: cmp.Or(p.RedirectURI, c.config.DefaultRedirectURI),
+		ClientID: p.ClientID, ClientSecret: string(p.Secret), RedirectURL: cmp.Or(p.RedirectURI, c.config.DefaultRedirectURI()),
 		Endpoint: oauth2.Endpoint{AuthURL: m.AuthURL, TokenURL: m.TokenURL, AuthStyle: style},
 	}
 }

@@ -17,6 +17,8 @@ const (
 	FeatureACME Feature = 10
 	// FeatureSignInMethods enforces the switches of the sign-in methods, and mfa.requirePasskey.
 	FeatureSignInMethods Feature = 10
+	// FeatureStoredHosts applies the public URL and the LDAP directories that are stored in the cluster.
+	FeatureStoredHosts Feature = 10
 )
 
 // The releases that introduced OldestProtocol and Protocol.

@@ -3,6 +3,7 @@ package record
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,15 +53,15 @@ const presenceMarker = 1
 // backups and checksums.
 func IsMetadataKey(key []byte) bool { return len(key) > 0 && key[0] == tagMetadata }
 
-// IsCredentialKey reports whether key holds a private key, a session, a token or the SMTP server, or a record
-// that only serves those. A copy of a cluster must not share them with the original.
+// IsCredentialKey reports whether key holds a private key, a session, a token, the public URL or the SMTP server, or a
+// record that only serves those. A copy of a cluster must not share them with the original.
 func IsCredentialKey(key []byte) bool {
 	switch key[0] {
 	case tagSession, tagAccess, tagUser, tagExpiry, tagJourney, tagToken, tagRevocation, tagCutoff:
 		return true
 	default:
-		return bytes.HasPrefix(key, kindPrefix(realm.KindKeys)) || bytes.HasPrefix(key, kindPrefix(realm.KindRealmKeys)) ||
-			bytes.HasPrefix(key, kindPrefix(realm.KindACME)) || bytes.HasPrefix(key, kindPrefix(realm.KindMailServer))
+		kinds := []realm.DocumentKind{realm.KindKeys, realm.KindRealmKeys, realm.KindACME, realm.KindMailServer, realm.KindPublicURL}
+		return slices.ContainsFunc(kinds, func(kind realm.DocumentKind) bool { return bytes.HasPrefix(key, kindPrefix(kind)) })
 	}
 }
 

@@ -4092,6 +4092,85 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/publicUrls:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Operations]
+      operationId: listPublicUrls
+      summary: List the stored public URL
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The public URL, if one is stored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/PublicUrl'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/publicUrls/{name}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Operations]
+      operationId: getPublicUrl
+      summary: Get the stored public URL
+      responses:
+        '200': {description: The public URL., content: {application/json: {schema: {$ref: '#/components/schemas/PublicUrl'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Operations]
+      operationId: putPublicUrl
+      summary: Create or replace the stored public URL
+      description: >-
+        All realms share it. Only the top-level realm and the name `default` are allowed. It returns 409 while a member of release 0.4.0 can
+        belong to the cluster. With `keepAccess=true`, it returns 422 if the change could lock administrators out.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {name: keepAccess, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/PublicUrl'}}}}
+      responses:
+        '200':
+          description: The public URL was replaced.
+          content: {application/json: {schema: {$ref: '#/components/schemas/PublicUrl'}}}
+        '201':
+          description: The public URL was created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/PublicUrl'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Operations]
+      operationId: testPublicUrl
+      summary: Check that a public URL leads to this cluster, without storing it
+      description: It returns 502 with the reason if the member cannot reach the cluster at that URL.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [test]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/PublicUrl'}}}}
+      responses:
+        '200': {description: The URL that was tested., content: {application/json: {schema: {$ref: '#/components/schemas/PublicUrl'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Operations]
+      operationId: deletePublicUrl
+      summary: Delete the stored public URL
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {name: keepAccess, in: query, schema: {type: boolean}}]
+      responses:
+        '200': {description: The deleted public URL., content: {application/json: {schema: {$ref: '#/components/schemas/PublicUrl'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/global-config/sojourn/setup:
     get:
       tags: [Operations]
@@ -4106,7 +4185,14 @@ paths:
                 type: object
                 required: [publicURL, email, administratorMFA, application, lastBackup]
                 properties:
-                  publicURL: {type: string, description: The origin in `http.publicURL`. It is empty if that key is not set.}
+                  publicURL: {type: string, description: The origin of the public URL. It is empty if there is none.}
+                  cookieDomains: {type: array, items: {type: string}, description: The domains of the session cookie that are in effect.}
+                  inFile:
+                    type: object
+                    description: What the member's configuration file sets, and so overrides the stored documents.
+                    properties:
+                      publicURL: {type: boolean}
+                      cookieDomains: {type: boolean}
                   email: {type: boolean, description: Whether the member can send email.}
                   administratorMFA: {type: boolean, description: Whether the MFA policy of the top-level realm covers its administrators.}
                   application: {type: boolean, description: Whether any realm has an OAuth client.}
@@ -4468,6 +4554,21 @@ paths:
                 type: object
                 required: [_id, domains]
                 properties: {_id: {type: string}, _rev: {type: string}, domains: {type: array, items: {type: string}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/serverinfo/proof:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Health and server information]
+      operationId: getClusterProof
+      summary: Get the value by which the test of a public URL recognizes this cluster
+      security: []
+      parameters: [{name: challenge, in: query, schema: {type: string}}]
+      responses:
+        '200':
+          description: A value that depends on the challenge and the cluster. It grants nothing.
+          content: {application/json: {schema: {type: object, required: [proof], properties: {proof: {type: string}}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         default: {$ref: '#/components/responses/Error'}
 
@@ -5287,6 +5388,14 @@ components:
         user: {type: string}
         password: {type: string, description: 'It is never returned. Omit it to retain it, unless you change the host, the port or the user.'}
         from: {type: string}
+    PublicUrl:
+      type: object
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        url: {type: string, description: It applies unless the configuration file sets `http.publicURL`.}
+        cookieDomains: {type: array, items: {type: string}, description: They apply unless the configuration file sets `cookie.domains`.}
     Webhook:
       type: object
       required: [url]

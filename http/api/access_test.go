@@ -27,6 +27,7 @@ anyone	GET health/live
 anyone	GET health/ready
 anyone	GET serverinfo/*
 anyone	GET serverinfo/cookieDomains
+anyone	GET serverinfo/proof
 caller	GET serverinfo/version
 admin	GET global-config/authentication/authenticationtrees
 reader	GET global-config/realms
@@ -214,6 +215,11 @@ admin	GET realm-config/mailServers/{id}
 admin	PUT realm-config/mailServers/{id}
 admin	DELETE realm-config/mailServers/{id}
 admin	POST realm-config/mailServers/{id}?test
+admin	GET realm-config/publicUrls
+admin	GET realm-config/publicUrls/{id}
+admin	PUT realm-config/publicUrls/{id}
+admin	DELETE realm-config/publicUrls/{id}
+admin	POST realm-config/publicUrls/{id}?test
 admin	GET realm-config/webhooks
 admin	GET realm-config/webhooks/{id}
 admin	PUT realm-config/webhooks/{id}

@@ -15,25 +15,13 @@ const mailServerPath = "/json/realms/root/realm-config/mailServers/default"
 
 // MailServer returns the stored SMTP server without its password, and its revision. Both are empty if there is none.
 func (c *Client) MailServer(ctx context.Context) (_ wire.MailServer, rev string, _ error) {
-	stored, err := doJSON[struct {
-		wire.MailServer
-
-		Rev string `json:"_rev"`
-	}](ctx, c, request{method: http.MethodGet, path: mailServerPath, admin: true})
-	if IsStatus(err, http.StatusNotFound) {
-		err = nil
-	}
-	return stored.MailServer, stored.Rev, err
+	return getIfExists[wire.MailServer](ctx, c, mailServerPath)
 }
 
 // PutMailServerIfMatch stores the SMTP server if the stored one has the revision rev, or if rev is empty and none is
 // stored. Otherwise it returns an *Error with status 412.
 func (c *Client) PutMailServerIfMatch(ctx context.Context, rev string, server wire.MailServer) error {
-	body, err := json.Marshal(server)
-	if err != nil {
-		return err
-	}
-	return c.writeIfMatch(ctx, http.MethodPut, mailServerPath, rev, body)
+	return c.putIfMatch(ctx, mailServerPath, rev, server)
 }
 
 // DeleteMailServerIfMatch deletes the stored SMTP server if it has the revision rev.

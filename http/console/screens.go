@@ -8,6 +8,7 @@ import (
 	"sojourn/http/console/branding"
 	"sojourn/http/console/cluster"
 	"sojourn/http/console/groups"
+	"sojourn/http/console/hosts"
 	"sojourn/http/console/journeys"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/overview"
@@ -41,6 +42,7 @@ func Screens(random io.Reader, loadJourneys manage.LoadBuiltIn, sandbox *journey
 		settings.Screen(),
 		audit.Screen(),
 		cluster.Screen(),
+		hosts.PublicURLScreen(),
 		logins.Screen(),
 		search.Screen(),
 	}

@@ -76,7 +76,7 @@ func newSandbox(f *File, c *Case, d documentStore, programs *catalog.Catalog, ru
 	if err != nil {
 		return nil, err
 	}
-	sb.pushes, err = effect.NewPushes(effect.PushesConfig{Tokens: tokenStore{}, Key: []byte("a case"), Users: sb.users, Gateway: sb.capturePush, BaseURL: loginOrigin, Now: now, Rand: sb.random})
+	sb.pushes, err = effect.NewPushes(effect.PushesConfig{Tokens: tokenStore{}, Key: []byte("a case"), Users: sb.users, Gateway: sb.capturePush, BaseURL: func() string { return loginOrigin }, Now: now, Rand: sb.random})
 	if err != nil {
 		return nil, err
 	}

@@ -134,7 +134,7 @@ func newFixture(t testing.TB) *fixture {
 	registry := s.newRegistry()
 	served, err := oauth2.New(oauth2.Config{
 		Dynamic: registry, OnRegistered: func(*api.Request, dynamic.Metadata) {},
-		Site: serverOrigin, Clients: withDynamic{s.clients, registry}, Grants: s.grants, Logouts: s.logouts, Signer: signer{}, Sessions: s.sessions, Pages: fakePages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
+		Site: func() string { return serverOrigin }, Clients: withDynamic{s.clients, registry}, Grants: s.grants, Logouts: s.logouts, Signer: signer{}, Sessions: s.sessions, Pages: fakePages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
 		Access: &access.Cache{Lookup: s.Users.Lookup, Revocation: s.revocation},
 	})
 	if err != nil {

@@ -132,9 +132,9 @@ type Pages interface {
 
 // Config holds the dependencies of a Server.
 type Config struct {
-	// Site is the cluster's configured public URL, such as "https://login.example.com". It is empty
+	// Site returns the cluster's public URL, such as "https://login.example.com". It is empty
 	// if the members have no URL in common, which disables the OpenID provider.
-	Site     string
+	Site     func() string
 	Clients  Clients
 	Grants   *grant.Service
 	Logouts  *logout.Service
@@ -187,7 +187,6 @@ func New(c Config) (*Server, error) {
 	if c.Dynamic == nil || c.OnRegistered == nil {
 		return nil, errors.New("oauth2: Dynamic and OnRegistered are required")
 	}
-	c.Site = strings.TrimSuffix(c.Site, "/")
 	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints(), new(verifiedJWTs), newUserCodeLimiter(), new(pollTracker)}, nil
 }
 
@@ -340,15 +339,15 @@ func (s *Server) checkProviderEnabled(r *api.Request) error {
 			oauthError{http.StatusNotFound, "not_found", "No OpenID Connect provider for realm " + string(r.Realm)},
 			"Register the first application with sojourn clients add, which enables OpenID Connect for the realm",
 		}
-	case s.config.Site == "":
-		return oauthError{http.StatusNotFound, "not_found", "OpenID Connect requires a public URL: set http.publicURL in the configuration file"}
+	case s.config.Site() == "":
+		return oauthError{http.StatusNotFound, "not_found", "OpenID Connect requires a public URL: set it in the admin console, or set http.publicURL in the configuration file"}
 	}
 	return nil
 }
 
 // rootIssuer returns the issuer URL of the root realm.
 func (s *Server) rootIssuer(r *api.Request) string {
-	return s.config.Site + r.Base + strings.TrimSuffix(Path, "/")
+	return s.config.Site() + r.Base + strings.TrimSuffix(Path, "/")
 }
 
 // issuer returns the issuer URL of the request's realm, with the realm path in the form that the

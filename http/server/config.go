@@ -34,6 +34,8 @@ type Config struct {
 	Root http.Handler
 	// HSTS is the max-age of the Strict-Transport-Security response header. Zero omits the header.
 	HSTS time.Duration
+	// UsesHTTPS reports whether clients connect over HTTPS, without which the header is omitted. HSTS requires it.
+	UsesHTTPS func() bool
 	// Limits holds the server's resource limits. Zero fields use the values of DefaultLimits.
 	Limits Limits
 	// TrustTransactionID reports whether to adopt a request's X-ForgeRock-TransactionId header as

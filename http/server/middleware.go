@@ -86,7 +86,7 @@ func (mw *middleware) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	mount := mw.findMount(r.URL.Path)
-	if mw.hsts != nil && (mount == nil || !mount.OmitHSTS) {
+	if mw.hsts != nil && (mount == nil || !mount.OmitHSTS) && mw.cfg.UsesHTTPS() {
 		w.Header()["Strict-Transport-Security"] = mw.hsts
 	}
 	if mount == nil {

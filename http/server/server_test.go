@@ -134,6 +134,7 @@ func TestUnmatchedPaths(t *testing.T) {
 	r := start(t, func(c *server.Config) {
 		c.Mounts = append(c.Mounts, server.Mount{Path: "/isAlive.jsp", Handler: http.HandlerFunc(echo)}, server.Mount{Path: "/relayed", Handler: http.HandlerFunc(echo), OmitHSTS: true})
 		c.HSTS = time.Minute
+		c.UsesHTTPS = func() bool { return true }
 	})
 	for _, tt := range []struct {
 		path   string

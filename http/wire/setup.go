@@ -1,11 +1,18 @@
 package wire
 
-import "time"
+import (
+	"time"
+
+	"sojourn/internal/realm"
+)
 
 // Setup reports which steps of setting up a new installation are done.
 type Setup struct {
-	// PublicURL is the origin in http.publicURL of the member that served the request, or empty.
+	// PublicURL is the origin of the public URL of the member that served the request, or empty.
 	PublicURL string `json:"publicURL"`
+	// CookieDomains lists the domains of the session cookie that are in effect.
+	CookieDomains []string    `json:"cookieDomains,omitempty"`
+	InFile        SetupInFile `json:"inFile,omitzero"`
 	// Email is true if that member has an SMTP server to send email with.
 	Email bool `json:"email"`
 	// AdministratorMFA is true if the MFA policy of the top-level realm covers its administrators.
@@ -17,6 +24,20 @@ type Setup struct {
 	LastBackup *time.Time `json:"lastBackup"`
 	// Certificate is nil unless the member uses ACME.
 	Certificate *Certificate `json:"certificate,omitempty"`
+}
+
+// SetupInFile reports what a member's configuration file sets, and so overrides the stored documents.
+type SetupInFile struct {
+	PublicURL     bool `json:"publicURL,omitempty"`
+	CookieDomains bool `json:"cookieDomains,omitempty"`
+}
+
+// PublicURL is the public URL and the cookie domains that are stored in the cluster.
+type PublicURL = realm.PublicURL
+
+// ClusterProof is the response of the serverinfo/proof endpoint, by which a cluster recognizes itself at a URL.
+type ClusterProof struct {
+	Proof string `json:"proof"`
 }
 
 // Certificate describes the HTTPS certificate that a cluster gets by ACME.

@@ -19,12 +19,14 @@ type Brand struct {
 	Origin string
 }
 
-// NewBrand returns the brand of a realm with the given settings, which may be nil.
+// NewBrand returns the brand of a realm with the given settings, which may be nil. host applies if they have no
+// public URL.
 func NewBrand(settings *realm.Settings, host string) Brand {
 	if settings == nil {
 		return Brand{Host: host}
 	}
-	return Brand{Theme: settings.Theme, Host: host, Origin: settings.Deployment.PublicOrigin}
+	_, public, _ := strings.Cut(settings.Deployment.PublicOrigin, "://")
+	return Brand{Theme: settings.Theme, Host: cmp.Or(public, host), Origin: settings.Deployment.PublicOrigin}
 }
 
 // Name returns the name by which emails refer to the realm.

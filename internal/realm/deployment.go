@@ -20,9 +20,11 @@ type Deployment struct {
 	// DefaultVersion selects the API version for requests without an Accept-API-Version header (AM:
 	// defaultVersion).
 	DefaultVersion DefaultVersion
-	// PublicOrigin is the origin at which clients reach this server. It is empty if http.publicURL
-	// is not configured.
+	// PublicOrigin is the origin at which clients reach this server. It is empty if there is no
+	// public URL.
 	PublicOrigin string
+	// KeepsInsecureCookies is true if the configuration file sets cookie.secure to false.
+	KeepsInsecureCookies bool
 	// CORSOrigins lists the other origins whose pages may call the API with credentials
 	// (http.origins).
 	CORSOrigins []string

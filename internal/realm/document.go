@@ -22,7 +22,8 @@ const (
 
 	KindEmailTemplate DocumentKind = "emailTemplate" // ID is the template's name
 	KindWebhook       DocumentKind = "webhook"       // ID is the webhook's name
-	KindMailServer    DocumentKind = "mailServer"    // the SMTP server of all realms; ID is DocumentMailServer; stored under Root
+	KindMailServer    DocumentKind = "mailServer"    // the SMTP server of all realms; ID is DocumentDefault; stored under Root
+	KindPublicURL     DocumentKind = "publicUrl"     // see PublicURL; ID is DocumentDefault; stored under Root
 	KindClient        DocumentKind = "client"        // ID is the OAuth client_id; see Client
 
 	KindIdentityProvider DocumentKind = "identityProvider" // ID is the identity provider's name; the body keeps _type
@@ -84,8 +85,8 @@ const (
 	DocumentServerAdvanced = "server-advanced"
 )
 
-// DocumentMailServer is the ID of the only document of KindMailServer.
-const DocumentMailServer = "default"
+// DocumentDefault is the ID of a document that is the only one of its kind in a realm.
+const DocumentDefault = "default"
 
 // MaxDocumentBytes limits the size of a document's body.
 const MaxDocumentBytes = 1 << 20

@@ -113,6 +113,9 @@ func runDoctorChecks(ctx context.Context, env command.Env, flags *configFlags, m
 	if c.HTTP.TLSCert == "" || loaded.Origin("ca") == "--ca" {
 		member.CAFile = c.CA
 	}
+	if member.Server != "" && c.HTTP.PublicURL == "" {
+		c = withStoredPublicURL(ctx, c, member)
+	}
 	checks := slices.Concat(buildLocalChecks(c, member.Server != ""), buildConnectivityChecks(c))
 	if member.Server != "" {
 		forJourneys, forSubjects, forEmails := member, member, member // each concurrent check needs a separate copy
@@ -138,6 +141,19 @@ func runDoctorChecks(ctx context.Context, env command.Env, flags *configFlags, m
 	}
 	wg.Wait()
 	return slices.Concat(findings...), nil
+}
+
+// withStoredPublicURL returns c with the public URL that the running server uses.
+func withStoredPublicURL(ctx context.Context, c config.Config, member command.Member) config.Config {
+	ctx, cancel := context.WithTimeout(ctx, doctorCheckTimeout)
+	defer cancel()
+	_ = member.WithClient(ctx, func(ctx context.Context, server *client.Client) error { // checkCluster reports a failure
+		setup, err := server.Setup(ctx)
+		c.HTTP.PublicURL = setup.PublicURL
+		return err
+	})
+	c.Cookie.Secure = c.Cookie.Secure || c.HTTP.UsesHTTPS() && !c.Cookie.IsSecureOff()
+	return c
 }
 
 // doctorCheck is one diagnostic check of "sojourn doctor".

@@ -33,6 +33,7 @@ func collectFields(t reflect.Type, prefix string, index []int, out []field) []fi
 		key := prefix + yamlName(f)
 		fieldIndex := slices.Concat(index, f.Index)
 		switch {
+		case !f.IsExported():
 		case f.Type.Kind() == reflect.Struct:
 			out = collectFields(f.Type, key+".", fieldIndex, out)
 		case f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct:

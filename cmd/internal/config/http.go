@@ -25,7 +25,8 @@ type HTTP struct {
 	TLSKey  string `yaml:"tlsKey"`
 	// PublicURL is the base URL at which clients reach the cluster, such as
 	// "https://login.example.com". Absolute links are built from it, never from a request header,
-	// and its host name is used in the SMTP greeting. Default: derived from Addr.
+	// and its host name is used in the SMTP greeting. Default: the URL that is stored in the
+	// cluster, or else derived from Addr.
 	PublicURL string `yaml:"publicURL"`
 	// HSTS is the max-age of the Strict-Transport-Security header, and 0s omits the header. Default
 	// 8760h (one year).
@@ -74,14 +75,19 @@ type Cookie struct {
 	// SameSite is the cookie's SameSite attribute: lax, strict, none, or off to omit it. Default
 	// off.
 	SameSite string `yaml:"sameSite"`
-	// Domains lists the cookie domains. The server sets one cookie for each domain. Default: none,
-	// which sets a host-only cookie.
+	// Domains lists the cookie domains. The server sets one cookie for each domain. Default: those
+	// that are stored in the cluster, or else none, which sets a host-only cookie.
 	Domains []string `yaml:"domains"`
 	// LBName and LBValue are the name and value of the load balancer cookie. Sojourn does not need
 	// sticky sessions, but PingAM clients expect the cookie. Defaults amlbcookie and 01.
 	LBName  string `yaml:"lbName"`
 	LBValue string `yaml:"lbValue"`
+
+	isSecureSet bool
 }
+
+// IsSecureOff reports whether the operator has set Secure to false, which a stored public URL does not override.
+func (c Cookie) IsSecureOff() bool { return c.isSecureSet && !c.Secure }
 
 func (h HTTP) validate(v *validator, dev bool) {
 	v.checkHostPort("http.addr", h.Addr)

@@ -96,7 +96,8 @@ func Load(s Sources) (Loaded, error) {
 	for _, word := range []*string{&l.Config.Cookie.SameSite, &l.Config.Log.Level, &l.Config.Log.Format} {
 		*word = strings.ToLower(strings.TrimSpace(*word)) // accept spellings such as None and INFO
 	}
-	if origin := l.origins[cookieSecureKey]; origin == l.nullOrigins[cookieSecureKey] && l.Config.HTTP.UsesHTTPS() {
+	l.Config.Cookie.isSecureSet = l.origins[cookieSecureKey] != l.nullOrigins[cookieSecureKey]
+	if !l.Config.Cookie.isSecureSet && l.Config.HTTP.UsesHTTPS() {
 		l.Config.Cookie.Secure, l.origins[cookieSecureKey] = true, "https"
 	}
 	return l, newInvalidError(l.problems)

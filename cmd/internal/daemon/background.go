@@ -104,6 +104,7 @@ func (d *Daemon) auditSessionEvents(ctx context.Context, listener *sessions.List
 // safe because nothing has been read yet.
 type storeEventDispatcher struct {
 	changes     *sessions.Feed
+	hosts       *storedHosts
 	subscribers atomic.Pointer[storeSubscribers]
 }
 
@@ -155,6 +156,7 @@ func (d *storeEventDispatcher) requiresUniqueEmail(ctx context.Context, realmNam
 // empty kind means that the store's whole state was replaced by a snapshot, so anything may have
 // changed.
 func (d *storeEventDispatcher) onDocumentChange(kind realm.DocumentKind, realmName realm.Name) {
+	d.hosts.invalidate(kind) // first, because journeys are compiled with the public host name
 	if kind == "" {
 		d.changes.MarkGap()
 	}

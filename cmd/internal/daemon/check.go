@@ -105,7 +105,7 @@ func Warnings(c config.Config) []config.Problem {
 	host, _, _ := net.SplitHostPort(c.HTTP.Addr)
 	ip := net.ParseIP(host)
 	if noPublicHost := host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback(); c.Mail.Host != "" && c.HTTP.PublicURL == "" && noPublicHost && !c.Dev {
-		warnings = append(warnings, config.Problem{Key: "http.publicURL", Message: "links in emails will not work until this is set to the URL at which users reach the server, except in realms with a custom login page (general.externalLoginPageUrl)"})
+		warnings = append(warnings, config.Problem{Key: "http.publicURL", Message: "links in emails will not work until this, or the public URL in the admin console, is set to the URL at which users reach the server, except in realms with a custom login page (general.externalLoginPageUrl)"})
 	}
 	return warnings
 }
@@ -134,6 +134,6 @@ func CheckRealms(ctx context.Context, c config.Config) error {
 		return nil
 	}
 	environment := configuration.NewEnvironment(deploymentSettings(c))
-	environment.LookupPlaceholder = configuredValues{dir: c.Scripts.Values, log: slog.New(slog.DiscardHandler), host: c.HTTP.PublicHost()}.resolvePlaceholder
+	environment.LookupPlaceholder = configuredValues{dir: c.Scripts.Values, log: slog.New(slog.DiscardHandler), host: c.HTTP.PublicHost}.resolvePlaceholder
 	return errors.Join(realmdir.Check(ctx, c.RealmsDir, environment)...)
 }

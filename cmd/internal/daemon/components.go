@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"github.com/google/uuid"
@@ -107,10 +106,9 @@ func (d *Daemon) hashingConfig() userstore.HashPoolConfig {
 // journeysConfig returns the configuration of the journey engine, which runs logins. It connects
 // the engine to the cluster and to the services that nodes use.
 func (d *Daemon) journeysConfig(
-	catalog *catalog.Catalog, users userstore.ByRealm, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.IdentityProviderClient, listenAddr net.Addr,
+	catalog *catalog.Catalog, users userstore.ByRealm, transactions *effect.Transactions, mailer effect.Mailer, scripts *effect.Scripts, providers effect.IdentityProviderClient,
 ) actors.Config {
 	c := d.config
-	baseURL := serverBaseURL(c.HTTP, listenAddr, hostname())
 	return actors.Config{
 		Self:            d.links.ID(),
 		View:            d.links.View,
@@ -129,7 +127,7 @@ func (d *Daemon) journeysConfig(
 		Catalog:         catalog,
 		Effects: effect.Config{
 			Users: users, Sessions: d.sessions, Suffix: c.UserSuffix, Meter: &d.monitoring.meters, Cookies: d.keys.Codec(),
-			Host: baseURL[strings.Index(baseURL, "://")+3:], UpgradeTemplate: newTemplateUpgrader(), DerivationKey: c.Secret.Original().Derive(secret.AppSecrets),
+			Host: d.public.fromFile.authority, UpgradeTemplate: newTemplateUpgrader(), DerivationKey: c.Secret.Original().Derive(secret.AppSecrets),
 			Mail: mailer, Documents: withBuiltInTemplates{stored: d.store.Configuration, builtIn: catalog.BuiltIn}, LookupPlaceholder: catalog.LookupPlaceholder, Transactions: transactions, Scripts: scripts, AnswerHasher: d.hashing,
 			Editor: *d.users.Editor, Directories: d.nodeDirectories, Providers: providers, Pushes: d.pushes, LoadScript: catalog.LoadScript,
 			Logger: c.componentLog("journeys"),
@@ -143,7 +141,7 @@ func (d *Daemon) journeysConfig(
 		Rand:       rand.Reader,
 		MaxWaiting: int64(c.Limits.Journeys),
 		MaxStored:  4 * int64(c.Limits.Journeys), // stored logins use disk instead of memory, so their limit is higher
-		LoginPage:  loginPageURL(c.HTTP, listenAddr),
+		LoginPage:  d.public.loginPageURL,
 	}
 }
 

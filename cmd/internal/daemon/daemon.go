@@ -114,6 +114,8 @@ type Daemon struct {
 	scripts     *workers.Pool
 	pushes      *effect.Pushes
 	notifier    *notify.Notifier
+	hosts       *storedHosts
+	public      *publicURL
 	mail        *mailTransport
 	outbox      *outbox.Outbox
 	journeys    *actors.Journeys
@@ -193,7 +195,8 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	d.config.Log = c.Log
 
 	// Open the replicated store, and build the components that depend on it.
-	events := &storeEventDispatcher{changes: d.sessionFeed}
+	d.hosts = &storedHosts{}
+	events := &storeEventDispatcher{changes: d.sessionFeed, hosts: d.hosts}
 	storeKey, err := loadAtRestKey(c)
 	if err != nil {
 		return nil, err
@@ -205,13 +208,20 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, fmt.Errorf("open the token store: %w", err)
 	}
 	d.addCleanup(d.closeStore)
+	d.hosts.read = d.store.LastKnownDocument
 	d.links.ClaimDirectory(d.store.ID(), d.store.LockID())
 	if err := recordSecretID(c); err != nil {
 		return nil, err
 	}
 	d.addCleanup(withNilError(d.sessionFeed.Close))
+	listener, err := newReopenableListener(c.Net, c.HTTP.Addr)
+	if err != nil {
+		return nil, err
+	}
+	d.addCleanup(listener.Close)
+	d.public = newPublicURL(c.Config, listener.Addr(), d.hosts)
 	catalog := catalog.New(d.store.Configuration, nodes.Builtin(), deploymentSettings(c.Config), c.Log, d.clock.Now)
-	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), c.HTTP.PublicHost()}
+	values := configuredValues{c.Scripts.Values, c.componentLog("scripts"), d.public.host}
 	catalog.LookupPlaceholder, catalog.LookupVersionNumber = values.resolvePlaceholder, d.versionNumberLookup(nodes.Builtin())
 	catalog.BuiltIn = builtin.NewDocumentGetter()
 	catalog.CanSendEmail = d.canSendEmail
@@ -285,21 +295,16 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	listener, err := newReopenableListener(c.Net, c.HTTP.Addr)
-	if err != nil {
+	if err := d.openPushService(users); err != nil {
 		return nil, err
 	}
-	d.addCleanup(listener.Close)
-	if err := d.openPushService(users, listener.Addr()); err != nil {
-		return nil, err
-	}
-	if err := d.openNotifier(catalog, listener.Addr()); err != nil {
+	if err := d.openNotifier(catalog); err != nil {
 		return nil, err
 	}
 	d.groups = d.newGroups()
 	d.users, d.accounts = d.newUserService(users, catalog)
-	d.providers = d.openIdentityProviders(listener.Addr())
-	journeys := d.journeysConfig(catalog, users, transactions, mailer, scripts, d.providers, listener.Addr())
+	d.providers = d.openIdentityProviders()
+	journeys := d.journeysConfig(catalog, users, transactions, mailer, scripts, d.providers)
 	if d.dryRunner, err = effect.NewDryRunner(journeys.Effects); err != nil {
 		return nil, fmt.Errorf("set up test logins: %w", err)
 	}
@@ -323,7 +328,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 	d.clients = d.newClientRegistry(catalog)
-	api, err := d.newAPIHandler(catalog, users, transactions, clientIP, listener.Addr())
+	api, err := d.newAPIHandler(catalog, users, transactions, clientIP)
 	if err != nil {
 		return nil, err
 	}
@@ -331,7 +336,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	oauthHandler, err := d.newOAuthHandler(api, catalog, pages, users, scripts, client, listener.Addr())
+	oauthHandler, err := d.newOAuthHandler(api, catalog, pages, users, scripts, client)
 	if err != nil {
 		return nil, err
 	}

@@ -2,8 +2,6 @@ package daemon
 
 import (
 	"encoding/json"
-	"net"
-	"strings"
 	"sync"
 
 	"sojourn/actors/notify"
@@ -13,16 +11,15 @@ import (
 )
 
 // emailsConfig returns what the REST API needs to preview and test email templates.
-func (d *Daemon) emailsConfig(users userstore.ByRealm, listenAddr net.Addr) (admin.Emails, error) {
+func (d *Daemon) emailsConfig(users userstore.ByRealm) (admin.Emails, error) {
 	c := d.config
 	notifications, err := notify.LoadBuiltIn()
 	if err != nil {
 		return admin.Emails{}, err
 	}
-	_, host, _ := strings.Cut(serverBaseURL(c.HTTP, listenAddr, hostname()), "://")
 	return admin.Emails{
 		BuiltIn: builtInEmails{notifications, sync.OnceValues(builtin.LoadCatalog)},
-		Host:    host, LoginPage: loginPageURL(c.HTTP, listenAddr), User: users.Lookup,
+		Host:    d.public.fromFile.authority, LoginPage: d.public.loginPageURL, User: users.Lookup,
 		Delivery: d.emailDelivery, ServerInFile: c.Mail.Host != "", Send: d.sendEmailNow, SendThrough: d.mail.sendThrough,
 	}, nil
 }

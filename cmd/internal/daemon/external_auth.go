@@ -1,6 +1,8 @@
 package daemon
 
 import (
+	"cmp"
+	"context"
 	"crypto/rand"
 	"fmt"
 	"net"
@@ -10,10 +12,9 @@ import (
 
 	"sojourn/actors/effect"
 	"sojourn/actors/idp"
-	"sojourn/cmd/internal/config"
+	"sojourn/actors/script"
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/outbound"
-	"sojourn/http/page"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -22,38 +23,38 @@ import (
 // pool. The client may contact only the hosts in scripts.hosts, the hosts of well-known providers
 // such as Google, and this server. This server is allowed because one realm can be the identity
 // provider of another.
-func (d *Daemon) openIdentityProviders(listenAddr net.Addr) *idp.Client {
-	c := d.config
-	hosts := slices.Concat(c.Scripts.Hosts, realm.WellKnownProviderHosts())
-	if self, err := url.Parse(issuerBaseURL(c.Config, listenAddr)); err == nil && self.Host != "" {
-		if self.Port() == "" {
-			self.Host += map[string]string{"http": ":80", "https": ":443"}[self.Scheme]
-		}
-		hosts = append(hosts, self.Host)
-	}
+func (d *Daemon) openIdentityProviders() *idp.Client {
+	hosts := slices.Concat(d.config.Scripts.Hosts, realm.WellKnownProviderHosts())
 	client := d.network.NewClient(outbound.NewHosts(hosts))
 	d.addCleanup(withNilError(client.Close))
-	return idp.New(idp.Config{SendRequest: client.Call, DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr), Now: d.clock.Now})
+	send := func(ctx context.Context, r script.Request) (script.Response, error) {
+		self := hostAndPort(d.public.issuerURL())
+		if self == "" || self != hostAndPort(r.URL) {
+			return client.Call(ctx, r)
+		}
+		toSelf := d.network.NewClient(outbound.Hosts{self}) // for this request only, because the public URL can change
+		defer toSelf.Close()
+		return toSelf.Call(ctx, r)
+	}
+	return idp.New(idp.Config{SendRequest: send, DefaultRedirectURI: d.public.providerReturnURL, Now: d.clock.Now})
 }
 
-// providerRedirectURI returns the OAuth redirect URI to which external identity providers send
-// users back. Without a public URL it uses localhost instead of 127.0.0.1, because some providers
-// allow plain HTTP only for localhost.
-func providerRedirectURI(h config.HTTP, listenAddr net.Addr) string {
-	baseURL := serverBaseURL(h, listenAddr, "localhost")
-	if h.PublicURL == "" {
-		baseURL = strings.Replace(baseURL, "//127.0.0.1:", "//localhost:", 1)
+// hostAndPort returns the lowercase HOST:PORT of an HTTP or HTTPS URL, or "" if it has no host.
+func hostAndPort(rawURL string) string {
+	u, err := url.Parse(rawURL)
+	if err != nil || u.Host == "" {
+		return ""
 	}
-	return baseURL + h.Path + page.ReturnPath
+	return net.JoinHostPort(strings.ToLower(u.Hostname()), cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme]))
 }
 
 // openPushService creates the service that sends push authentication requests to phones and
 // receives their responses.
-func (d *Daemon) openPushService(users identity.Repository, listenAddr net.Addr) (err error) {
+func (d *Daemon) openPushService(users identity.Repository) (err error) {
 	c := d.config
 	d.pushes, err = effect.NewPushes(effect.PushesConfig{
 		Tokens: d.store.Tokens, Key: c.Secret.Original().Derive(secret.AnswerDigest), Users: users, Gateway: d.webhooks.Call,
-		BaseURL: serverBaseURL(c.HTTP, listenAddr, hostname()) + c.HTTP.Path, Now: d.clock.Now, Rand: rand.Reader,
+		BaseURL: d.public.apiURL, Now: d.clock.Now, Rand: rand.Reader,
 	})
 	if err != nil {
 		return fmt.Errorf("set up push notifications: %w", err)

@@ -69,12 +69,8 @@ func (d *Daemon) serverConfig(
 		Access: d.access, OnAccessDenied: d.recordAccessDenied("ForwardAuth"), ShowAccessDenied: pages.ShowProxyAccessDenied,
 	}
 	forward := handler.MountPage(api.AllRealms, guard.Serve)
-	var hsts time.Duration
-	if c.HTTP.UsesHTTPS() {
-		hsts = c.HTTP.HSTS
-	}
 	sandbox := journeytest.NewRunner(d.scripts.Run, c.Limits.RequestTime/2) // the rest of the time is for API calls
-	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), Site: deploymentSettings(c.Config).PublicOrigin, LoginPreview: pages.RenderPreview}, rand.Reader, builtin.LoadJourneys, sandbox)
+	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), LoginPreview: pages.RenderPreview}, rand.Reader, builtin.LoadJourneys, sandbox)
 	if err != nil {
 		return server.Config{}, err
 	}
@@ -96,7 +92,8 @@ func (d *Daemon) serverConfig(
 		}),
 		Routes:             handler.Endpoints(),
 		Root:               http.RedirectHandler(c.HTTP.Path+"/XUI/", http.StatusFound),
-		HSTS:               hsts,
+		HSTS:               c.HTTP.HSTS,
+		UsesHTTPS:          d.public.usesHTTPS,
 		Limits:             limits,
 		TrustTransactionID: newTransactionIDTrustCheck(catalog),
 		Log:                c.componentLog("http"),
@@ -128,7 +125,7 @@ func (d *Daemon) newPages(handler *api.Handler, catalog *catalog.Catalog, userSt
 		return nil, fmt.Errorf("derive login page key: %w", err)
 	}
 	return page.New(page.Config{
-		API: handler, FormCipher: aead, Site: deploymentSettings(d.config.Config).PublicOrigin, TreeLinks: catalog.TreeLinks,
+		API: handler, FormCipher: aead, TreeLinks: catalog.TreeLinks,
 		Client: catalog.Client, AllowedClients: newAllowedClientsLookup(catalog, userStore),
 		OnFormRejected: func(r *api.Request, cause error) {
 			req := node.Request{Headers: map[string][]string{node.TransactionHeader: {r.TransactionID()}}, ClientIP: r.ClientIP()}
@@ -145,8 +142,9 @@ func deploymentSettings(c config.Config) realm.Deployment {
 		Name: c.Cookie.Name, Secure: c.Cookie.Secure, HTTPOnly: c.Cookie.HTTPOnly, SameSite: realm.SameSite(c.Cookie.SameSite),
 		Domains: c.Cookie.Domains, LBName: c.Cookie.LBName, LBValue: c.Cookie.LBValue,
 	}
+	d.KeepsInsecureCookies = c.Cookie.IsSecureOff()
 	d.TrustsTransactionID = c.HTTP.TrustTransactionID
-	d.PublicOrigin, _ = wire.ParseOrigin(c.HTTP.PublicURL) // Site stays empty if no public URL is configured
+	d.PublicOrigin, _ = wire.ParseOrigin(c.HTTP.PublicURL) // it stays empty if no public URL is configured
 	for _, rawOrigin := range c.HTTP.Origins {
 		if origin, err := wire.ParseOrigin(rawOrigin); err == nil && !strings.HasSuffix(origin, wire.AnyPortOf("")) { // skip origins with a wildcard port, because passkeys need an exact origin
 			d.CORSOrigins = append(d.CORSOrigins, origin)
@@ -174,7 +172,7 @@ func newTransactionIDTrustCheck(catalog *catalog.Catalog) func(context.Context) 
 // newAPIHandler builds the REST API handler, and connects each API module to the components that it
 // needs.
 func (d *Daemon) newAPIHandler(
-	catalog *catalog.Catalog, userStore userstore.ByRealm, transactions *effect.Transactions, clientIP func(*http.Request) string, listenAddr net.Addr,
+	catalog *catalog.Catalog, userStore userstore.ByRealm, transactions *effect.Transactions, clientIP func(*http.Request) string,
 ) (*api.Handler, error) {
 	c := d.config
 	shared := deploymentSettings(c.Config)
@@ -183,7 +181,7 @@ func (d *Daemon) newAPIHandler(
 	for i, s := range c.Secret.Accepted() {
 		operatorTokens[i] = api.OperatorToken(s.OperatorToken().Reveal())
 	}
-	emails, err := d.emailsConfig(userStore, listenAddr)
+	emails, err := d.emailsConfig(userStore)
 	if err != nil {
 		return nil, err
 	}
@@ -242,7 +240,7 @@ func (d *Daemon) newAPIHandler(
 			Stream:   server.Stream,
 			Exported: d.audit.LogUserExport,
 
-			Invitations:   d.invitationsConfig(listenAddr),
+			Invitations:   d.invitationsConfig(),
 			PreviewClaims: d.previewClaims,
 		},
 		groups.Config{Groups: d.groups, User: d.users.Identity, Clients: catalog.ActiveClients},
@@ -261,7 +259,8 @@ func (d *Daemon) newAPIHandler(
 			DefaultJourney:     defaultJourneyDocuments,
 			InitialKeys:        d.keys.InitialKeys,
 			NodeTypes:          nodes.Builtin(),
-			DefaultRedirectURI: providerRedirectURI(c.HTTP, listenAddr),
+			DefaultRedirectURI: d.public.providerReturnURL,
+			ProbeURL:           d.probePublicURL,
 			CheckProvider:      d.providers.Check,
 			ProviderTrials:     admin.ProviderTrials{Runner: trialRunner{d.dryRunner, d.clock.Now}, Key: c.Secret.Original().Derive(secret.AnswerDigest)},
 			Emails:             emails,
@@ -275,6 +274,7 @@ func (d *Daemon) newAPIHandler(
 			Keys:    d.keys,
 			Backups: recordedBackups{backups, d},
 			Setup:   setupChecker{d, catalog}.checkSetup,
+			Prove:   d.proveCluster,
 			Logins:  loginQueries{Cluster: d.logins, members: d.newMemberAdmin(), now: d.clock.Now},
 			Traffic: d.newMemberAdmin().countTraffic,
 			Build:   c.Build,

@@ -1,13 +1,11 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"strings"
 	"sync"
 
@@ -36,7 +34,7 @@ func (d *Daemon) openMailer(nodeServers smtp.AllowlistDialer) (effect.Mailer, er
 	if _, isSystem := d.config.Net.(systemNet); !isSystem {
 		settings.Dial = func(ctx context.Context, _, addr string) (net.Conn, error) { return d.config.Net.Dial(ctx, addr) }
 	}
-	if d.mail, err = newMailTransport(settings, d.store.LastKnownDocument); err != nil {
+	if d.mail, err = newMailTransport(settings, d.public, d.hosts); err != nil {
 		return nil, fmt.Errorf("start email sender: %w", err)
 	}
 	c := outbox.Config{
@@ -145,34 +143,4 @@ func CheckSMTP(ctx context.Context, c config.Config) error {
 		return err
 	}
 	return smtp.Probe(ctx, settings)
-}
-
-// serverBaseURL returns the URL at which clients reach this server. Without a configured public
-// URL, it builds the URL from the listen address, and uses fallbackHost if the server listens on
-// all interfaces.
-func serverBaseURL(h config.HTTP, listenAddr net.Addr, fallbackHost string) string {
-	if h.PublicURL != "" {
-		return h.PublicURL
-	}
-	scheme := "http://"
-	if h.TLSCert != "" {
-		scheme = "https://"
-	}
-	host, _, _ := net.SplitHostPort(h.Addr)
-	if ip := net.ParseIP(host); host == "" || ip.IsUnspecified() {
-		host = fallbackHost
-	}
-	_, boundPort, _ := net.SplitHostPort(listenAddr.String())
-	return scheme + net.JoinHostPort(host, boundPort)
-}
-
-// loginPageURL returns the URL of this server's login page, to which emailed links point.
-func loginPageURL(h config.HTTP, listenAddr net.Addr) string {
-	return serverBaseURL(h, listenAddr, hostname()) + h.Path + "/XUI/"
-}
-
-// hostname returns this machine's host name, or "localhost" if the name is unavailable.
-func hostname() string {
-	name, _ := os.Hostname()
-	return cmp.Or(name, "localhost")
 }

@@ -2,10 +2,9 @@ package daemon
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
-	"sync/atomic"
 
 	"sojourn/http/service/config"
 	"sojourn/internal/mail"
@@ -16,10 +15,9 @@ import (
 // mailTransport sends through the SMTP server of the configuration file, or else through the stored one. It
 // implements outbox.Transport.
 type mailTransport struct {
-	fromFile smtp.Config
-	// read returns this member's copy of a document, so that finding the server never waits for the cluster.
-	read    realm.DocumentGetter
-	current atomic.Pointer[mailServer]
+	fromFile *mailServer
+	public   *publicURL
+	current  derived[*mailServer]
 }
 
 // mailServer is the SMTP server that is in effect. Its Host is empty if there is none.
@@ -30,27 +28,39 @@ type mailServer struct {
 	stored json.RawMessage
 }
 
-func newMailTransport(fromFile smtp.Config, read realm.DocumentGetter) (*mailTransport, error) {
-	t := &mailTransport{fromFile: fromFile, read: read}
-	s, err := t.newServer(nil)
-	t.current.Store(s)
+func newMailTransport(fromFile smtp.Config, public *publicURL, hosts *storedHosts) (t *mailTransport, err error) {
+	t = &mailTransport{fromFile: &mailServer{Config: fromFile}, public: public}
+	t.current.hosts = hosts
+	t.current.compute = t.loadServer
+	t.fromFile.sender, err = smtp.New(fromFile)
 	return t, err
 }
 
-func (t *mailTransport) newServer(stored json.RawMessage) (s *mailServer, err error) {
-	s = &mailServer{Config: t.fromFile, stored: stored}
-	if stored != nil {
-		if s.Config, err = t.withServer(stored); err != nil {
+func (t *mailTransport) loadServer(previous *mailServer) (s *mailServer, err error) {
+	s = &mailServer{}
+	if t.fromFile.Host == "" {
+		if s.stored, err = t.current.hosts.body(realm.KindMailServer); err != nil {
 			return nil, err
 		}
+	}
+	if s.Config, err = t.withServer(s.stored); err != nil {
+		return nil, err
+	}
+	if previous = cmp.Or(previous, t.fromFile); bytes.Equal(s.stored, previous.stored) && s.HeloName == previous.HeloName {
+		return previous, nil
 	}
 	s.sender, err = smtp.New(s.Config)
 	return s, err
 }
 
 // withServer returns the settings for a stored server, which has neither the credentials nor the CAs of the file's.
+// For nil, it returns the file's.
 func (t *mailTransport) withServer(stored json.RawMessage) (smtp.Config, error) {
-	c := t.fromFile
+	c := t.fromFile.Config
+	c.HeloName = t.public.host()
+	if stored == nil {
+		return c, nil
+	}
 	c.OAuth = nil
 	c.RootCAs = c.JourneyRootCAs
 	return config.WithMailServer(c, stored)
@@ -58,20 +68,8 @@ func (t *mailTransport) withServer(stored json.RawMessage) (smtp.Config, error) 
 
 // server returns the server that is in effect. That stays the previous one if the stored one cannot be read.
 func (t *mailTransport) server() *mailServer {
-	previous := t.current.Load()
-	if t.fromFile.Host != "" {
-		return previous
-	}
-	d, err := t.read(realm.KindMailServer, realm.Root, realm.DocumentMailServer)
-	if err != nil && !errors.Is(err, realm.ErrNoDocument) || bytes.Equal(d.Body, previous.stored) {
-		return previous
-	}
-	s, err := t.newServer(d.Body)
-	if err != nil {
-		return previous
-	}
-	t.current.Store(s)
-	return s
+	s, _ := t.current.get()
+	return cmp.Or(s, t.fromFile)
 }
 
 func (t *mailTransport) Route(m mail.Message) (string, error) { return t.server().sender.Route(m) }

@@ -82,7 +82,7 @@ func TestSMTPPasswordGoesOnlyToItsServer(t *testing.T) {
 			t.Errorf("a response has the password, or lacks the server: %s", a.text)
 		}
 	}
-	if d, err := s.store.Document(t.Context(), realm.KindMailServer, realm.Root, realm.DocumentMailServer); err != nil || !strings.Contains(string(d.Body), "s3cret") {
+	if d, err := s.store.Document(t.Context(), realm.KindMailServer, realm.Root, realm.DocumentDefault); err != nil || !strings.Contains(string(d.Body), "s3cret") {
 		t.Errorf("changing the sender has lost the password: %s %v", d.Body, err)
 	}
 	for _, request := range [][2]string{{http.MethodPut, mailServerPath}, {http.MethodPost, mailServerPath + "?_action=test&to=a@example.com"}} {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"strings"
 	"time"
 
 	"sojourn/actors/account"
@@ -22,18 +20,17 @@ import (
 
 // openNotifier creates the service that emails users about security-relevant changes to their accounts,
 // and about invitations. Call it after openMailer.
-func (d *Daemon) openNotifier(catalog *catalog.Catalog, listenAddr net.Addr) error {
+func (d *Daemon) openNotifier(catalog *catalog.Catalog) error {
 	c := d.config
 	destination := func() string {
 		server, _ := d.outbox.Route(mail.Message{}) // empty if there is no SMTP server
 		return server
 	}
-	_, site, _ := strings.Cut(serverBaseURL(c.HTTP, listenAddr, hostname()), "://")
 	var err error
 	d.notifier, err = notify.New(notify.Config{
 		Prepare: d.jobs.Prepare, Destination: destination, Now: d.clock.Now,
 		Settings: catalog.SettingsIncludingInactive, Document: d.store.Document, Value: catalog.LookupPlaceholder,
-		Site: site, UserSuffix: c.UserSuffix, Log: c.componentLog("notifications"),
+		Site: d.public.fromFile.authority, UserSuffix: c.UserSuffix, Log: c.componentLog("notifications"),
 	})
 	if err != nil {
 		return fmt.Errorf("start security notifications: %w", err)
@@ -57,9 +54,9 @@ func (d *Daemon) composeEmail(ctx context.Context, j job.Job) (mail.Message, err
 }
 
 // invitationsConfig returns what the REST API needs to invite users.
-func (d *Daemon) invitationsConfig(listenAddr net.Addr) users.Invitations {
+func (d *Daemon) invitationsConfig() users.Invitations {
 	return users.Invitations{
-		LoginPage: loginPageURL(d.config.HTTP, listenAddr), CanEmail: d.canSendEmail, PrepareEmail: d.prepareInvitation, Delivery: d.findInvitationDelivery,
+		LoginPage: d.public.loginPageURL, CanEmail: d.canSendEmail, PrepareEmail: d.prepareInvitation, Delivery: d.findInvitationDelivery,
 	}
 }
 

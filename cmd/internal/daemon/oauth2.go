@@ -1,12 +1,10 @@
 package daemon
 
 import (
-	"net"
 	"net/http"
 
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
-	"sojourn/cmd/internal/config"
 	"sojourn/http/api"
 	"sojourn/http/oauth2"
 	"sojourn/http/outbound"
@@ -16,10 +14,10 @@ import (
 
 // newOAuthHandler returns the HTTP handler for the OAuth 2.0 and OpenID Connect endpoints.
 func (d *Daemon) newOAuthHandler(
-	handler *api.Handler, catalog *catalog.Catalog, pages *page.Pages, users userstore.ByRealm, scripts *effect.Scripts, client *outbound.Client, listenAddr net.Addr,
+	handler *api.Handler, catalog *catalog.Catalog, pages *page.Pages, users userstore.ByRealm, scripts *effect.Scripts, client *outbound.Client,
 ) (http.Handler, error) {
 	provider, err := oauth2.New(oauth2.Config{
-		Site: issuerBaseURL(d.config.Config, listenAddr), Clients: allClients{catalog, d.clients}, Grants: d.grants, Logouts: d.logouts, Signer: d.keys, Sessions: d.sessions, Pages: pages, Activity: d.logins.Clients, Call: client.Call,
+		Site: d.public.issuerURL, Clients: allClients{catalog, d.clients}, Grants: d.grants, Logouts: d.logouts, Signer: d.keys, Sessions: d.sessions, Pages: pages, Activity: d.logins.Clients, Call: client.Call,
 		User: users.Lookup, Access: d.access, OnAccessDenied: d.recordAccessDenied("OAuth"), OnAuthorized: d.recordAuthorization,
 		Dynamic: d.clients, OnRegistered: d.recordRegistration,
 		Claims: effect.ClaimsRunner{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.LoadScript}.Claims,
@@ -44,13 +42,4 @@ func (d *Daemon) authenticateService(r *api.Request) (api.Service, error) {
 		return api.Service{}, err
 	}
 	return api.Service{CallerID: home.ClientUniversalID(c.ID, d.config.UserSuffix), Realm: home, Role: c.ServiceRole()}, nil
-}
-
-// issuerBaseURL returns the base URL of the OpenID Connect issuer. It returns "" for a cluster
-// without a public URL, because each member would then report a different issuer.
-func issuerBaseURL(c config.Config, listenAddr net.Addr) string {
-	if c.HTTP.PublicURL == "" && c.Cluster.Addr != "" {
-		return ""
-	}
-	return serverBaseURL(c.HTTP, listenAddr, "127.0.0.1")
 }

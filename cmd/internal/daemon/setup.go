@@ -21,12 +21,15 @@ type setupChecker struct {
 
 func (s setupChecker) checkSetup(ctx context.Context) (wire.Setup, error) {
 	c := s.daemon.config
-	setup := wire.Setup{PublicURL: deploymentSettings(c.Config).PublicOrigin, Email: s.daemon.canSendEmail()}
+	setup := wire.Setup{Email: s.daemon.canSendEmail()}
+	setup.InFile = wire.SetupInFile{PublicURL: c.HTTP.PublicURL != "", CookieDomains: len(c.Cookie.Domains) > 0}
 	setup.Certificate = s.daemon.describeACME()
 	settings, err := s.catalog.Settings(ctx, realm.Root)
 	if err != nil {
 		return setup, err
 	}
+	setup.PublicURL = settings.Deployment.PublicOrigin
+	setup.CookieDomains = settings.Deployment.Cookies.Domains
 	setup.AdministratorMFA = settings.MFA.IsRequired(realm.Administrator, nil)
 	if setup.Application, err = s.hasAnyClient(ctx); err != nil {
 		return setup, err

@@ -18,7 +18,7 @@ import (
 type configuredValues struct {
 	dir  string
 	log  *slog.Logger
-	host string // host name from the public URL; empty if that is not configured
+	host func() string // returns the host name in the public URL, or ""
 }
 
 // resolvePlaceholder returns the value of a placeholder in a node's configuration, such as
@@ -34,8 +34,8 @@ func (v configuredValues) resolvePlaceholder(name string) (string, bool) {
 	if value, ok := v.readValueFile(name); ok {
 		return value, true
 	}
-	if name == "am.server.fqdn" && v.host != "" {
-		return v.host, true
+	if name == "am.server.fqdn" && v.host() != "" {
+		return v.host(), true
 	}
 	return "", false
 }

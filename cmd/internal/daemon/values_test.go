@@ -22,7 +22,7 @@ func TestOperatorValues(t *testing.T) {
 	t.Setenv("ESV_MAIL_HOST", "mail.example.com")
 	t.Setenv("AM_SERVER_FQDN", "am")
 	t.Setenv("OTHER", "x")
-	v := configuredValues{folder, slog.New(slog.DiscardHandler), "login.example.com"}
+	v := configuredValues{folder, slog.New(slog.DiscardHandler), func() string { return "login.example.com" }}
 	for name, want := range map[string][3]string{ // as a variable, a placeholder, a secret
 		"esv.mail.host":     {"mail.example.com", "mail.example.com", ""},
 		"esv.mail-host":     {"mail.example.com", "mail.example.com", ""},
@@ -42,7 +42,7 @@ func TestOperatorValues(t *testing.T) {
 			t.Errorf("%q is %q, want %q", name, got, want)
 		}
 	}
-	if host, _ := (configuredValues{host: "login.example.com"}).resolvePlaceholder("am.server.domain"); host != "" {
+	if host, _ := (configuredValues{host: v.host}).resolvePlaceholder("am.server.domain"); host != "" {
 		t.Errorf("an unknown placeholder resolved to %q", host)
 	}
 	t.Setenv("AM_SERVER_FQDN", "")

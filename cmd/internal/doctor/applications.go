@@ -10,7 +10,7 @@ func CheckPublicURL(c config.Config) Finding {
 	case c.HTTP.PublicURL != "":
 		return newFinding(check, "applications reach this server at %s", c.HTTP.PublicURL)
 	case c.Cluster.Addr != "":
-		return newFinding(check, "OpenID Connect is unavailable, because a cluster needs one public URL").withRemedy(Warning, "set http.publicURL to the same value on all members")
+		return newFinding(check, "OpenID Connect is unavailable, because a cluster needs one public URL").withRemedy(Warning, "set http.publicURL to the same value on all members, or set the URL in the admin console and pass --server to check it")
 	}
 	return newFinding(check, "http.publicURL is not set, so applications use this server's listen address")
 }

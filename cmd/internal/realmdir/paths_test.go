@@ -93,6 +93,10 @@ func specimens() (all []specimen) {
 		body := `{"host":"smtp.example.com","from":"a@example.com","user":"a",` + more + `}`
 		return newSpecimen(realm.KindMailServer, "default", "PUT /realm-config/mailServers/default", body, "mailServers: {default: "+body+"}")
 	}, `"password":"b"`, `"password":"&{esv.unset}"`, `"port":"high"`, `"tls":"none"`, `"pasword":"b"`)
+	add(func(more string) specimen {
+		body := `{"url":"https://login.example.com` + more + `}`
+		return newSpecimen(realm.KindPublicURL, "default", "PUT /realm-config/publicUrls/default", body, "publicUrls: {default: "+body+"}")
+	}, `/","cookieDomains":["example.com"]`, `/am"`, `","cookieDomains":["exmaple.com"]`, `","cookieDomains":["com"]`, `","cookieDomain":[]`)
 	add(func(body string) specimen {
 		return newSpecimen(realm.KindEmailTemplate, "hi", "PUT /realm-config/emailTemplates/hi", body, "emailTemplates: {hi: "+body+"}")
 	}, `{"subject":{"en":"Hi"},"message":{"en":"Hi"}}`, `{"subject":7,"message":{"en":"Hi"}}`)

@@ -181,6 +181,7 @@ const (
 	UserMark     Purpose = "sojourn/1/user-mark"
 	Jobs         Purpose = "sojourn/1/job-payload"
 	ACME         Purpose = "sojourn/1/acme"
+	ClusterProof Purpose = "sojourn/1/cluster-proof"
 	LocalTLS     Purpose = "sojourn/1/local-tls"
 )
 

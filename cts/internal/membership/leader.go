@@ -56,7 +56,7 @@ func (c *Cluster) leadershipLoop() {
 // applied, and then enables writes and read leases. In a new cluster, that entry sets the cluster
 // ID.
 func (c *Cluster) becomeLeader(term uint64) error {
-	id, err := c.readClusterID()
+	id, err := c.ReadID()
 	if err != nil {
 		return err
 	}
@@ -103,8 +103,8 @@ func (c *Cluster) startGrantingLeases() {
 	}
 }
 
-// readClusterID returns the cluster ID from the local database, or zero if it is not set yet.
-func (c *Cluster) readClusterID() (id [16]byte, err error) {
+// ReadID returns the cluster ID from the local database, or zero if it is not set yet.
+func (c *Cluster) ReadID() (id [16]byte, err error) {
 	value, _, err := c.readKey(record.ClusterKey())
 	copy(id[:], value)
 	return id, err
@@ -123,7 +123,7 @@ func (c *Cluster) readKey(key []byte) (value []byte, ok bool, err error) {
 // new cluster is still waiting for its expected voters.
 func (c *Cluster) announceClusterIDLoop() {
 	for {
-		id, err := c.readClusterID()
+		id, err := c.ReadID()
 		if known := c.id.Load(); err == nil && id != [16]byte{} && (known == nil || *known != id) {
 			c.id.Store(&id)
 			if epoch := c.opts.Raft.Epoch(); epoch != 0 { // announced first, or the others would take this member for a fenced one

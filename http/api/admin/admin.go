@@ -56,9 +56,10 @@ type Config struct {
 	Attachments Attachments
 	// NodeTypes is the registry of the node types that journeys can use.
 	NodeTypes *node.Registry
-	// DefaultRedirectURI is the OAuth redirect URI for external identity providers that do not
+	// DefaultRedirectURI returns the OAuth redirect URI for external identity providers that do not
 	// configure one.
-	DefaultRedirectURI string
+	DefaultRedirectURI func() string
+	ProbeURL           URLProber
 	// CheckProvider reads an identity provider's discovery document. invalid is true if the error
 	// proves the provider's settings wrong. The client receives the error's message.
 	CheckProvider func(context.Context, *realm.IdentityProvider) (invalid bool, err error)
@@ -99,6 +100,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 		api.Operation{Method: "GET", Path: treesPath + "nodes/{type}", Run: c.listNodesOfType},
 		api.Operation{Method: "POST", Path: treesPath + "nodes/{type}", Action: "create", Run: nodes.create},
 		api.Operation{Method: "GET", Path: "sojourn/changes", Run: c.listChanges},
+		api.Operation{Method: "POST", Path: "publicUrls/{id}", Action: "test", Run: c.testPublicURL},
 	)
 	for _, path := range []string{treesPath + "nodes/{type}/{id}", treesPath + "nodes/{type}/{version}/{id}"} {
 		realmOps = append(realmOps,

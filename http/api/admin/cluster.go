@@ -24,6 +24,8 @@ type Cluster struct {
 	Build   Build
 	// Setup reports which steps of setting up a new installation are done.
 	Setup func(context.Context) (wire.Setup, error)
+	// Prove returns a value that only this cluster can derive from the challenge, and that grants nothing. It is required.
+	Prove func(challenge string) (string, error)
 	// Traffic sums the counts of a journey over the members. It is required if Logins is set.
 	Traffic func(context.Context, logbook.TrafficQuery) (logbook.Traffic, error)
 	// RealmCreated returns when a realm was created, or the zero time. It is required if Logins is set.

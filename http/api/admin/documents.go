@@ -128,7 +128,10 @@ func (h documentHandler) save(r *api.Request, d realm.Document, p realm.Precondi
 	}
 	return h.apply(r, func(c Config, tx *config.Tx) error {
 		if h.prepare == nil {
-			return tx.Put(r.Context(), d, p)
+			if err := tx.Put(r.Context(), d, p); err != nil {
+				return err
+			}
+			return c.authorizeHosts(r, tx)
 		}
 		return tx.Update(r.Context(), d, p, func(draft config.Draft) (json.RawMessage, error) { return h.prepare(c, r, draft) })
 	})
@@ -180,8 +183,11 @@ func (h documentHandler) deleteNamed(r *api.Request) (realm.Document, error) {
 	if err := h.Service.Writable(h.kind); err != nil {
 		return realm.Document{}, err
 	}
-	result, err := h.apply(r, func(_ Config, tx *config.Tx) error {
-		return tx.Delete(r.Context(), realm.Document{Kind: h.kind, Realm: r.Realm, ID: api.ResourceName(r)}, p)
+	result, err := h.apply(r, func(c Config, tx *config.Tx) error {
+		if err := tx.Delete(r.Context(), realm.Document{Kind: h.kind, Realm: r.Realm, ID: api.ResourceName(r)}, p); err != nil {
+			return err
+		}
+		return c.authorizeHosts(r, tx)
 	})
 	return result.Document, err
 }

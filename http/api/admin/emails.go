@@ -39,10 +39,12 @@ type BuiltInEmails interface {
 // Emails holds the dependencies for previewing and testing email templates.
 type Emails struct {
 	BuiltIn BuiltInEmails
-	// Host is the server's public host name, and LoginPage the URL that a sample link points to.
-	Host, LoginPage string
-	Delivery        func() wire.EmailDelivery
-	ServerInFile    bool // see wire.EmailOverview
+	// Host is the server's host name if there is no public URL.
+	Host string
+	// LoginPage returns the URL that a sample link points to.
+	LoginPage    func() string
+	Delivery     func() wire.EmailDelivery
+	ServerInFile bool // see wire.EmailOverview
 	// Send delivers an email without queueing it. The caller of the API receives the error's message.
 	Send func(context.Context, mail.Message) error
 	// SendThrough is like Send, with the given document of realm.KindMailServer.
@@ -116,7 +118,7 @@ func (h emailHandler) composeDraft(r *api.Request) (draft wire.EmailDraft, m mai
 		template.From = ""
 	}
 	values := h.BuiltIn.SampleValues(draft.Language, r.Now)
-	values[mail.LinkVariable] = mail.Secret(h.LoginPage)
+	values[mail.LinkVariable] = mail.Secret(h.LoginPage())
 	languages := []string{draft.Language, template.DefaultLocale}
 	return draft, template.Compose("", mail.Content{
 		Brand: mail.NewBrand(r.Settings, h.Host), Values: values, LinkLifetime: sampleLinkLifetime,

@@ -20,7 +20,7 @@ func (c Config) checkLockout(r *api.Request, realmName realm.Name, before, after
 	}
 	check := lockoutCheck{Config: c, r: r, realm: realmName, before: before, after: after}
 	for _, find := range []func() (string, error){
-		check.findCookieRisk, check.findJourneyRisk, check.findSecondFactorRisk, check.findDisabledJourneyRisk, check.findFirstFactorRisk,
+		check.findPublicURLRisk, check.findCookieRisk, check.findJourneyRisk, check.findSecondFactorRisk, check.findDisabledJourneyRisk, check.findFirstFactorRisk,
 		check.findCallerRisk, check.findOthersRisk,
 	} {
 		switch risk, err := find(); {
@@ -47,15 +47,12 @@ type lockoutCheck struct {
 func (c lockoutCheck) findCookieRisk() (string, error) {
 	before, after := c.before.Deployment.Cookies, c.after.Deployment.Cookies
 	host := strings.ToLower((&url.URL{Host: c.r.HTTP.Host}).Hostname())
-	coversHost := func(domain string) bool {
-		return strings.HasSuffix("."+host, "."+strings.ToLower(strings.TrimPrefix(domain, ".")))
-	}
 	switch {
 	case after.Name != before.Name:
 		return "A new cookie name signs out every user, including you", nil
-	case after.Secure && !before.Secure && c.r.HTTP.TLS == nil && !strings.HasPrefix(c.after.Deployment.PublicOrigin, "https:"):
+	case after.Secure && !before.Secure && c.r.HTTP.TLS == nil && !c.after.Deployment.HasHTTPSOrigin():
 		return "Browsers send a Secure cookie only over HTTPS, so users could not sign in over plain HTTP", nil
-	case len(after.Domains) > 0 && !slices.Equal(after.Domains, before.Domains) && !slices.ContainsFunc(after.Domains, coversHost):
+	case len(after.Domains) > 0 && !slices.Equal(after.Domains, before.Domains) && !realm.CookieDomainsCover(after.Domains, host):
 		return "None of the cookie domains covers " + host + ", so users could not sign in at this host", nil
 	}
 	return "", nil

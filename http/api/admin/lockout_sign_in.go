@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/url"
@@ -24,10 +25,7 @@ func (c lockoutCheck) findSecondFactorRisk() (string, error) {
 	needsPasskeys := func(s *realm.Settings) bool {
 		return s.MFA.IsRequiredForAnyUser() && (s.MFA.RequirePasskey || s.SignIn.IsDisabled(app))
 	}
-	host := (&url.URL{Host: c.r.HTTP.Host}).Hostname()
-	if public, err := url.Parse(c.after.Deployment.PublicOrigin); err == nil && public.Host != "" {
-		host = public.Hostname()
-	}
+	host := cmp.Or(c.after.Deployment.PublicHost(), (&url.URL{Host: c.r.HTTP.Host}).Hostname())
 	switch {
 	case !needsPasskeys(c.after), needsPasskeys(c.before) && !c.disables(passkey):
 	case c.after.SignIn.IsDisabled(passkey):

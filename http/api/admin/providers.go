@@ -31,7 +31,7 @@ func (c Config) providerOperations() []api.Operation {
 // getProviderService responds with PingAM's SocialIdentityProviders service, which in Sojourn
 // always exists and is enabled.
 func (c Config) getProviderService(r *api.Request) error {
-	return r.WriteOK(append(wire.AppendString(append(r.Buf[:0], `{"_id":"","enabled":true,"defaultRedirectURI":`...), c.DefaultRedirectURI), '}'))
+	return r.WriteOK(append(wire.AppendString(append(r.Buf[:0], `{"_id":"","enabled":true,"defaultRedirectURI":`...), c.DefaultRedirectURI()), '}'))
 }
 
 // renderProvider converts a stored identity provider to PingAM's JSON format.

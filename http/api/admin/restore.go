@@ -251,7 +251,7 @@ func (rr *realmRestorer) eachUserBatch(realmName realm.Name, visit func([]identi
 // documentKinds returns the kinds of documents to restore from a backup. The stored
 // snapshots of journey versions are left untouched, because logins in progress still need them.
 func (rr *realmRestorer) documentKinds() []realm.DocumentKind {
-	kinds := append(rr.Service.Kinds.OfRealms(), realm.KindRegistration)
+	kinds := append(rr.Service.Kinds.Portable(), realm.KindRegistration)
 	if rr.rootRealm == realm.Root {
 		kinds = append(kinds, realm.KindGlobal)
 	}

@@ -19,6 +19,7 @@ func (c Cluster) serverInfoEndpoint() api.Endpoint {
 	return api.Endpoint{Name: "serverinfo", Versions: []string{"1.1"}, Operations: []api.Operation{
 		{Method: "GET", Path: "*", Access: api.Anyone, Run: getServerInfo},
 		{Method: "GET", Path: "cookieDomains", Access: api.Anyone, Run: getCookieDomains},
+		{Method: "GET", Path: "proof", Access: api.Anyone, Run: c.getProof},
 		{Method: "GET", Path: "version", Access: api.AnySession, UnauthenticatedErr: errNoSession, Run: c.getVersion},
 	}}
 }

@@ -138,18 +138,21 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 			AdmitLogin:        func(context.Context) bool { return true },
 		},
 		Session: session.Config{Store: r.Store, Users: r.Users, RevokeAll: userService.Editor.RevokeAll, Changes: sessions.NewFeed(1), Ready: r.Ready, BeginStream: beginCanceledStream},
-		Users:   users.Config{Service: userService, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Clients: r.Docs.clients, PreviewClaims: previewSubject, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported},
+		Users:   users.Config{Service: userService, Sessions: r.Store, Grants: r.Grants, Client: r.Grants.Client, Clients: r.Docs.clients, PreviewClaims: previewSubject, Rand: rand.Reader, Stream: r.Users.Stream, Exported: r.Users.Exported, Invitations: users.Invitations{LoginPage: loginPage}},
 		Groups:  groups.Config{Groups: groupService, User: userService.Identity, Clients: r.Docs.clients},
 		Admin: admin.Config{
 			SignIn:  plainSignIn{},
 			Service: r.Service, Attachments: r.Docs, Users: writer, Realms: realmDeleter{r}, Archive: &Backup{}, Logouts: noLogouts{}, Jobs: noJobs{}, Changes: r.Changes, Clients: r.Clients,
-			NodeTypes:     nodes.Builtin(),
-			CheckProvider: func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
-			CheckScript:   acceptAllScripts, CheckDraft: acceptAllScripts,
+			NodeTypes:          nodes.Builtin(),
+			DefaultRedirectURI: func() string { return "https://login.example.com/am/XUI/return" },
+			ProbeURL:           func(context.Context, string) error { return nil },
+			CheckProvider:      func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
+			CheckScript:        acceptAllScripts, CheckDraft: acceptAllScripts,
 			ProviderTrials: admin.ProviderTrials{Runner: echoTrials{}, Key: []byte("test")},
-			Emails:         admin.Emails{BuiltIn: builtInEmails{}, Host: "login.example.com", LoginPage: "https://login.example.com/am/XUI/", Delivery: func() wire.EmailDelivery { return wire.DeliveryNone }, User: r.Users.Identity},
+			Emails:         admin.Emails{BuiltIn: builtInEmails{}, Host: "login.example.com", LoginPage: loginPage, Delivery: func() wire.EmailDelivery { return wire.DeliveryNone }, User: r.Users.Identity},
 		},
 		Ops: admin.Cluster{
+			Prove:        func(challenge string) (string, error) { return challenge, nil },
 			User:         r.Users.Identity,
 			RealmCreated: func(context.Context, realm.Name) (time.Time, error) { return time.Time{}, nil },
 			Health:       r, Members: r.Members, Keys: r.Keyring, Backups: r,
@@ -251,3 +254,5 @@ func previewSubject(_ *api.Request, _ *realm.Client, user identity.Identity, _ s
 	token, err := json.Marshal(map[string]string{"sub": user.Name})
 	return wire.ClaimsPreview{Allowed: true, Scopes: []string{"openid"}, IDToken: token}, err
 }
+
+func loginPage() string { return "https://login.example.com/am/XUI/" }

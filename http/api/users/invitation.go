@@ -22,8 +22,8 @@ import (
 
 // Invitations holds what the invite action needs.
 type Invitations struct {
-	// LoginPage is the URL of the server's login page, for realms without a custom login page.
-	LoginPage string
+	// LoginPage returns the URL of the server's login page, for realms without a custom login page.
+	LoginPage func() string
 	// CanEmail reports whether the server can send email. Nil means that it cannot.
 	CanEmail func() bool
 	// PrepareEmail returns the job that emails an invitation's link.
@@ -95,7 +95,7 @@ func (c Config) issueInvitation(r *api.Request, user identity.Identity, role rea
 	if err != nil {
 		return err
 	}
-	link, err := journey.Link{Realm: r.Realm, ID: journey.SuspendedID(suspendedID), Goto: request.Goto}.URL(cmp.Or(r.Settings.LoginPage, c.Invitations.LoginPage))
+	link, err := journey.Link{Realm: r.Realm, ID: journey.SuspendedID(suspendedID), Goto: request.Goto}.URL(cmp.Or(r.Settings.LoginPage, c.Invitations.LoginPage()))
 	if err != nil {
 		return api.Error{Status: http.StatusConflict, Message: err.Error()}
 	}

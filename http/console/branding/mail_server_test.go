@@ -26,7 +26,7 @@ func TestSMTPServerIsSavedOnlyIfItsTestPasses(t *testing.T) {
 	})
 	expectStored := func(want string) {
 		t.Helper()
-		if got := storedDocument(s, realm.KindMailServer, realm.DocumentMailServer); got != want {
+		if got := storedDocument(s, realm.KindMailServer, realm.DocumentDefault); got != want {
 			t.Errorf("the stored server is %s, want %s", got, want)
 		}
 	}

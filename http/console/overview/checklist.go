@@ -43,7 +43,8 @@ func newChecklist(r *ui.Request, setup wire.Setup) *checklist {
 	list := &checklist{IsOpen: !setup.Application || !setup.AdministratorMFA && setup.LastBackup == nil, Steps: []setupStep{
 		{
 			Title: "Set the public URL", IsDone: setup.PublicURL != "", Setting: "http.publicURL",
-			Help: "Tokens, passkeys and links in emails depend on it. Set it in each member's configuration file, and restart the member.",
+			Help:   "Tokens, passkeys and links in emails depend on it.",
+			Action: ui.Link{Text: "Set the public URL", URL: r.URL("/public-url")},
 		},
 		{
 			Title: "Set up email", IsDone: setup.Email, Setting: "mail.host",

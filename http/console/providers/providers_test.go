@@ -27,7 +27,6 @@ const (
 
 func newServer(t testing.TB) (*consoletest.Server, *consoletest.Browser) {
 	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{providers.Screen(loadProviderJourney)}, API: func(c *apitest.Config) {
-		c.Admin.DefaultRedirectURI = "https://login.example.com/am/XUI/return"
 		c.Admin.CheckProvider = func(_ context.Context, p *realm.IdentityProvider) (bool, error) {
 			if issuer, found := strings.CutSuffix(p.Issuer, "/"); found {
 				return true, fmt.Errorf("the discovery document has the issuer %q", issuer)

@@ -102,7 +102,7 @@ func TestInviteAll(t *testing.T) {
 	var sent []string
 	hasSMTP := false
 	s := newServerWith(t, func(c *apitest.Config) {
-		c.Users.Invitations.LoginPage = "https://login.example.com/am/XUI/"
+		c.Users.Invitations.LoginPage = func() string { return "https://login.example.com/am/XUI/" }
 		c.Users.Invitations.CanEmail = func() bool { return hasSMTP }
 		c.Users.Invitations.PrepareEmail = func(user identity.Identity, _ account.Invitation, _ mail.Secret, _ time.Duration, _ string) (token.Put, error) {
 			sent = append(sent, user.Name)

@@ -83,7 +83,9 @@ func TestSignInStatusAndSuggestedAction(t *testing.T) {
 		{withAttribute(string(factor.OATH), `{"uuid":"`+factor.Missing().UUID+`"}`), "cannot sign in: a second factor", "Allow sign-in without it", "Bob Lee can sign in"},
 		{func(u *identity.Identity) { u.InDirectory, u.Directory.AccountExpired = true, true }, "cannot sign in: the account has expired", "", ""},
 	} {
-		s := newServerWith(t, func(c *apitest.Config) { c.Users.Invitations.LoginPage = "https://login.example.com/am/XUI/" })
+		s := newServerWith(t, func(c *apitest.Config) {
+			c.Users.Invitations.LoginPage = func() string { return "https://login.example.com/am/XUI/" }
+		})
 		s.AddUser("/", "bob", "", tc.edit)
 		page := s.SignIn("/", "chief").Get("?user=bob").Expect(http.StatusOK, "Bob Lee "+tc.verdict)
 		if buttons := primary.FindAllString(page.HTML, -1); len(buttons) != min(1, len(tc.fix)) {
@@ -140,7 +142,7 @@ func TestInviteUser(t *testing.T) {
 	for _, hasSMTP := range []bool{true, false} {
 		var sent []string
 		s := newServerWith(t, func(c *apitest.Config) {
-			c.Users.Invitations.LoginPage = "https://login.example.com/am/XUI/"
+			c.Users.Invitations.LoginPage = func() string { return "https://login.example.com/am/XUI/" }
 			c.Users.Invitations.CanEmail = func() bool { return hasSMTP }
 			c.Users.Invitations.PrepareEmail = func(user identity.Identity, _ account.Invitation, _ mail.Secret, _ time.Duration, _ string) (token.Put, error) {
 				sent = append(sent, user.Name)

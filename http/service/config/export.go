@@ -61,7 +61,7 @@ func (tx *Tx) readAll(ctx context.Context, root realm.Name) (all []realm.Documen
 			}
 			all = append(all, declared)
 		}
-		for _, kind := range tx.service.Kinds.OfRealms() {
+		for _, kind := range tx.service.Kinds.Portable() {
 			documents, err := tx.Documents(ctx, kind, name)
 			if err != nil {
 				return nil, err

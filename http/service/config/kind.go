@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sojourn/actors/node"
+	"sojourn/cluster/placement"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -27,6 +28,14 @@ type Kind struct {
 	GrantsLogin bool
 	// ResolvesPlaceholders is true if the users of a document replace placeholders such as "&{esv.host}" in it.
 	ResolvesPlaceholders bool
+	// NamesHosts is true if a realm's only document, realm.DocumentDefault, names a host that the server trusts. Only
+	// administrators of the top-level realm may read or write it.
+	NamesHosts bool
+	// StaysInPlace is true if a document describes this installation, and would be wrong in another one. It is neither
+	// exported, nor pruned, nor restored with a realm.
+	StaysInPlace bool
+	// Feature, if set, is what the cluster must support before it stores a document.
+	Feature placement.Feature
 
 	// Resource, if set, serves the documents as they are stored in the REST API. Otherwise PingAM's API has its
 	// own routes for them.
@@ -89,6 +98,11 @@ type Environment struct {
 	LookupPlaceholder func(name string) (string, bool)
 	// CheckWebhook returns an error if the server would refuse to call a webhook.
 	CheckWebhook func(realm.Webhook) error
+	// Supports reports whether the cluster has enabled a feature.
+	Supports func(placement.Feature) bool
+
+	// isOffline is true if the server, with its configuration file and its stored secrets, is unknown.
+	isOffline bool
 }
 
 // NewEnvironment returns that of a server which has no values for placeholders, and may call any webhook.
@@ -97,6 +111,7 @@ func NewEnvironment(process realm.Deployment) Environment {
 		Kinds: Kinds(), NodeTypes: builtinNodes(), Process: process,
 		LookupPlaceholder: func(string) (string, bool) { return "", false },
 		CheckWebhook:      func(realm.Webhook) error { return nil },
+		Supports:          func(placement.Feature) bool { return true },
 	}
 }
 
@@ -148,9 +163,14 @@ func Kinds() Table {
 			Prepare:  prepareWebhook, Minimize: minimizeWebhook, Redact: redactWebhook, Secrets: fixedSecrets("url", "headers", "body"), Readable: withHost,
 		},
 		{
-			Name: realm.KindMailServer, Noun: "SMTP server", GrantsLogin: true, Form: mailServerForm(),
+			Name: realm.KindMailServer, Noun: "SMTP server", GrantsLogin: true, NamesHosts: true, Form: mailServerForm(),
 			Resource: Resource{Path: "mailServers", Title: "SMTP Servers"},
-			Prepare:  prepareMailServer, Redact: redactMailServer,
+			Prepare:  prepareMailServer, Redact: redactPassword,
+		},
+		{
+			Name: realm.KindPublicURL, Noun: "public URL", GrantsLogin: true, NamesHosts: true, StaysInPlace: true, Feature: placement.FeatureStoredHosts, Form: publicURLForm(),
+			Resource: Resource{Path: "publicUrls", Title: "Public URLs"},
+			Prepare:  preparePublicURL, Check: checkSettings,
 		},
 		{
 			Name: realm.KindEmailTemplate, Noun: "email template", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Form: templateForm(),
@@ -185,6 +205,11 @@ func (t Table) OfRealms() (names []realm.DocumentKind) {
 		}
 	}
 	return names
+}
+
+// Portable returns the kinds of OfRealms that an export or the restore of a realm covers.
+func (t Table) Portable() []realm.DocumentKind {
+	return slices.DeleteFunc(t.OfRealms(), func(name realm.DocumentKind) bool { return t.Of(name).StaysInPlace })
 }
 
 // realmOf returns the realm that stores the documents of this kind which apply to the realm r.

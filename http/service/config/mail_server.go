@@ -1,8 +1,8 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
-	"errors"
 	"strings"
 
 	"sojourn/actors/node"
@@ -12,8 +12,6 @@ import (
 	"sojourn/internal/mail/smtp"
 	"sojourn/internal/realm"
 )
-
-const mailPasswordKey = "password"
 
 // WithMailServer returns c with the SMTP server of a document of KindMailServer.
 func WithMailServer(c smtp.Config, body json.RawMessage) (smtp.Config, error) {
@@ -28,34 +26,22 @@ func WithMailServer(c smtp.Config, body json.RawMessage) (smtp.Config, error) {
 	return c, err
 }
 
-// prepareMailServer retains an omitted password only for the same server and user, so that nobody can learn it by
-// naming another host.
 func prepareMailServer(d Draft) (json.RawMessage, error) {
-	if d.Realm != realm.Root || d.ID != realm.DocumentMailServer {
-		return nil, service.Invalid("", "All realms share one SMTP server, which has the name %q in the top-level realm", realm.DocumentMailServer)
-	}
-	fields := DecodeObject(d.Body)
-	if err := checkKnown("", fields, nil, mailServerShape().Fields, false); err != nil {
+	s, stored, err := decodeStrictly[wire.MailServer](d)
+	resolved := node.ResolveDocument(EncodeValue(Object{passwordKey: s.Password}), d.LookupPlaceholder)
+	s.Password, _ = DecodeObject(resolved)[passwordKey].(string)
+	if err := cmp.Or(d.checkSharedByAllRealms(), err, checkMailServer(s)); err != nil {
 		return nil, err
 	}
-	secret := node.ResolveDocument(EncodeValue(Object{mailPasswordKey: fields[mailPasswordKey]}), d.LookupPlaceholder)
-	fields[mailPasswordKey] = DecodeObject(secret)[mailPasswordKey]
-	var s, stored wire.MailServer
-	if wrongType, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(EncodeValue(fields), &s)); ok {
-		return nil, &realm.SettingError{Attribute: wrongType.Field, Detail: "cannot be a " + wrongType.Value}
+	if s.User == "" {
+		return EncodeValue(s), nil
 	}
-	if err := checkMailServer(s); err != nil {
+	isSame := s.Host == stored.Host && s.Port == stored.Port && s.User == stored.User
+	if s.Password, err = choosePassword(s.Password, stored.Password, isSame, "the host, the port or the user"); err != nil {
 		return nil, err
 	}
-	_ = json.Unmarshal(d.Stored, &stored) // without a stored document, there is no password to retain
-	switch {
-	case s.User == "", s.Password != "":
-	case stored.Password == "":
+	if s.Password == "" {
 		d.Warn("it has no password")
-	case s.Host != stored.Host || s.Port != stored.Port || s.User != stored.User:
-		return nil, &realm.SettingError{Attribute: mailPasswordKey, Detail: "is required again, because the host, the port or the user has changed"}
-	default:
-		s.Password = stored.Password
 	}
 	return EncodeValue(s), nil
 }
@@ -68,7 +54,7 @@ func checkMailServer(s wire.MailServer) error {
 		return &realm.SettingError{Attribute: "from", Detail: "must be a sender such as Accounts <no-reply@example.com>"}
 	}
 	if node.HasPlaceholder(s.Password) {
-		return &realm.SettingError{Attribute: mailPasswordKey, Detail: "is a placeholder without a value: set it in the server's scripts.values"}
+		return &realm.SettingError{Attribute: passwordKey, Detail: "is a placeholder without a value: set it in the server's scripts.values"}
 	}
 	if s.User == "" && s.Password != "" {
 		return &realm.SettingError{Attribute: "user", Detail: "is required with a password"}
@@ -80,21 +66,11 @@ func checkMailServer(s wire.MailServer) error {
 	return nil
 }
 
-// redactMailServer never reveals the password.
-func redactMailServer(body []byte, _ *node.Registry, _ bool) (_ json.RawMessage, secrets []string) {
-	fields := DecodeObject(body)
-	if fields[mailPasswordKey] != nil {
-		secrets = []string{mailPasswordKey}
-	}
-	delete(fields, mailPasswordKey)
-	return EncodeValue(fields), secrets
-}
-
 func mailServerShape() *Shape {
 	shape := newShape(map[string]string{
 		"host": "The server's host name.", "port": "The port, if it is not the usual one for tls.",
 		"tls": "How the connection is encrypted. The default is starttls.", "from": "The sender of emails whose template names none.",
-		"user": "The user name, if the server requires one.", mailPasswordKey: "The user's password. Omit it to retain the stored one.",
+		"user": "The user name, if the server requires one.", passwordKey: "The user's password. Omit it to retain the stored one.",
 	})
 	shape.Fields["tls"].Choices = []string{string(smtp.StartTLS), string(smtp.ImplicitTLS), string(smtp.NoTLS)}
 	return shape

@@ -14,6 +14,7 @@ import (
 
 // NewOffline returns a service for dry runs against an installation without any configuration.
 func NewOffline(e Environment) *Service {
+	e.isOffline = true
 	return &Service{
 		Environment: e, History: NewHistory(emptyStore{}, time.Now, slog.New(slog.DiscardHandler)),
 		Origin: func(context.Context) changelog.Origin { return changelog.Origin{} }, OnWrite: func(context.Context, Write) {},

@@ -110,7 +110,7 @@ func (r *reconciler) reconcileKind(ctx context.Context, kind Kind, documents []r
 	}
 	realms := r.Realms
 	switch {
-	case kind.Name == realm.KindNode, kind.Name == realm.KindGlobal && !r.Global:
+	case kind.Name == realm.KindNode, kind.StaysInPlace, kind.Name == realm.KindGlobal && !r.Global:
 		realms = nil
 	case kind.Shared:
 		realms = []realm.Name{realm.Root}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"sojourn/cluster/placement"
 	"sojourn/http/service"
 	"sojourn/internal/realm"
 )
@@ -23,8 +24,14 @@ func (tx *Tx) checkWritable() error {
 
 // check applies the rules between documents to the result of the change. The error comes from the store.
 func (tx *Tx) check(ctx context.Context) (refusals Refusals, err error) {
+	for _, w := range tx.writes {
+		if kind := tx.service.Kinds.Of(w.Kind); w.After != nil && kind.Feature != 0 && !tx.service.Supports(kind.Feature) {
+			refusals.add(w, &service.ConflictError{Reason: fmt.Sprintf("The %s cannot be stored yet, because members of release %s would ignore it: "+
+				"finish the upgrade, or use the configuration file", kind.Noun, placement.PreviousRelease)})
+		}
+	}
 	if tx.isRestore {
-		return nil, nil
+		return refusals, nil
 	}
 	for _, kind := range tx.service.Kinds {
 		writes := slices.DeleteFunc(tx.Writes(), func(w Write) bool { return w.Kind != kind.Name })

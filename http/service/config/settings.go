@@ -76,7 +76,11 @@ func groupOf(fields Object, s settings.Setting) Object {
 
 // Layers returns the sources of a realm's settings.
 func (s *Service) Layers(ctx context.Context, documents Reader, r realm.Name) (layers settings.Layers, err error) {
-	layers.Process = s.Process
+	public, err := readBodies(ctx, documents, realm.KindPublicURL, realm.Root)
+	if err != nil {
+		return layers, err
+	}
+	layers.Process = s.Process.WithPublicURL(public[realm.DocumentDefault])
 	if layers.Global, err = readBodies(ctx, documents, realm.KindGlobal, realm.Root); err == nil {
 		layers.Realm, err = readBodies(ctx, documents, realm.KindSettings, r)
 	}
@@ -159,7 +163,7 @@ func (tx *Tx) SettingsChanges(ctx context.Context) (changes []SettingsChange, er
 			realms = append(realms, w.Realm)
 		}
 	}
-	if slices.ContainsFunc(tx.writes, func(w Write) bool { return w.Kind == realm.KindGlobal }) {
+	if slices.ContainsFunc(tx.writes, Write.affectsAllSettings) {
 		if realms, err = tx.realmsWithin(ctx, realm.Root); err != nil {
 			return nil, err
 		}
@@ -180,6 +184,10 @@ func (tx *Tx) SettingsChanges(ctx context.Context) (changes []SettingsChange, er
 		changes = append(changes, change)
 	}
 	return changes, nil
+}
+
+func (w Write) affectsAllSettings() bool {
+	return w.Kind == realm.KindGlobal || w.Kind == realm.KindPublicURL
 }
 
 // checkSettings refuses writes that add an error to the settings of any realm. It blames the realm's document with
@@ -203,7 +211,7 @@ func checkSettings(ctx context.Context, tx *Tx, writes []Write) (refusals Refusa
 func (tx *Tx) blame(r realm.Name, invalid *realm.SettingError) (blamed Write) {
 	best := 0
 	for _, w := range tx.writes {
-		if w.Kind != realm.KindGlobal && (w.Kind != realm.KindSettings || w.Realm != r) {
+		if !w.affectsAllSettings() && (w.Kind != realm.KindSettings || w.Realm != r) {
 			continue
 		}
 		score := 1

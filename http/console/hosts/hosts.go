@@ -1,0 +1,64 @@
+// Package hosts has the console's screens for the public URL and for a realm's LDAP directory. Only administrators of
+// the top-level realm can open them. Each form can be tested before it is saved.
+package hosts
+
+import (
+	"embed"
+	"io/fs"
+	"net/http"
+	"strings"
+
+	"sojourn/http/console/ui"
+	"sojourn/http/wire"
+	"sojourn/internal/realm"
+)
+
+//go:embed *.html *.css *.js
+var files embed.FS
+
+// PublicURLScreen returns the screen for the public URL and the cookie domains. It has no tab.
+func PublicURLScreen() ui.Screen {
+	return ui.Screen{Files: []fs.FS{files}, Routes: []ui.Route{
+		{Path: publicURLPath, Get: editPublicURL, Post: editPublicURL, Role: realm.Administrator, Global: true},
+	}}
+}
+
+// testedForm is a form with a second button, which tests its values.
+type testedForm struct {
+	Title, Intro string
+	Form         ui.Form
+	// Notes are shown above the form.
+	Notes []string
+	// SuggestsOrigin is true if the first field should start with the origin that the browser uses.
+	SuggestsOrigin bool
+	// Result is the verdict of a test, and Passed is true if that is good.
+	Result string
+	Passed bool
+}
+
+func isTest(r *ui.Request) bool { return r.Checked("test") }
+
+// render responds with the form. If failure is not nil, it is the verdict of a test, or else the reason why nothing was saved.
+func (f testedForm) render(r *ui.Request, failure error) error {
+	status := http.StatusOK
+	if failure != nil {
+		status = f.Form.Reject(r, pointToField(r, failure))
+	} else if r.IsPost() {
+		f.Form.Fill(r)
+	}
+	if failure != nil && isTest(r) {
+		f.Result = r.Explain(failure).Message
+	}
+	return r.Render(ui.Page{Title: f.Title, Template: "tested-form", Data: f, Status: status, Width: ui.Narrow})
+}
+
+// pointToField attaches the API's refusal of a value to its form field, which has the name of its key.
+func pointToField(r *ui.Request, err error) error {
+	if cause := r.Explain(err).Cause; cause.Code == wire.CodeInvalid && cause.Problem != "" {
+		return ui.Invalid(cause.Field, cause.Problem)
+	}
+	return err
+}
+
+// splitList returns the items of a field, which commas or white space separate. The result is never nil.
+func splitList(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
