@@ -19,7 +19,7 @@ const paramConfirmLogout = "ask"
 // isCrossSiteNavigation reports whether a page of another site led the browser here. It uses
 // Sec-Fetch-Site, and falls back to Referer because browsers omit that header over plain HTTP. In
 // the fallback, hosts within the session cookie's domains count as the same site.
-func (p *Pages) isCrossSiteNavigation(r *api.Request) bool {
+func isCrossSiteNavigation(r *api.Request) bool {
 	switch r.HTTP.Header.Get("Sec-Fetch-Site") {
 	case "":
 	case "cross-site":
@@ -28,7 +28,7 @@ func (p *Pages) isCrossSiteNavigation(r *api.Request) bool {
 		return false
 	}
 	referer, err := url.Parse(r.HTTP.Referer())
-	if err != nil || referer.Host == "" || referer.Host == r.HTTP.Host || referer.Scheme+"://"+referer.Host == p.Site {
+	if err != nil || referer.Host == "" || referer.Host == r.HTTP.Host || referer.Scheme+"://"+referer.Host == r.PublicOrigin() {
 		return false
 	}
 	if r.Settings != nil {
@@ -44,7 +44,7 @@ func (p *Pages) isCrossSiteNavigation(r *api.Request) bool {
 // IsCrossSite reports whether the browser came from another site. The page's script needs to know,
 // because it acts on parameters in the URL fragment and must not let a cross-site link sign the
 // user out.
-func (v *view) IsCrossSite() bool { return v.p.isCrossSiteNavigation(v.r) }
+func (v *view) IsCrossSite() bool { return isCrossSiteNavigation(v.r) }
 
 // Reasons that are logged for a rejected form. Without Sec-Fetch-Site, the CSRF check compares
 // Origin with the Host header, which a proxy may have rewritten.
@@ -62,7 +62,7 @@ func (p *Pages) reportCrossOriginForm(r *api.Request) {
 		cause = errOriginMismatch
 	}
 	r.WarnOnce("form "+origin+" "+r.HTTP.Host, "refused a cross-origin form submission", slog.Any("err", cause),
-		slog.String("path", r.HTTP.URL.Path), slog.String("origin", origin), slog.String("host", r.HTTP.Host), slog.String("site", p.Site))
+		slog.String("path", r.HTTP.URL.Path), slog.String("origin", origin), slog.String("host", r.HTTP.Host), slog.String("site", r.PublicOrigin()))
 	if p.OnFormRejected != nil {
 		p.OnFormRejected(r, cause)
 	}

@@ -60,7 +60,7 @@ func (p *Pages) serveLogin(v *view) {
 	switch {
 	case strings.Contains(v.r.HTTP.Header.Get("Cookie"), wire.ReturnCookiePrefix) && p.resumeAfterRedirect(v, v.r.HTTP.URL.Query()):
 		return
-	case v.r.Query.Get("arg") == "newsession" && p.isCrossSiteNavigation(v.r):
+	case v.r.Query.Get("arg") == "newsession" && isCrossSiteNavigation(v.r):
 		v.redirect(v.Base + "/XUI/logout?" + url.Values{"goto": {v.loginURLWithout("arg")}, paramConfirmLogout: {"1"}}.Encode())
 		return
 	case v.r.Query.Get("arg") == "newsession" && mayBeDocumentNavigation(v.r.HTTP):

@@ -32,8 +32,6 @@ type Config struct {
 	// FormCipher encrypts form data that is embedded in a page for resubmission. All members must
 	// use the same key.
 	FormCipher cipher.AEAD
-	// Site is the server's public origin, or empty if no public URL is configured.
-	Site string
 	// TreeLinks returns the links to journeys, such as registration, that a realm's login and
 	// account pages show, or nil if there are none. It returns the same pointer until a journey
 	// changes, so the pointer can be part of a page cache key.
@@ -59,7 +57,6 @@ type Pages struct {
 	routes      map[string]func(*view)
 	assets      map[string]asset
 	scriptQuery string // a hash of the scripts' content, for cache busting
-	csrf        *http.CrossOriginProtection
 }
 
 // fieldTemplateData is the argument of the "field" template.
@@ -87,13 +84,8 @@ func New(cfg Config) (*Pages, error) {
 	if err != nil {
 		return nil, fmt.Errorf("page: %w", err)
 	}
-	p := &Pages{Config: cfg, languages: languages, template: parsed, assets: map[string]asset{}, csrf: http.NewCrossOriginProtection()}
+	p := &Pages{Config: cfg, languages: languages, template: parsed, assets: map[string]asset{}}
 	p.routes = p.newRoutes()
-	if cfg.Site != "" {
-		if err := p.csrf.AddTrustedOrigin(cfg.Site); err != nil {
-			return nil, fmt.Errorf("page: %w", err)
-		}
-	}
 	for name, contentType := range map[string]string{"page.js": scriptType, "captcha.js": scriptType, "mark.svg": "image/svg+xml"} {
 		body, err := files.ReadFile("assets/" + name)
 		if err != nil {
@@ -148,7 +140,7 @@ func (p *Pages) Serve(r *api.Request, realmErr error) {
 	switch r.HTTP.Method {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodPost:
-		if path != ReturnPath && p.csrf.Check(r.HTTP) != nil {
+		if path != ReturnPath && r.IsCrossOriginForm() {
 			p.reportCrossOriginForm(r)
 			v.renderNotice(http.StatusForbidden, errorAlert(v.Locale.CrossSiteRequest), v.restartAction())
 			return

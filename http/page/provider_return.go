@@ -108,7 +108,7 @@ func (p *Pages) serveReturn(v *view) {
 		return
 	}
 	host, port, _ := net.SplitHostPort(v.r.HTTP.Host)
-	isLocalTest := host == "localhost" && p.Site == "" && v.r.HTTP.Method == http.MethodGet
+	isLocalTest := host == "localhost" && v.r.PublicOrigin() == "" && v.r.HTTP.Method == http.MethodGet
 	if (!isLocalTest || len(v.r.CookieTokens()) > 0) && v.forwardTrial(params) {
 		return
 	}

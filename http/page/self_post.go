@@ -18,7 +18,7 @@ import (
 // this server, where the POST would act with the visitor's session, it responds with an error page
 // and returns true.
 func (v *view) refusePostToSelf(target string) bool {
-	if !postsToSelf(target, v.Base, v.r.HTTP.Host, v.r.HTTP.Header.Get("X-Forwarded-Host"), hostOf(v.p.Site)) {
+	if !postsToSelf(target, v.Base, v.r.HTTP.Host, v.r.HTTP.Header.Get("X-Forwarded-Host"), hostOf(v.r.PublicOrigin())) {
 		return false
 	}
 	address, _, _ := strings.Cut(target, "?")

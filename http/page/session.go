@@ -85,7 +85,7 @@ func (p *Pages) serveLogout(v *view) {
 		if info.Username != "" || status == http.StatusServiceUnavailable || v.r.HasPersistentCookie() {
 			v.Title, v.Username = v.Locale.ConfirmSignOut, info.Username
 			v.Actions = []action{{Text: v.Locale.SignOut, Post: true}}
-			if v.r.Query.Get(paramConfirmLogout) != "" || p.isCrossSiteNavigation(v.r) {
+			if v.r.Query.Get(paramConfirmLogout) != "" || isCrossSiteNavigation(v.r) {
 				v.render(http.StatusOK, "notice")
 				return
 			}
