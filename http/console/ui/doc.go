@@ -3,7 +3,7 @@
 //
 //	Handler.Serve
 //	  findRoute        selects the Route by path, method and query
-//	  csrf.Check       refuses forms that another site has sent
+//	  dispatch         refuses forms that another site has sent
 //	  authenticate     loads the viewer's session and role, or asks the viewer to sign in (sign_in.go)
 //	  selectRealm      reads the realm parameter and checks the Route's role in that realm
 //	  parseForm        reads the body of a POST request, up to the Route's limit

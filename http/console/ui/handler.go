@@ -19,8 +19,6 @@ const Path = "/operate"
 type Config struct {
 	// API is the REST API handler, which the console calls in-process like any other client.
 	API http.Handler
-	// Site is the server's public origin, or empty if no public URL is configured.
-	Site string
 	// LoginPreview renders a realm's login page with an unsaved theme, as page.Pages.RenderPreview does.
 	LoginPreview func(r *api.Request, realmName realm.Name, theme realm.Theme, language, problem string) ([]byte, error)
 }
@@ -31,17 +29,11 @@ type Handler struct {
 	screens []*loadedScreen
 	// fallback renders errors that occur before a screen is known.
 	fallback *loadedScreen
-	csrf     *http.CrossOriginProtection
 }
 
 // NewHandler returns a handler for the given screens. Their order is the order of the tabs.
 func NewHandler(cfg Config, screens ...Screen) (*Handler, error) {
-	h := &Handler{cfg: cfg, csrf: http.NewCrossOriginProtection()}
-	if cfg.Site != "" {
-		if err := h.csrf.AddTrustedOrigin(cfg.Site); err != nil {
-			return nil, fmt.Errorf("console: %w", err)
-		}
-	}
+	h := &Handler{cfg: cfg}
 	var err error
 	if h.fallback, err = loadScreen(Screen{}); err != nil {
 		return nil, fmt.Errorf("console: %w", err)
@@ -72,7 +64,7 @@ func (h *Handler) Serve(raw *api.Request, routingErr error) {
 // dispatch checks a request and runs its route. An unknown path is reported only to viewers who are
 // signed in, so that its page can offer the navigation.
 func (h *Handler) dispatch(r *Request) error {
-	if h.csrf.Check(r.Raw.HTTP) != nil {
+	if r.Raw.IsCrossOriginForm() {
 		return &Error{Status: http.StatusForbidden, Title: "This form was sent by another site", Message: "Nothing was changed. Reload the page and try again."}
 	}
 	screen, route := h.findRoute(r.path(), r.query)

@@ -86,7 +86,7 @@ func (r *Request) noticeMAC(encoded string) string {
 func (r *Request) setCookie(name, value string, lifetime time.Duration) {
 	http.SetCookie(r.Raw.Writer, &http.Cookie{ //nolint:gosec // Secure is set if the site uses HTTPS
 		Name: name, Value: base64.RawURLEncoding.EncodeToString([]byte(value)), Path: r.Raw.Base + Path, MaxAge: int(lifetime.Seconds()),
-		HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: r.Raw.HTTP.TLS != nil || strings.HasPrefix(r.handler.cfg.Site, "https:"),
+		HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: r.Raw.HTTP.TLS != nil || strings.HasPrefix(r.Raw.PublicOrigin(), "https:"),
 	})
 }
 
