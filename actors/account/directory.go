@@ -36,8 +36,12 @@ func BindSession(user identity.Identity, properties map[string]string) {
 // or has expired, or its password was changed. A lock does not invalidate sessions, because an attacker
 // could otherwise log a user out by guessing passwords.
 func IsSessionRevoked(user identity.Identity, properties map[string]string) bool {
+	isLDAPSession := properties[session.PropertyPasswordChange] != ""
 	if !user.InDirectory {
-		return isReplaced(user, properties)
+		return isReplaced(user, properties) || isLDAPSession && user.Name != "" // the realm has lost its directory
+	}
+	if !isLDAPSession && properties[session.PropertyAccount] != "" && user.AccountID() == "" { // it has gained one that hides IDs
+		return true
 	}
 	if isReplaced(user, properties) || user.Status == identity.Inactive || user.Directory.AwaitsNewPassword() {
 		return true
