@@ -49,6 +49,18 @@ func (s *Configuration) LastKnownDocument(kind realm.DocumentKind, r realm.Name,
 	return doc, err
 }
 
+// LastKnownDocuments is like LastKnownDocument, for the documents of one kind in all realms.
+func (s *Configuration) LastKnownDocuments(kind realm.DocumentKind) (docs []realm.Document, err error) {
+	err = s.fsm.View(func(v state.View) error {
+		return v.Scan(record.KindPrefix(kind), nil, func(_, value []byte) (bool, error) {
+			doc, err := record.DecodeDocument(value)
+			docs = append(docs, doc)
+			return err == nil, err
+		})
+	})
+	return docs, err
+}
+
 func documentFromView(v state.View, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
 	value, ok, err := v.Get(record.DocumentKey(kind, r, id))
 	if err != nil {

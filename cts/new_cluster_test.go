@@ -19,7 +19,7 @@ func TestNewClusterFromADataDirectory(t *testing.T) {
 				c.waitUntilFormed(3)
 				old := c.member("a")
 				sess, index := login(t, old, 1)
-				for _, kind := range []realm.DocumentKind{realm.KindKeys, realm.KindRealmKeys, realm.KindACME, realm.KindMailServer, realm.KindPublicURL, realm.KindScript} {
+				for _, kind := range []realm.DocumentKind{realm.KindKeys, realm.KindRealmKeys, realm.KindACME, realm.KindMailServer, realm.KindPublicURL, realm.KindLDAPDirectory, realm.KindScript} {
 					if _, _, err := old.PutDocument(t.Context(), realm.Document{Kind: kind, Realm: realm.Root, ID: "x", Body: []byte("{}")}, realm.Precondition{}); err != nil {
 						t.Fatal(err)
 					}
@@ -57,7 +57,7 @@ func TestNewClusterFromADataDirectory(t *testing.T) {
 				if _, err := m.Document(t.Context(), realm.KindRealmKeys, realm.Root, "x"); errors.Is(err, realm.ErrNoDocument) != isCopy {
 					t.Errorf("reading a realm's keys returned %v", err)
 				}
-				for _, kind := range []realm.DocumentKind{realm.KindKeys, realm.KindACME, realm.KindMailServer, realm.KindPublicURL} {
+				for _, kind := range []realm.DocumentKind{realm.KindKeys, realm.KindACME, realm.KindMailServer, realm.KindPublicURL, realm.KindLDAPDirectory} {
 					if _, err := m.Document(t.Context(), kind, realm.Root, "x"); errors.Is(err, realm.ErrNoDocument) != isCopy {
 						t.Errorf("read the document of the kind %s: %v", kind, err)
 					}

@@ -26,7 +26,9 @@ func TestCodeGuessLimitForLDAPUsers(t *testing.T) {
 	people := userstoretest.Directory{Repository: newEmbedded(t, userstore.EmbeddedConfig{Users: userstoretest.New(identity.Identity{Name: "demo"})})}
 	for i, member := range g.members {
 		var err error
-		users := userstore.ByRealm{Default: member, Realms: map[realm.Name]userstore.Directory{realm.Root.Key(): {LDAP: people, Local: member}}}
+		users := userstore.ByRealm{Default: member, FindDirectory: func(realm.Name) (userstore.Directory, bool) {
+			return userstore.Directory{LDAP: people, Local: member}, true
+		}}
 		if g.effects[i], err = effect.New(effect.Config{Users: users, Meter: &effect.Meters{}, Logger: slog.New(slog.DiscardHandler)}); err != nil {
 			t.Fatal(err)
 		}
@@ -71,7 +73,7 @@ func TestCodeGuessLimitForLDAPUsers(t *testing.T) {
 func TestDirectoryMarkerMovesWhileTheDirectoryIsDown(t *testing.T) {
 	entries, local := userstoretest.New(identity.Identity{Name: "demo", InDirectory: true}), newEmbedded(t, userstore.EmbeddedConfig{Users: userstoretest.New()})
 	d := userstore.Directory{LDAP: userstoretest.Directory{Repository: newEmbedded(t, userstore.EmbeddedConfig{Users: entries})}, Local: local}
-	users := userstore.ByRealm{Default: local, Realms: map[realm.Name]userstore.Directory{realm.Root.Key(): d}}
+	users := userstore.ByRealm{Default: local, FindDirectory: func(realm.Name) (userstore.Directory, bool) { return d, true }}
 	editor := account.Editor{Users: users, SetDirectoryMarker: users.MoveDirectoryMarker, Now: time.Now}
 	entries.Err = identity.ErrUnavailable
 	if err := editor.RevokeAll(t.Context(), realm.Root, "Demo", account.Actor{}); err != nil {

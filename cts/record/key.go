@@ -53,15 +53,15 @@ const presenceMarker = 1
 // backups and checksums.
 func IsMetadataKey(key []byte) bool { return len(key) > 0 && key[0] == tagMetadata }
 
-// IsCredentialKey reports whether key holds a private key, a session, a token, the public URL or the SMTP server, or a
-// record that only serves those. A copy of a cluster must not share them with the original.
+// IsCredentialKey reports whether key holds a private key, a session, a token, the public URL, the SMTP server or an
+// LDAP directory, or a record that only serves those. A copy of a cluster must not share them with the original.
 func IsCredentialKey(key []byte) bool {
 	switch key[0] {
 	case tagSession, tagAccess, tagUser, tagExpiry, tagJourney, tagToken, tagRevocation, tagCutoff:
 		return true
 	default:
-		kinds := []realm.DocumentKind{realm.KindKeys, realm.KindRealmKeys, realm.KindACME, realm.KindMailServer, realm.KindPublicURL}
-		return slices.ContainsFunc(kinds, func(kind realm.DocumentKind) bool { return bytes.HasPrefix(key, kindPrefix(kind)) })
+		kinds := []realm.DocumentKind{realm.KindKeys, realm.KindRealmKeys, realm.KindACME, realm.KindMailServer, realm.KindPublicURL, realm.KindLDAPDirectory}
+		return slices.ContainsFunc(kinds, func(kind realm.DocumentKind) bool { return bytes.HasPrefix(key, KindPrefix(kind)) })
 	}
 }
 
@@ -213,10 +213,11 @@ func SplitAttributeKey(rest []byte) (value, name []byte) {
 // DocumentsPrefix returns the common prefix of the database keys of a realm's configuration
 // documents of one kind.
 func DocumentsPrefix(kind realm.DocumentKind, r realm.Name) []byte {
-	return appendName(kindPrefix(kind), string(r))
+	return appendName(KindPrefix(kind), string(r))
 }
 
-func kindPrefix(kind realm.DocumentKind) []byte { return appendName([]byte{tagDocument}, string(kind)) }
+// KindPrefix returns the common prefix of the database keys of the documents of one kind in all realms.
+func KindPrefix(kind realm.DocumentKind) []byte { return appendName([]byte{tagDocument}, string(kind)) }
 
 // DocumentKey returns the database key of a configuration document.
 func DocumentKey(kind realm.DocumentKind, r realm.Name, id string) []byte {

@@ -4171,6 +4171,100 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/ldapDirectories:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Operations]
+      operationId: listLdapDirectories
+      summary: List the stored LDAP directory
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The LDAP directory, if one is stored.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/LdapDirectory'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/ldapDirectories/{name}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Operations]
+      operationId: getLdapDirectory
+      summary: Get the stored LDAP directory
+      responses:
+        '200': {description: The LDAP directory., content: {application/json: {schema: {$ref: '#/components/schemas/LdapDirectory'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Operations]
+      operationId: putLdapDirectory
+      summary: Create or replace the stored LDAP directory
+      description: >-
+        Only the name `default` is allowed. All operations on LDAP directories require an administrator of the top-level realm. It returns 409
+        while a member of release 0.4.0 can belong to the cluster. In the top-level realm, it returns 422 unless the user in the parameter
+        `administrator`, or else the caller, is an administrator after the change.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {name: administrator, in: query, schema: {type: string}}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/LdapDirectory'}}}}
+      responses:
+        '200':
+          description: The LDAP directory was replaced.
+          content: {application/json: {schema: {$ref: '#/components/schemas/LdapDirectory'}}}
+        '201':
+          description: The LDAP directory was created.
+          content: {application/json: {schema: {$ref: '#/components/schemas/LdapDirectory'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Operations]
+      operationId: testLdapDirectory
+      summary: Test an LDAP directory without storing it
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [test]}}
+        - {name: user, in: query, schema: {type: string}, description: A user to look up.}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/LdapDirectory'}}}}
+      responses:
+        '200':
+          description: The findings, as `sojourn ldap test` reports them.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [responds, findings]
+                properties:
+                  responds: {type: boolean, description: Whether at least one server responds to searches.}
+                  findings:
+                    type: array
+                    items:
+                      type: object
+                      properties: {verdict: {type: string, enum: [ok, warning, fault]}, check: {type: string}, text: {type: string}, remedy: {type: string}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Operations]
+      operationId: deleteLdapDirectory
+      summary: Delete the stored LDAP directory
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {name: administrator, in: query, schema: {type: string}}]
+      responses:
+        '200': {description: The deleted LDAP directory., content: {application/json: {schema: {$ref: '#/components/schemas/LdapDirectory'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/global-config/sojourn/setup:
     get:
       tags: [Operations]
@@ -4193,6 +4287,7 @@ paths:
                     properties:
                       publicURL: {type: boolean}
                       cookieDomains: {type: boolean}
+                      ldapRealms: {type: array, items: {type: string}}
                   email: {type: boolean, description: Whether the member can send email.}
                   administratorMFA: {type: boolean, description: Whether the MFA policy of the top-level realm covers its administrators.}
                   application: {type: boolean, description: Whether any realm has an OAuth client.}
@@ -5388,6 +5483,34 @@ components:
         user: {type: string}
         password: {type: string, description: 'It is never returned. Omit it to retain it, unless you change the host, the port or the user.'}
         from: {type: string}
+    LdapDirectory:
+      type: object
+      description: The keys and their defaults are those of an entry in the configuration file's `ldap` list, with text in place of files.
+      required: [servers, baseDN]
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        type: {type: string, enum: [generic, active-directory]}
+        servers: {type: array, items: {type: string}}
+        startTLS: {type: boolean}
+        plaintext: {type: boolean}
+        caCertificate: {type: string, description: PEM text.}
+        bindDN: {type: string}
+        password: {type: string, description: 'It is never returned. Omit it to retain it, unless you change a server, the bind DN or a TLS setting.'}
+        baseDN: {type: string}
+        userAttribute: {type: string}
+        loginAttributes: {type: array, items: {type: string}}
+        filter: {type: string}
+        attributes: {type: array, items: {type: string}}
+        ignoredAttributes: {type: array, items: {type: string}}
+        nestedGroups: {type: string, enum: [auto, 'true', 'false']}
+        groupNames: {type: string, enum: [dn, short]}
+        groupBaseDN: {type: string}
+        writable: {type: array, items: {type: string}}
+        connections: {type: integer}
+        lockoutDuration: {type: string}
+        timeout: {type: string}
     PublicUrl:
       type: object
       properties:

@@ -109,6 +109,25 @@ func (r *Request) Authorize(policy Access) error {
 	return nil
 }
 
+// RequireTopLevel returns a 403 error unless the caller, whom Authorize has admitted with the policy Admin, belongs to
+// the top-level realm.
+func (r *Request) RequireTopLevel() error {
+	switch {
+	case r.service != nil:
+		return r.service.requireRole(realm.Administrator, realm.Root)
+	case r.CallerID == OperatorID:
+		return nil
+	}
+	caller, err := r.CallerSession()
+	if err != nil {
+		return err
+	}
+	return r.requireRole(caller, realm.Administrator, realm.Root)
+}
+
+// IsTopLevel is like RequireTopLevel, but a refusal is not an error.
+func (r *Request) IsTopLevel() (bool, error) { return isAllowed(r.RequireTopLevel()) }
+
 // Reauthorize returns an error unless the caller still has the role that this request has used. It is safe for
 // concurrent use.
 func (r *Request) Reauthorize() error {

@@ -215,6 +215,11 @@ admin	GET realm-config/mailServers/{id}
 admin	PUT realm-config/mailServers/{id}
 admin	DELETE realm-config/mailServers/{id}
 admin	POST realm-config/mailServers/{id}?test
+admin	GET realm-config/ldapDirectories
+admin	GET realm-config/ldapDirectories/{id}
+admin	PUT realm-config/ldapDirectories/{id}
+admin	DELETE realm-config/ldapDirectories/{id}
+admin	POST realm-config/ldapDirectories/{id}?test
 admin	GET realm-config/publicUrls
 admin	GET realm-config/publicUrls/{id}
 admin	PUT realm-config/publicUrls/{id}

@@ -82,7 +82,8 @@ const (
 // Kinds returns the kinds of objects that the history records.
 func Kinds() []string {
 	return []string{
-		"realm", "settings", "global", "client", "forwardAuthApp", "identityProvider", "tree", "node", "script", "emailTemplate", "webhook", "mailServer", "publicUrl", "group", KindRole, KindBackup,
+		"realm", "settings", "global", "client", "forwardAuthApp", "identityProvider", "tree", "node", "script", "emailTemplate", "webhook", "mailServer",
+		"publicUrl", "ldapDirectory", "group", KindRole, KindBackup,
 	}
 }
 

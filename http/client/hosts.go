@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/url"
 	"strconv"
 
 	"sojourn/http/wire"
@@ -34,6 +35,36 @@ func (c *Client) SetPublicURLIfMatch(ctx context.Context, rev string, public wir
 func (c *Client) TestPublicURL(ctx context.Context, public wire.PublicURL) error {
 	_, err := postAction[wire.PublicURL](ctx, c, publicURLPath, "test", public)
 	return err
+}
+
+func ldapDirectoryPath(realm string) string {
+	return realmPath(realm) + "/realm-config/ldapDirectories/default"
+}
+
+// LDAPDirectory returns a realm's stored LDAP directory without its password, and its revision. Both are empty if there is none.
+func (c *Client) LDAPDirectory(ctx context.Context, realm string) (_ wire.LDAPDirectory, rev string, _ error) {
+	return getIfExists[wire.LDAPDirectory](ctx, c, ldapDirectoryPath(realm))
+}
+
+// PutLDAPDirectoryIfMatch stores a realm's LDAP directory, with rev as for SetPublicURLIfMatch. In the top-level realm, it
+// returns status 422 unless the named user, or else the caller, is an administrator afterwards.
+func (c *Client) PutLDAPDirectoryIfMatch(ctx context.Context, realm, rev string, directory wire.LDAPDirectory, administrator string) error {
+	return c.putIfMatch(ctx, ldapDirectoryPath(realm)+"?administrator="+url.QueryEscape(administrator), rev, directory)
+}
+
+// DeleteLDAPDirectoryIfMatch is like PutLDAPDirectoryIfMatch, and returns the realm to the embedded store.
+func (c *Client) DeleteLDAPDirectoryIfMatch(ctx context.Context, realm, rev, administrator string) error {
+	return c.writeIfMatch(ctx, http.MethodDelete, ldapDirectoryPath(realm)+"?administrator="+url.QueryEscape(administrator), rev, nil)
+}
+
+// TestLDAPDirectory tests an LDAP directory without storing it, and describes a user unless that is empty.
+func (c *Client) TestLDAPDirectory(ctx context.Context, realm string, directory wire.LDAPDirectory, user string) (wire.LDAPTest, error) {
+	body, err := json.Marshal(directory)
+	if err != nil {
+		return wire.LDAPTest{}, err
+	}
+	query := url.Values{"_action": {"test"}, "user": {user}}
+	return doJSON[wire.LDAPTest](ctx, c, request{method: http.MethodPost, path: ldapDirectoryPath(realm), query: query, body: body, admin: true})
 }
 
 // getIfExists returns a document and its revision, or zero values if there is none.

@@ -34,6 +34,7 @@ func Screens(random io.Reader, loadJourneys manage.LoadBuiltIn, sandbox *journey
 		overview.Screen(),
 		users.Screen(random),
 		groups.Screen(),
+		hosts.DirectoryScreen(),
 		applications.Screen(),
 		signin.Screen(),
 		journeys.Screen(random, sandbox),

@@ -30,6 +30,8 @@ type Setup struct {
 type SetupInFile struct {
 	PublicURL     bool `json:"publicURL,omitempty"`
 	CookieDomains bool `json:"cookieDomains,omitempty"`
+	// LDAPRealms lists the realms whose LDAP directory the file has.
+	LDAPRealms []string `json:"ldapRealms,omitempty"`
 }
 
 // PublicURL is the public URL and the cookie domains that are stored in the cluster.

@@ -24,6 +24,7 @@ const (
 	KindWebhook       DocumentKind = "webhook"       // ID is the webhook's name
 	KindMailServer    DocumentKind = "mailServer"    // the SMTP server of all realms; ID is DocumentDefault; stored under Root
 	KindPublicURL     DocumentKind = "publicUrl"     // see PublicURL; ID is DocumentDefault; stored under Root
+	KindLDAPDirectory DocumentKind = "ldapDirectory" // holds the realm's users; ID is DocumentDefault
 	KindClient        DocumentKind = "client"        // ID is the OAuth client_id; see Client
 
 	KindIdentityProvider DocumentKind = "identityProvider" // ID is the identity provider's name; the body keeps _type

@@ -261,22 +261,12 @@ func buildConnectivityChecks(c config.Config) []doctorCheck {
 	}
 	for _, directory := range c.LDAP {
 		for _, server := range directory.Servers {
-			checks = append(checks, func(ctx context.Context) []doctor.Finding { return checkLDAPServer(ctx, directory, server, c.CA) })
+			checks = append(checks, func(ctx context.Context) []doctor.Finding {
+				return daemon.NewLDAPCheck(directory, c.CA).CheckServer(ctx, server)
+			})
 		}
 	}
 	return checks
-}
-
-// checkLDAPServer tests the connection and access rights on one server of an LDAP directory,
-// without failover to the directory's other servers.
-func checkLDAPServer(ctx context.Context, directory config.LDAP, server, caFile string) []doctor.Finding {
-	directory.Servers = []string{server}
-	access, err := daemon.CheckLDAP(ctx, directory, caFile)
-	findings := []doctor.Finding{doctor.CheckDirectory(directory.Realm, server, err)}
-	if err != nil {
-		return findings
-	}
-	return append(findings, doctor.CheckDirectoryAccess(directory.Realm, server, access)...)
 }
 
 // checkCluster fetches the member list from a running server, and checks the members' health, clock

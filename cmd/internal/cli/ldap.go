@@ -1,19 +1,16 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon"
-	"sojourn/cmd/internal/doctor"
 	"sojourn/internal/realm"
 )
 
@@ -49,7 +46,8 @@ changes nothing and does not log the user in. The exit code is 1 if any line rep
 		if err != nil {
 			return err
 		}
-		return reportFindings(env, examineDirectory(cmd.Context(), directory, loaded.Config.CA, strings.Join(args, "")), *asJSON)
+		findings, _ := daemon.NewLDAPCheck(directory, loaded.Config.CA).Examine(cmd.Context(), strings.Join(args, ""))
+		return reportFindings(env, findings, *asJSON)
 	}
 	return cmd
 }
@@ -71,7 +69,7 @@ func checkLDAPConfig(loaded config.Loaded) error {
 // selectDirectory returns the LDAP directory of a realm, or the only one if realmPath is empty.
 func selectDirectory(directories []config.LDAP, realmPath string) (config.LDAP, error) {
 	if len(directories) == 0 {
-		return config.LDAP{}, errors.New(`the configuration has no "ldap" entry: pass the server's configuration file with --config`)
+		return config.LDAP{}, errors.New(`the configuration has no "ldap" entry: pass the server's configuration file with --config, or test a stored directory in the admin console`)
 	}
 	if realmPath == "" && len(directories) == 1 {
 		return directories[0], nil
@@ -84,29 +82,4 @@ func selectDirectory(directories []config.LDAP, realmPath string) (config.LDAP, 
 		realms = append(realms, directory.Realm)
 	}
 	return config.LDAP{}, fmt.Errorf("pass --realm with a realm that has an LDAP directory: %s", strings.Join(realms, ", "))
-}
-
-// examineDirectory checks each server of an LDAP directory. If one responds, it describes the
-// directory and the user, unless user is empty.
-func examineDirectory(ctx context.Context, directory config.LDAP, caFile, user string) []doctor.Finding {
-	var findings []doctor.Finding
-	var working []string
-	for _, server := range directory.Servers {
-		checked := checkLDAPServer(ctx, directory, server, caFile)
-		if findings = append(findings, checked...); checked[0].Severity == doctor.OK {
-			working = append(working, server)
-		}
-	}
-	if len(working) == 0 {
-		return findings
-	}
-	about, err := daemon.DescribeLDAP(ctx, directory, caFile, user)
-	if err != nil {
-		return append(findings, doctor.CheckDirectory(directory.Realm, working[0], err))
-	}
-	findings = append(findings, doctor.DescribeDirectory(directory, about)...)
-	if user != "" {
-		findings = append(findings, doctor.DescribeDirectoryUser(time.Now(), directory, user, about)...)
-	}
-	return findings
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"sojourn/internal/users/ldap"
 )
 
 // validConfig returns a valid configuration.
@@ -179,7 +181,7 @@ func TestKubernetesServices(t *testing.T) {
 func TestValidate(t *testing.T) {
 	directory := func(change func(*LDAP)) func(*Config) {
 		return func(c *Config) {
-			d := defaultLDAP()
+			d := ldap.DefaultSettings()
 			d.Realm, d.Servers, d.BaseDN = "/alpha", []string{"ldaps://h:636"}, "dc=x"
 			change(&d)
 			c.LDAP = []LDAP{d}
@@ -265,7 +267,7 @@ func TestValidate(t *testing.T) {
 		"directory, allowed":   {directory(func(d *LDAP) { d.Servers, d.Plaintext = []string{"ldap://h:389"}, true }), ""},
 		"directory, password":  {directory(func(d *LDAP) { d.BindDN = "cn=x" }), "ldap[0].bindDN"},
 		"directory, type":      {directory(func(d *LDAP) { d.Type = "ad" }), "ldap[0].type"},
-		"directory, groups":    {directory(func(d *LDAP) { d.GroupNames = GroupNamesShort }), "ldap[0].groupBaseDN"},
+		"directory, groups":    {directory(func(d *LDAP) { d.GroupNames = ldap.GroupNamesShort }), "ldap[0].groupBaseDN"},
 		"directory, filter":    {directory(func(d *LDAP) { d.Filter = "uid=x" }), "ldap[0].filter"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/internal/users/ldap"
+
 	"go.yaml.in/yaml/v3"
 
 	"sojourn/internal/textfile"
@@ -77,7 +79,7 @@ func (d *fileDecoder) decodeLDAPList(list *yaml.Node) {
 	}
 	known := ldapFields()
 	for i, n := range list.Content {
-		entry, entryKey := defaultLDAP(), fmt.Sprintf("%s[%d]", ldapKey, i)
+		entry, entryKey := ldap.DefaultSettings(), fmt.Sprintf("%s[%d]", ldapKey, i)
 		d.origins[entryKey] = fmt.Sprintf("%s:%d", d.file, n.Line)
 		d.forEachPair(n, entryKey+".", func(name string, key, value *yaml.Node) {
 			if f, ok := known[ldapKey+"."+name]; ok {
@@ -86,7 +88,7 @@ func (d *fileDecoder) decodeLDAPList(list *yaml.Node) {
 			}
 			d.addProblem(key.Line, "", "unknown key %q%s", name, suggestKey(ldapKey+"."+name, known))
 		})
-		entry.applyPreset(func(name string) bool { return d.origins[entryKey+"."+name] != "" })
+		entry.ApplyPreset(func(name string) bool { return d.origins[entryKey+"."+name] != "" })
 		d.config.LDAP = append(d.config.LDAP, entry)
 	}
 }

@@ -2,6 +2,8 @@ package config
 
 import (
 	"strings"
+
+	"sojourn/internal/users/ldap"
 )
 
 // Section documents a group of keys. The top-level keys are in a section without a name.
@@ -59,7 +61,7 @@ func Reference() []Section {
 // built-in defaults instead, because the sample has only examples for them.
 func documentedDefault(key, sampleValue string) string {
 	if f, ok := ldapFields()[key]; ok {
-		entry := defaultLDAP()
+		entry := ldap.DefaultSettings()
 		return formatReflectValue(f.valueIn(&entry))
 	}
 	return strings.Trim(sampleValue, ` "[]`)

@@ -66,7 +66,7 @@ func (c Config) findProblems() []Problem {
 	seen := map[string]bool{}
 	for i, d := range c.LDAP {
 		prefix := fmt.Sprintf("%s[%d].", ldapKey, i)
-		d.validate(v, prefix)
+		validateLDAP(v, prefix, d)
 		if seen[d.Realm] {
 			v.addProblem(prefix+"realm", "%s already has an LDAP directory: list all of its servers in one entry", d.Realm)
 		}
@@ -171,42 +171,5 @@ func (c Config) validateDataAndSecret(v *validator) {
 	}
 	if c.Encryption.KeyFile != "" && !c.Encryption.Enabled {
 		v.addProblem("encryption.keyFile", "has no effect without encryption: set encryption.enabled, or remove the key file")
-	}
-}
-
-func (d LDAP) validate(v *validator, keyPrefix string) {
-	if !strings.HasPrefix(d.Realm, "/") || d.Realm != "/" && strings.HasSuffix(d.Realm, "/") {
-		v.addProblem(keyPrefix+"realm", "%q is not a realm such as / or /alpha", d.Realm)
-	}
-	if len(d.Servers) == 0 {
-		v.addProblem(keyPrefix+"servers", "at least one server is required, such as ldaps://ldap.example.com:636")
-	}
-	for _, s := range d.Servers {
-		u, err := url.Parse(s)
-		switch {
-		case err != nil || u.Host == "" || u.Scheme != "ldap" && u.Scheme != "ldaps":
-			v.addProblem(keyPrefix+"servers", "%q is not a URL such as ldap://host:389 or ldaps://host:636", s)
-		case u.Scheme == "ldaps" && d.StartTLS:
-			v.addProblem(keyPrefix+"startTLS", "%s already uses TLS: remove startTLS, or use ldap://", s)
-		case u.Scheme == "ldap" && !d.StartTLS && !d.Plaintext:
-			v.addProblem(keyPrefix+"servers", "%s would send passwords unencrypted: use ldaps:// or set startTLS, or set plaintext to allow it", s)
-		}
-	}
-	if d.BaseDN == "" {
-		v.addProblem(keyPrefix+"baseDN", "is required, such as ou=people,dc=example,dc=com")
-	}
-	if (d.BindDN == "") != (d.PasswordFile == "") {
-		v.addProblem(keyPrefix+"bindDN", "set both bindDN and passwordFile, or neither")
-	}
-	if d.UserAttribute == "" {
-		v.addProblem(keyPrefix+"userAttribute", "is required, such as uid")
-	}
-	if !strings.HasPrefix(d.Filter, "(") || !strings.HasSuffix(d.Filter, ")") {
-		v.addProblem(keyPrefix+"filter", "%q is not a filter such as (objectClass=person)", d.Filter)
-	}
-	d.validateKinds(v, keyPrefix)
-	v.checkMin(keyPrefix+"connections", d.Connections, 1)
-	if d.Timeout <= 0 {
-		v.addProblem(keyPrefix+"timeout", "must be positive")
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/internal/users/ldap"
+
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/ldap/sambatest"
@@ -18,8 +20,8 @@ func newDomainSite(t *testing.T, dc *sambatest.Domain, writable ...string) *test
 	t.Helper()
 	s := newTestServer(t, func(c *config.Config) {
 		c.LDAP = []config.LDAP{{
-			Realm: "/alpha", Type: config.LDAPActiveDirectory, Servers: []string{dc.URL}, CAFile: dc.CAFile, BindDN: sambatest.Writer, PasswordFile: dc.PasswordFile,
-			BaseDN: sambatest.BaseDN, UserAttribute: "sAMAccountName", LoginAttributes: []string{"mail"}, GroupNames: config.GroupNamesShort, Writable: writable, Timeout: time.Minute,
+			Realm: "/alpha", Type: ldap.TypeActiveDirectory, Servers: []string{dc.URL}, CAFile: dc.CAFile, BindDN: sambatest.Writer, PasswordFile: dc.PasswordFile,
+			BaseDN: sambatest.BaseDN, UserAttribute: "sAMAccountName", LoginAttributes: []string{"mail"}, GroupNames: ldap.GroupNamesShort, Writable: writable, Timeout: time.Minute,
 		}}
 	})
 	const check = "ad000000-0000-4000-8000-000000000001"

@@ -95,6 +95,8 @@ var routesWithoutSuccess = []string{
 	"POST /operate/users/import/run",
 	// This needs an SMTP server, and stores nothing.
 	"POST /json/realms/{}/realm-config/mailServers/{}?_action=test",
+	// This needs an LDAP server. It calls the REST API once to write.
+	"POST /operate/directory/edit",
 	// This needs a network, and stores nothing.
 	"POST /json/realms/{}/realm-config/publicUrls/{}?_action=test",
 	// These need an identity provider. The first continues a login, and the second stores nothing.

@@ -28,9 +28,7 @@ func (d *Daemon) startBackgroundTasks(catalog *catalog.Catalog) (stop func()) {
 	if d.realmsDir != nil {
 		wg.Go(func() { d.realmsDir.Watch(ctx, isLeader) })
 	}
-	for _, directory := range d.directories {
-		wg.Go(func() { d.newDirectorySync(directory).run(ctx, isLeader) })
-	}
+	wg.Go(func() { d.syncDirectories(ctx, isLeader) })
 	if d.certificate != nil {
 		wg.Go(func() { d.certificate.Run(ctx) })
 	}

@@ -34,6 +34,7 @@ func (d *Daemon) newChangeHistory(catalog *catalog.Catalog) changeHistory {
 	environment := config.NewEnvironment(deploymentSettings(d.config.Config))
 	environment.LookupPlaceholder = catalog.LookupPlaceholder
 	environment.Supports = d.store.Supports
+	environment.PrepareJobs = d.prepareUserStoreChanges
 	environment.CheckWebhook = func(w realm.Webhook) error { return d.webhooks.CheckURL(w) } // the webhooks start later
 	return changeHistory{History: history, environment: environment, realms: realmsWithFallback{catalog}, trail: d.audit}
 }

@@ -24,7 +24,7 @@ func (s *testServer) lockAuthenticator(name string, a identity.Authenticator) {
 	}
 	copy(guess.Key[:], a)
 	prove := s.passwords.AuthenticateFactor
-	if d, ok := s.directories[alphaRealm.Key()]; ok {
+	if d, ok := s.directories.find(alphaRealm); ok {
 		prove = userstore.Directory{LDAP: d.Repository, Local: s.passwords}.AuthenticateFactor
 	}
 	if _, _, err := prove(s.context(), alphaRealm, name, guess, func(context.Context, identity.Identity) (bool, error) { return false, nil }); err != nil {

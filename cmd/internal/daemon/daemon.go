@@ -46,7 +46,6 @@ import (
 	"sojourn/http/server"
 	"sojourn/http/service/groups"
 	userservice "sojourn/http/service/users"
-	"sojourn/internal/realm"
 	"sojourn/internal/users/argon2"
 	"sojourn/internal/users/ldap"
 	"sojourn/internal/users/password"
@@ -129,9 +128,9 @@ type Daemon struct {
 	changes         changeHistory
 	users           *userservice.Service
 	accounts        *userservice.Writer
-	directories     map[realm.Name]userservice.Directory // LDAP directories that hold users, indexed by realm.Name.Key
-	access          *access.Cache                        // shared by forward auth and introspection
-	nodeDirectories *ldap.Directories                    // LDAP connections for servers that are configured in journey nodes
+	directories     *ldapDirectories  // those that hold users
+	access          *access.Cache     // shared by forward auth and introspection
+	nodeDirectories *ldap.Directories // LDAP connections for servers that are configured in journey nodes
 
 	cleanups       []func() error // close functions of the open components, in startup order
 	stopBackground func()         // stops the background goroutines
@@ -166,7 +165,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Daemon{config: c, clock: newClockGuard(c), startedAt: time.Now(), rootCAs: rootCAs, sessionFeed: sessions.NewFeed(sessionFeedCapacity), stopBackground: func() {}, removed: make(chan struct{}), directories: map[realm.Name]userservice.Directory{}}
+	d := &Daemon{config: c, clock: newClockGuard(c), startedAt: time.Now(), rootCAs: rootCAs, sessionFeed: sessions.NewFeed(sessionFeedCapacity), stopBackground: func() {}, removed: make(chan struct{})}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, d.Close())
@@ -195,7 +194,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	d.config.Log = c.Log
 
 	// Open the replicated store, and build the components that depend on it.
-	d.hosts = &storedHosts{}
+	d.hosts = &storedHosts{changed: make(chan struct{}, 1)}
 	events := &storeEventDispatcher{changes: d.sessionFeed, hosts: d.hosts}
 	storeKey, err := loadAtRestKey(c)
 	if err != nil {
@@ -208,7 +207,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, fmt.Errorf("open the token store: %w", err)
 	}
 	d.addCleanup(d.closeStore)
-	d.hosts.read = d.store.LastKnownDocument
+	d.hosts.read = d.store.LastKnownDocuments
 	d.links.ClaimDirectory(d.store.ID(), d.store.LockID())
 	if err := recordSecretID(c); err != nil {
 		return nil, err

@@ -1,16 +1,22 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"sync"
 	"time"
 
 	"sojourn/actors/account"
+	"sojourn/cts/job"
 	"sojourn/cts/session"
-	userservice "sojourn/http/service/users"
+	"sojourn/cts/token"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
+	"sojourn/internal/users/ldap"
 	"sojourn/internal/users/userstore"
 )
 
@@ -43,8 +49,56 @@ type directorySync struct {
 	log      *slog.Logger
 }
 
-func (d *Daemon) newDirectorySync(directory userservice.Directory) directorySync {
-	return directorySync{realm: directory.Realm, users: directory.Overlay, lookup: directory.Overlay.Lookup, records: d.store, sessions: d.sessions, log: d.config.Log}
+// syncDirectories runs a directorySync for each LDAP directory while that is in effect, until ctx is canceled. By reading
+// the directories after each change, it also closes the connections of replaced ones on an idle member.
+func (d *Daemon) syncDirectories(ctx context.Context, isLeader func() bool) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	running := map[*ldap.Repository]context.CancelFunc{}
+	for {
+		stale := maps.Clone(running)
+		for _, directory := range d.directories.all() {
+			if delete(stale, directory.Repository); running[directory.Repository] == nil {
+				ctx, cancel := context.WithCancel(ctx)
+				running[directory.Repository] = cancel
+				s := directorySync{realm: directory.Realm, users: directory.Overlay, lookup: directory.Overlay.Lookup, records: d.store, sessions: d.sessions, log: d.config.Log}
+				wg.Go(func() { s.run(ctx, isLeader) })
+			}
+		}
+		for repository, cancel := range stale {
+			cancel()
+			delete(running, repository)
+		}
+		select {
+		case <-d.hosts.changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// userStoreChangeKind is the job that ends the sessions of a realm's former users, after the realm has gained or lost its
+// stored LDAP directory.
+const userStoreChangeKind job.Kind = "user-store-change"
+
+// prepareUserStoreChanges implements config.Environment.PrepareJobs.
+func (d *Daemon) prepareUserStoreChanges(writes []config.Write) (jobs []token.Put, err error) {
+	for _, w := range writes {
+		if w.Kind != realm.KindLDAPDirectory || (w.Before == nil) == (w.After == nil) {
+			continue
+		}
+		put, err := d.jobs.Prepare(job.Job{Kind: userStoreChangeKind, Realm: w.Realm, Destination: string(w.Realm), Subject: string(w.Realm)})
+		if err != nil {
+			return nil, err
+		}
+		jobs = append(jobs, put)
+	}
+	return jobs, nil
+}
+
+func (d *Daemon) endSessionsOfFormerUsers(ctx context.Context, j job.Job) error {
+	_, err := directorySync{realm: j.Realm, lookup: d.users.Users.Lookup, sessions: d.sessions, log: d.config.Log}.endRevokedSessions(ctx)
+	return err
 }
 
 // run checks the realm periodically while this member is the leader, until ctx is canceled.
@@ -88,12 +142,12 @@ func (s directorySync) endRevokedSessions(ctx context.Context) (checked int, err
 				users[sess.Principal.Username] = user
 				checked++
 			}
-			isGone := user.Name == "" && sess.Properties[session.PropertyPasswordChange] != "" // other sessions may belong to users without a profile
+			isGone := user.Name == "" && cmp.Or(sess.Properties[session.PropertyPasswordChange], sess.Properties[session.PropertyAccount]) != "" // other sessions may belong to users without a profile
 			if isGone || account.IsSessionRevoked(user, sess.Properties) {
 				if _, err := s.sessions.End(ctx, session.Cause{Reason: session.Destroyed}, sess); err != nil {
 					return checked, err
 				}
-				s.log.Info("ended a session because the user's LDAP entry or password has changed", "realm", s.realm, "user", sess.Principal.Username)
+				s.log.Info("ended a session because the user's LDAP entry, password or user store has changed", "realm", s.realm, "user", sess.Principal.Username)
 			}
 		}
 	}

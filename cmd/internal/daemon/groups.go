@@ -34,7 +34,7 @@ func (d *Daemon) newGroups() *groups.Service {
 			return d.changes.newService(func(ctx context.Context) changelog.Origin { return actorOrigin(ctx, actor) }, d.config.RealmsDir)
 		},
 		CheckRealm: func(name realm.Name) error {
-			if directory, isLDAP := d.directories[name.Key()]; isLDAP {
+			if directory, isLDAP := d.directories.find(name); isLDAP {
 				return &api.ConflictError{Reason: directory.MessagePrefix() +
 					` also holds their groups: view and change groups in the LDAP directory, or see one user's groups with "sojourn users show"`}
 			}

@@ -261,6 +261,7 @@ func (d *Daemon) newAPIHandler(
 			NodeTypes:          nodes.Builtin(),
 			DefaultRedirectURI: d.public.providerReturnURL,
 			ProbeURL:           d.probePublicURL,
+			Directories:        directoryTester{defaultTLS: d.clientTLSConfig(), timeout: c.Limits.RequestTime * 3 / 4},
 			CheckProvider:      d.providers.Check,
 			ProviderTrials:     admin.ProviderTrials{Runner: trialRunner{d.dryRunner, d.clock.Now}, Key: c.Secret.Original().Derive(secret.AnswerDigest)},
 			Emails:             emails,

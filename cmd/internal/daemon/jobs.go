@@ -21,6 +21,7 @@ func (d *Daemon) jobHandlers() map[job.Kind]job.Handler {
 		logout.JobKind:         d.logouts.NewHandler(d.sendLogoutToken, d.reportLogoutAttempt),
 		sessionCleanupKind:     {Run: d.cleanUpSessions, Workers: concurrentDeletions},
 		groupRemovalKind:       {Run: d.finishGroupRemoval},
+		userStoreChangeKind:    {Run: d.endSessionsOfFormerUsers},
 		keyRotationKind:        {Run: d.finishKeyRotation},
 		realmDeletionKind:      {Run: realmDeleter{d}.run},
 	}

@@ -2,48 +2,63 @@ package daemon
 
 import (
 	"context"
-	"errors"
+	"crypto/tls"
+	"strings"
+	"time"
 
 	"sojourn/cmd/internal/config"
+	"sojourn/cmd/internal/doctor"
+	configuration "sojourn/http/service/config"
+	"sojourn/http/wire"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/ldap"
 )
 
-// nonexistentUser is the username for a test search that is not expected to find any entry.
-const nonexistentUser = "nobody@sojourn.invalid"
-
-// CheckLDAP connects to an LDAP directory, binds and searches as a login would, and then examines
-// the bind account's access to users' authenticators. caFile is the "ca" setting, which names
+// NewLDAPCheck returns the checks for an LDAP directory of the configuration file. caFile is the "ca" setting, which names
 // additional trusted CAs.
-func CheckLDAP(ctx context.Context, c config.LDAP, caFile string) (ldap.Access, error) {
-	directory, err := openDirectoryForCheck(c, caFile)
-	if err != nil {
-		return ldap.Access{}, err
-	}
-	defer directory.Close()
-	if _, err := directory.Lookup(ctx, realm.Name(c.Realm), nonexistentUser); err != nil && !errors.Is(err, identity.ErrNotFound) {
-		return ldap.Access{}, err
-	}
-	return directory.CheckAccess(ctx, realm.Name(c.Realm))
+func NewLDAPCheck(c config.LDAP, caFile string) doctor.LDAP {
+	return doctor.LDAP{Settings: c, Load: func() (ldap.Config, error) {
+		rootCAs, err := loadRootCAs(caFile)
+		if err != nil {
+			return ldap.Config{}, err
+		}
+		return loadLDAPConfig(c, newClientTLSConfig(rootCAs))
+	}}
 }
 
-// DescribeLDAP connects to an LDAP directory, and explains how Sojourn interprets it and the user
-// with the given name, which may be empty. caFile is as for CheckLDAP.
-func DescribeLDAP(ctx context.Context, c config.LDAP, caFile, name string) (ldap.Description, error) {
-	directory, err := openDirectoryForCheck(c, caFile)
-	if err != nil {
-		return ldap.Description{}, err
-	}
-	defer directory.Close()
-	return directory.Describe(ctx, realm.Name(c.Realm), name)
+// directoryTester implements admin.Directories.
+type directoryTester struct {
+	defaultTLS *tls.Config
+	// timeout leaves a request the time to respond with the findings.
+	timeout time.Duration
 }
 
-// openDirectoryForCheck creates the client for an LDAP directory outside a running server.
-func openDirectoryForCheck(c config.LDAP, caFile string) (*ldap.Repository, error) {
-	rootCAs, err := loadRootCAs(caFile)
+func (t directoryTester) Test(ctx context.Context, d realm.Document, user string) (wire.LDAPTest, error) {
+	settings, c, err := configuration.DecodeLDAPDirectory(d.Realm, d.Body, t.defaultTLS)
 	if err != nil {
-		return nil, err
+		return wire.LDAPTest{}, err
 	}
-	return openDirectory(c, newClientTLSConfig(rootCAs), nil)
+	ctx, cancel := context.WithTimeout(ctx, t.timeout)
+	defer cancel()
+	findings, responds := doctor.LDAP{Settings: settings, Load: func() (ldap.Config, error) { return c, nil }}.Examine(ctx, user)
+	withoutFiles := strings.NewReplacer(` in the realm's "ldap" configuration`, "", "the password in passwordFile", "password", "passwordFile on every member", "password", "passwordFile", "password", "caFile", "caCertificate")
+	result := wire.LDAPTest{Responds: responds}
+	for _, f := range findings {
+		result.Findings = append(result.Findings, wire.LDAPFinding{Verdict: string(f.Severity), Check: f.Check, Text: f.Message, Remedy: withoutFiles.Replace(f.Remedy)})
+	}
+	return result, nil
+}
+
+func (t directoryTester) Lookup(ctx context.Context, d realm.Document, user string) (identity.Identity, error) {
+	_, c, err := configuration.DecodeLDAPDirectory(d.Realm, d.Body, t.defaultTLS)
+	if err != nil {
+		return identity.Identity{}, err
+	}
+	directory, err := ldap.New(c)
+	if err != nil {
+		return identity.Identity{}, err
+	}
+	defer directory.Close()
+	return directory.Lookup(ctx, d.Realm, user)
 }

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -66,7 +67,7 @@ func converse(c net.Conn, code byte) {
 		if answer == 0 {
 			return
 		}
-		if text := string(body); answer == 0x65 && (strings.Contains(text, "ann") || !strings.Contains(text, nonexistentUser)) {
+		if text := string(body); answer == 0x65 && (strings.Contains(text, "ann") || !strings.Contains(text, "nobody@sojourn.invalid")) {
 			uid := ber(0x30, ber(4, []byte("uid")), ber(0x31, ber(4, []byte("ann"))))
 			if _, err := c.Write(ber(0x30, []byte{2, 1, body[2]}, ber(0x64, ber(4, []byte("uid=ann")), ber(0x30, uid)))); err != nil {
 				return
@@ -138,16 +139,22 @@ func TestUsersAPIWithLDAPDirectory(t *testing.T) {
 // CheckLDAP succeeds if the directory responds that the probe user does not exist, and fails if the directory
 // refuses the request or is unreachable.
 func TestCheckLDAP(t *testing.T) {
-	if _, err := CheckLDAP(t.Context(), directoryServer(t, 0), ""); err != nil {
+	check := func(c config.LDAP) error {
+		if first := NewLDAPCheck(c, "").CheckServer(t.Context(), c.Servers[0])[0]; first.Remedy != "" {
+			return errors.New(first.Message)
+		}
+		return nil
+	}
+	if err := check(directoryServer(t, 0)); err != nil {
 		t.Errorf("a working directory: %v", err)
 	}
 	const insufficientAccessRights = 50
-	if _, err := CheckLDAP(t.Context(), directoryServer(t, insufficientAccessRights), ""); err == nil {
+	if err := check(directoryServer(t, insufficientAccessRights)); err == nil {
 		t.Error("CheckLDAP succeeded although the directory denies access")
 	}
 	gone := directoryServer(t, 0)
 	gone.Servers = []string{"ldap://127.0.0.1:1"}
-	if _, err := CheckLDAP(t.Context(), gone, ""); err == nil || !strings.Contains(err.Error(), "refused") {
+	if err := check(gone); err == nil || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("unreachable directory: got %v, want a refused connection", err)
 	}
 }

@@ -51,7 +51,7 @@ func (d *Daemon) sampleMetrics() metrics.Sample {
 		dropped := d.audit.Dropped.Load()
 		s.AuditDropped = &dropped
 	}
-	for _, directory := range d.directories {
+	for _, directory := range d.directories.all() {
 		s.Directories[string(directory.Realm)] = directory.Metrics()
 	}
 	return s

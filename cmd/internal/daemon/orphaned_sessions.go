@@ -57,7 +57,7 @@ func (d *Daemon) sweepOrphansOnce(ctx context.Context) error {
 // without their account or realm. directorySync covers the realms with an LDAP directory.
 func (d *Daemon) endOrphanedSessions(ctx context.Context) error {
 	isEmbedded := func(name realm.Name) bool {
-		_, isLDAP := d.directories[name.Key()]
+		_, isLDAP := d.directories.find(name)
 		return !isLDAP
 	}
 	for after := (session.ID{}); ; {

@@ -122,4 +122,5 @@ func TestHostsAreNotStoredDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
 	s := newTestServer(t, func(c *config.Config) { c.Cluster.CompatibleWith = placement.PreviousRelease })
 	s.expect(s.asOperator(http.MethodPut, publicURLPath, `{"url":"https://id.example.org"}`), http.StatusConflict, "finish the upgrade")
+	s.expect(s.asOperator(http.MethodPut, alphaPath+directoryPath, `{"servers":["ldaps://127.0.0.1:1"],"baseDN":"o=example"}`), http.StatusConflict, "finish the upgrade")
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"sojourn/actors/catalog"
@@ -23,6 +24,10 @@ func (s setupChecker) checkSetup(ctx context.Context) (wire.Setup, error) {
 	c := s.daemon.config
 	setup := wire.Setup{Email: s.daemon.canSendEmail()}
 	setup.InFile = wire.SetupInFile{PublicURL: c.HTTP.PublicURL != "", CookieDomains: len(c.Cookie.Domains) > 0}
+	for _, directory := range s.daemon.directories.fromFile {
+		setup.InFile.LDAPRealms = append(setup.InFile.LDAPRealms, string(directory.Realm))
+	}
+	slices.Sort(setup.InFile.LDAPRealms)
 	setup.Certificate = s.daemon.describeACME()
 	settings, err := s.catalog.Settings(ctx, realm.Root)
 	if err != nil {

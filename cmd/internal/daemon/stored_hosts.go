@@ -1,35 +1,40 @@
 package daemon
 
 import (
-	"errors"
 	"sync"
 	"sync/atomic"
 
 	"sojourn/internal/realm"
 )
 
-// storedHosts is this member's copy of the documents that name hosts: the public URL and the SMTP server. Reading it
-// never waits for the cluster.
+// storedHosts is this member's copy of the documents that name hosts: the public URL, the SMTP server and
+// the LDAP directories. Reading it never waits for the cluster.
 type storedHosts struct {
-	read realm.DocumentGetter
-	// generation counts their changes.
+	read func(realm.DocumentKind) ([]realm.Document, error)
+	// generation counts their changes, and changed, whose capacity is 1, signals them.
 	generation atomic.Uint64
+	changed    chan struct{}
 }
 
 // invalidate notes that documents of a kind have changed. An empty kind means any. It does not block.
 func (h *storedHosts) invalidate(kind realm.DocumentKind) {
-	if kind == "" || kind == realm.KindPublicURL || kind == realm.KindMailServer {
-		h.generation.Add(1)
+	if kind != "" && kind != realm.KindPublicURL && kind != realm.KindMailServer && kind != realm.KindLDAPDirectory {
+		return
+	}
+	h.generation.Add(1)
+	select {
+	case h.changed <- struct{}{}:
+	default:
 	}
 }
 
-// body returns the body of the top-level realm's document of a kind, or nil if there is none.
+// body returns the body of the only document of a kind, or nil if there is none.
 func (h *storedHosts) body(kind realm.DocumentKind) ([]byte, error) {
-	d, err := h.read(kind, realm.Root, realm.DocumentDefault)
-	if errors.Is(err, realm.ErrNoDocument) {
-		return nil, nil
+	documents, err := h.read(kind)
+	if len(documents) == 0 {
+		return nil, err
 	}
-	return d.Body, err
+	return documents[0].Body, err
 }
 
 // derived caches a value that is computed from storedHosts. Between changes, reading it takes two atomic loads.

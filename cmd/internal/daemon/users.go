@@ -3,20 +3,15 @@ package daemon
 import (
 	"context"
 	"crypto/rand"
-	"crypto/tls"
 	"fmt"
-	"log/slog"
 
 	"sojourn/actors/access"
 	"sojourn/actors/account"
 	"sojourn/actors/catalog"
-	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/secret"
 	userservice "sojourn/http/service/users"
 	"sojourn/internal/realm"
-	"sojourn/internal/textfile"
 	"sojourn/internal/users/identity"
-	"sojourn/internal/users/ldap"
 	"sojourn/internal/users/userstore"
 )
 
@@ -32,20 +27,14 @@ func (d *Daemon) openUsers() (userstore.ByRealm, error) {
 	}
 	d.addCleanup(withNilError(embedded.Close))
 	d.passwords = embedded
-	users := userstore.ByRealm{Default: embedded, Realms: map[realm.Name]userstore.Directory{}}
-	for _, c := range d.config.LDAP {
-		name, err := realm.Parse(c.Realm)
-		if err != nil {
-			return userstore.ByRealm{}, fmt.Errorf("ldap: %w", err)
-		}
-		opened, err := openDirectory(c, d.clientTLSConfig(), d.config.Log)
-		if err != nil {
-			return userstore.ByRealm{}, fmt.Errorf("ldap for realm %s: %w", name, err)
-		}
-		d.addCleanup(withNilError(opened.Close))
-		users.Realms[name.Key()] = userstore.Directory{LDAP: opened, Local: embedded, Log: d.config.Log}
-		d.directories[name.Key()] = userservice.Directory{Repository: opened, Realm: name, Servers: c.Servers, Overlay: users.Realms[name.Key()]}
+	if d.directories, err = d.openDirectories(); err != nil {
+		return userstore.ByRealm{}, err
 	}
+	d.addCleanup(withNilError(d.directories.close))
+	users := userstore.ByRealm{Default: embedded, FindDirectory: func(r realm.Name) (userstore.Directory, bool) {
+		directory, found := d.directories.find(r)
+		return directory.Overlay, found
+	}}
 	d.access = &access.Cache{Lookup: users.Lookup, Revocation: users.Revocation}
 	return users, nil
 }
@@ -66,7 +55,7 @@ func (d *Daemon) newUserService(users userstore.ByRealm, catalog *catalog.Catalo
 		OnChange:   func(_ context.Context, e account.Event) { d.reportAccountChange(e) },
 	}
 	return &userservice.Service{
-		Store: store, Writer: writer, Editor: editor, Users: users, Directories: d.directories,
+		Store: store, Writer: writer, Editor: editor, Users: users, FindDirectory: d.directories.find,
 		Hash: d.hashing.Hash, Hashing: d.hashing, KeepImported: d.config.Argon2.KeepImported, Fingerprints: d.userHMACKey(),
 	}, writer
 }
@@ -75,43 +64,6 @@ func (d *Daemon) newUserService(users userstore.ByRealm, catalog *catalog.Catalo
 func (d *Daemon) reportAccountChange(e account.Event) {
 	auditAccountChange(d.audit, d.config.UserSuffix, e)
 	d.recordAccountChange(e)
-}
-
-// openDirectory creates the client for an LDAP directory. It uses defaultTLS unless the directory's
-// configuration names a CA file.
-func openDirectory(c config.LDAP, defaultTLS *tls.Config, log *slog.Logger) (*ldap.Repository, error) {
-	settings := ldap.Config{
-		ActiveDirectory:   c.Type == config.LDAPActiveDirectory,
-		LoginAttributes:   c.LoginAttributes,
-		NestedGroups:      map[string]ldap.Nesting{"true": ldap.NestedAlways, "false": ldap.NestedNever}[c.NestedGroups],
-		ShortGroupNames:   c.GroupNames == config.GroupNamesShort,
-		GroupBaseDN:       c.GroupBaseDN,
-		LockoutDuration:   c.LockoutDuration,
-		Servers:           c.Servers,
-		StartTLS:          c.StartTLS,
-		Plaintext:         c.Plaintext,
-		BindDN:            c.BindDN,
-		BindPassword:      func() (string, error) { return textfile.ReadPassword(c.PasswordFile) },
-		BaseDN:            c.BaseDN,
-		Filter:            c.Filter,
-		NameAttribute:     c.UserAttribute,
-		Attributes:        c.Attributes,
-		IgnoredAttributes: c.IgnoredAttributes,
-		Writable:          c.Writable,
-		Connections:       c.Connections,
-		ConnectTimeout:    c.Timeout,
-		Timeout:           c.Timeout,
-		TLS:               defaultTLS,
-		Log:               log,
-	}
-	if c.CAFile != "" {
-		roots, err := textfile.ReadCAFile(c.CAFile)
-		if err != nil {
-			return nil, fmt.Errorf("read caFile: %w", err)
-		}
-		settings.TLS = &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
-	}
-	return ldap.New(settings)
 }
 
 func (d *Daemon) userHMACKey() userservice.FingerprintKey {

@@ -35,7 +35,7 @@ func DescribeDirectory(c config.LDAP, about ldap.Description) []Finding {
 	if about.NestedGroups {
 		nesting = "direct and nested groups"
 	}
-	if c.GroupNames == config.GroupNamesShort {
+	if c.GroupNames == ldap.GroupNamesShort {
 		naming = "short names"
 	}
 	passwords := newFinding("passwords", "users can change their passwords")

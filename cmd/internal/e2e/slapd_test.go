@@ -26,6 +26,15 @@ directory %s
 // of their realm.
 func startLDAPServer(t *testing.T, users []*testUser) (flags []string) {
 	t.Helper()
+	path := filepath.Join(t.TempDir(), "sojourn.yaml")
+	entry := fmt.Appendf(nil, "ldap: [{realm: %s, servers: ['ldap://%s'], plaintext: true, baseDN: o=example}]\n", users[0].realm, startSlapd(t, users))
+	must(t, os.WriteFile(path, entry, 0o600))
+	return []string{"--config", path}
+}
+
+// startSlapd runs OpenLDAP with the given users below o=example, and returns its address.
+func startSlapd(t *testing.T, users []*testUser) string {
+	t.Helper()
 	slapd := testenv.Program(t, "slapd")
 	dir := t.TempDir()
 	writeFile := func(name, text string) string {
@@ -53,6 +62,5 @@ func startLDAPServer(t *testing.T, users []*testUser) (flags []string) {
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
 	})
-	return []string{"--config", writeFile("sojourn.yaml", fmt.Sprintf(
-		"ldap: [{realm: %s, servers: ['ldap://%s'], plaintext: true, baseDN: o=example}]\n", users[0].realm, address))}
+	return address
 }

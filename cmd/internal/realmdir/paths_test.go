@@ -97,6 +97,10 @@ func specimens() (all []specimen) {
 		body := `{"url":"https://login.example.com` + more + `}`
 		return newSpecimen(realm.KindPublicURL, "default", "PUT /realm-config/publicUrls/default", body, "publicUrls: {default: "+body+"}")
 	}, `/","cookieDomains":["example.com"]`, `/am"`, `","cookieDomains":["exmaple.com"]`, `","cookieDomains":["com"]`, `","cookieDomain":[]`)
+	add(func(more string) specimen {
+		body := `{"servers":["ldaps://ldap.example.com"],"baseDN":"o=example",` + more + `}`
+		return newSpecimen(realm.KindLDAPDirectory, "default", "PUT /realm-config/ldapDirectories/default", body, "ldapDirectories: {default: "+body+"}")
+	}, `"nestedGroups":true,"bindDN":"cn=a","password":"b"`, `"startTLS":true`, `"filter":"(()"`, `"caFile":"ca.pem"`, `"caCertificate":"ca.pem"`, `"timeout":"5"`)
 	add(func(body string) specimen {
 		return newSpecimen(realm.KindEmailTemplate, "hi", "PUT /realm-config/emailTemplates/hi", body, "emailTemplates: {hi: "+body+"}")
 	}, `{"subject":{"en":"Hi"},"message":{"en":"Hi"}}`, `{"subject":7,"message":{"en":"Hi"}}`)

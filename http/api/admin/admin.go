@@ -59,6 +59,7 @@ type Config struct {
 	// DefaultRedirectURI returns the OAuth redirect URI for external identity providers that do not
 	// configure one.
 	DefaultRedirectURI func() string
+	Directories        Directories
 	ProbeURL           URLProber
 	// CheckProvider reads an identity provider's discovery document. invalid is true if the error
 	// proves the provider's settings wrong. The client receives the error's message.
@@ -101,6 +102,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 		api.Operation{Method: "POST", Path: treesPath + "nodes/{type}", Action: "create", Run: nodes.create},
 		api.Operation{Method: "GET", Path: "sojourn/changes", Run: c.listChanges},
 		api.Operation{Method: "POST", Path: "publicUrls/{id}", Action: "test", Run: c.testPublicURL},
+		api.Operation{Method: "POST", Path: "ldapDirectories/{id}", Action: "test", Run: c.testDirectory},
 	)
 	for _, path := range []string{treesPath + "nodes/{type}/{id}", treesPath + "nodes/{type}/{version}/{id}"} {
 		realmOps = append(realmOps,

@@ -32,7 +32,11 @@ func (c Config) exportConfiguration(r *api.Request) error {
 			return err
 		}
 	}
-	documents, err := c.Service.Export(r.Context(), r.Realm, reveal)
+	service, err := c.serviceFor(r)
+	if err != nil {
+		return err
+	}
+	documents, err := service.Export(r.Context(), r.Realm, reveal)
 	if err != nil {
 		return err
 	}
@@ -43,6 +47,9 @@ func (c Config) exportConfiguration(r *api.Request) error {
 func (c Config) applyConfiguration(r *api.Request) error {
 	desired, err := c.parseConfiguration(r)
 	if err != nil {
+		return err
+	}
+	if c.Service, err = c.serviceFor(r); err != nil {
 		return err
 	}
 	isDryRun := r.Query.Get("dryRun") == "true"
@@ -99,6 +106,11 @@ func (c Config) parseConfiguration(r *api.Request) (config.Desired, error) {
 	}
 	for _, sent := range body.Documents {
 		d := config.DocumentOf(sent)
+		if c.Service.Kinds.Of(d.Kind).NamesHosts {
+			if err := r.RequireTopLevel(); err != nil {
+				return desired, err
+			}
+		}
 		desired.Documents = append(desired.Documents, d)
 		owners = append(owners, config.OwnerOf(d))
 	}
@@ -118,6 +130,9 @@ func (c Config) completeApply(r *api.Request, tx *config.Tx, isDryRun bool) erro
 	}
 	if len(writes) > 0 && !isDryRun {
 		if err := cmp.Or(r.RequireRecentLogin(), c.authorizeSettings(r, tx)); err != nil {
+			return err
+		}
+		if err := c.checkDirectoryLockout(r, tx); err != nil {
 			return err
 		}
 	}

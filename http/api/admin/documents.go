@@ -233,7 +233,12 @@ func (c Config) resourceOperations() (operations []api.Operation) {
 				return realm.Document{Kind: kind.Name, Realm: r.Realm, ID: name, Body: body}, err
 			},
 		}
-		operations = append(operations, h.operations(kind.Resource.Path)...)
+		for _, operation := range h.operations(kind.Resource.Path) {
+			if kind.NamesHosts {
+				operation.Run = forTopLevel(operation.Run)
+			}
+			operations = append(operations, operation)
+		}
 	}
 	return operations
 }

@@ -13,17 +13,38 @@ import (
 
 // This file has what the kinds with config.Kind.NamesHosts share.
 
-// authorizeHosts checks the changes that tx makes to the public URL.
+// forTopLevel returns an operation that only administrators of the top-level realm may use, in whichever realm.
+func forTopLevel(run func(*api.Request) error) func(*api.Request) error {
+	return func(r *api.Request) error {
+		if err := r.RequireTopLevel(); err != nil {
+			return err
+		}
+		return run(r)
+	}
+}
+
+// serviceFor returns the service with the kinds that the caller may read and write.
+func (c Config) serviceFor(r *api.Request) (*config.Service, error) {
+	if isTopLevel, err := r.IsTopLevel(); isTopLevel || err != nil {
+		return c.Service, err
+	}
+	return c.Service.WithoutHosts(), nil
+}
+
+// authorizeHosts checks the changes that tx makes to those kinds.
 func (c Config) authorizeHosts(r *api.Request, tx *config.Tx) error {
 	if !slices.ContainsFunc(tx.Writes(), func(w config.Write) bool { return c.Service.Kinds.Of(w.Kind).NamesHosts }) {
 		return nil
 	}
-	return cmp.Or(r.RequireRecentLogin(), c.authorizeSettings(r, tx))
+	if err := cmp.Or(r.RequireRecentLogin(), c.authorizeSettings(r, tx)); err != nil {
+		return err
+	}
+	return c.checkDirectoryLockout(r, tx)
 }
 
 // prepareTest returns the document in the request's body as it would be stored.
 func prepareTest(r *api.Request, service *config.Service, kind realm.DocumentKind) (json.RawMessage, error) {
-	if err := r.RequireRecentLogin(); err != nil {
+	if err := cmp.Or(r.RequireTopLevel(), r.RequireRecentLogin()); err != nil {
 		return nil, err
 	}
 	body, err := r.Body()

@@ -48,7 +48,8 @@ func (f *Fixture) newServices() (*users.Service, *users.Writer, *groups.Service)
 	byRealm := userstore.ByRealm{Default: embedded}
 	return &users.Service{
 		Store: store, Writer: writer, Users: byRealm, Hash: f.Users.Hash, Hashing: hashing, KeepImported: true,
-		Editor: &account.Editor{Users: fakePasswords{ByRealm: byRealm, users: f.Users}, Hash: f.Users.HashPassword, Store: writer, Now: now},
+		FindDirectory: func(realm.Name) (users.Directory, bool) { return users.Directory{}, false },
+		Editor:        &account.Editor{Users: fakePasswords{ByRealm: byRealm, users: f.Users}, Hash: f.Users.HashPassword, Store: writer, Now: now},
 	}, writer, groupService
 }
 

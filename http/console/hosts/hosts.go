@@ -6,6 +6,7 @@ import (
 	"embed"
 	"io/fs"
 	"net/http"
+	"slices"
 	"strings"
 
 	"sojourn/http/console/ui"
@@ -23,6 +24,16 @@ func PublicURLScreen() ui.Screen {
 	}}
 }
 
+// DirectoryScreen returns the screen for a realm's LDAP directory.
+func DirectoryScreen() ui.Screen {
+	const role = realm.Administrator
+	return ui.Screen{Tab: "Directory", Files: []fs.FS{files}, Routes: []ui.Route{
+		{Path: directoryPath, Get: showDirectory, Role: role, Global: true},
+		{Path: directoryPath + "/edit", Get: editDirectory, Post: editDirectory, Role: role, Global: true},
+		{Path: directoryPath + "/remove", Get: removeDirectory, Post: removeDirectory, Role: role, Global: true},
+	}}
+}
+
 // testedForm is a form with a second button, which tests its values.
 type testedForm struct {
 	Title, Intro string
@@ -32,8 +43,16 @@ type testedForm struct {
 	// SuggestsOrigin is true if the first field should start with the origin that the browser uses.
 	SuggestsOrigin bool
 	// Result is the verdict of a test, and Passed is true if that is good.
-	Result string
-	Passed bool
+	Result   string
+	Passed   bool
+	Findings []wire.LDAPFinding
+	// The fields of Form from FoldFrom to before FoldTo are advanced ones, which are folded away.
+	FoldFrom, FoldTo int
+}
+
+// HasFoldedError reports whether an advanced field was refused.
+func (f testedForm) HasFoldedError() bool {
+	return slices.ContainsFunc(f.Form.Fields[f.FoldFrom:f.FoldTo], func(field ui.Field) bool { return field.Error != "" })
 }
 
 func isTest(r *ui.Request) bool { return r.Checked("test") }
@@ -48,6 +67,12 @@ func (f testedForm) render(r *ui.Request, failure error) error {
 	}
 	if failure != nil && isTest(r) {
 		f.Result = r.Explain(failure).Message
+		f.Form.Error = ""
+		for _, field := range f.Form.Fields {
+			if field.Error != "" {
+				f.Result = field.Label + ": " + field.Error
+			}
+		}
 	}
 	return r.Render(ui.Page{Title: f.Title, Template: "tested-form", Data: f, Status: status, Width: ui.Narrow})
 }

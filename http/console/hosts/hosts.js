@@ -4,7 +4,6 @@ for (const input of document.querySelectorAll('[data-suggest-origin] #field-url'
 // Test without leaving the page, because a new page would lack the password that was typed.
 for (const button of document.querySelectorAll('button[name=test]')) {
   button.addEventListener('click', async event => {
-    if (!button.form.checkValidity()) return;
     event.preventDefault();
     const result = document.getElementById('test-result');
     result.textContent = 'Testing…';

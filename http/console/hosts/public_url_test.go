@@ -17,7 +17,7 @@ import (
 
 func newServer(t *testing.T, edit func(*apitest.Config)) (*consoletest.Server, *consoletest.Browser) {
 	t.Helper()
-	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{hosts.PublicURLScreen()}, API: edit})
+	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{hosts.PublicURLScreen(), hosts.DirectoryScreen()}, API: edit})
 	return s, s.SignIn("/", "chief")
 }
 

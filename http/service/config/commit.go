@@ -59,7 +59,12 @@ func (tx *Tx) commit(ctx context.Context) error {
 	if err := s.History.purgeJourneyData(ctx, tx.writes); err != nil {
 		return err
 	}
+	jobs, err := s.PrepareJobs(tx.writes)
+	if err != nil {
+		return err
+	}
 	transaction := tx.transaction()
+	transaction.Jobs = jobs
 	transaction.Attached = slices.Concat(transaction.Attached, tx.versions, s.entriesFor(ctx, tx.writes))
 	if _, err := s.History.Store.Commit(ctx, transaction); errors.Is(err, realm.ErrConflict) {
 		return errOutdated

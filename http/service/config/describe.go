@@ -35,7 +35,13 @@ func (s *Service) entriesFor(ctx context.Context, writes []Write) (entries []rea
 	byRealm := map[realm.Name][]changelog.Object{}
 	for _, w := range writes {
 		if kind := s.Kinds.Of(w.Kind); kind.Name != "" && !bytes.Equal(w.Before, w.After) {
-			byRealm[w.owner()] = append(byRealm[w.owner()], kind.describe(w, s.NodeTypes, len(writes) <= maxCompared))
+			object := kind.describe(w, s.NodeTypes, len(writes) <= maxCompared)
+			owner := w.owner()
+			if kind.NamesHosts && owner != realm.Root { // the administrators of a realm can read its history
+				object.Name = string(owner)
+				owner = realm.Root
+			}
+			byRealm[owner] = append(byRealm[owner], object)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byRealm)) {

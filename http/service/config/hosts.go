@@ -3,6 +3,7 @@ package config
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"sojourn/actors/node"
 	"sojourn/http/service"
@@ -12,6 +13,13 @@ import (
 // This file has what the kinds with NamesHosts share.
 
 const passwordKey = "password"
+
+// WithoutHosts returns a service that neither exports, compares nor prunes the documents of those kinds.
+func (s *Service) WithoutHosts() *Service {
+	limited := *s
+	limited.Kinds = slices.DeleteFunc(slices.Clone(s.Kinds), func(k Kind) bool { return k.NamesHosts })
+	return &limited
+}
 
 // checkSharedByAllRealms refuses any document but the top-level realm's.
 func (d Draft) checkSharedByAllRealms() error {

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/node"
 	"sojourn/cluster/placement"
+	"sojourn/cts/token"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -100,6 +101,8 @@ type Environment struct {
 	CheckWebhook func(realm.Webhook) error
 	// Supports reports whether the cluster has enabled a feature.
 	Supports func(placement.Feature) bool
+	// PrepareJobs returns the follow-up work that is committed together with a change.
+	PrepareJobs func([]Write) ([]token.Put, error)
 
 	// isOffline is true if the server, with its configuration file and its stored secrets, is unknown.
 	isOffline bool
@@ -112,6 +115,7 @@ func NewEnvironment(process realm.Deployment) Environment {
 		LookupPlaceholder: func(string) (string, bool) { return "", false },
 		CheckWebhook:      func(realm.Webhook) error { return nil },
 		Supports:          func(placement.Feature) bool { return true },
+		PrepareJobs:       func([]Write) ([]token.Put, error) { return nil, nil },
 	}
 }
 
@@ -171,6 +175,11 @@ func Kinds() Table {
 			Name: realm.KindPublicURL, Noun: "public URL", GrantsLogin: true, NamesHosts: true, StaysInPlace: true, Feature: placement.FeatureStoredHosts, Form: publicURLForm(),
 			Resource: Resource{Path: "publicUrls", Title: "Public URLs"},
 			Prepare:  preparePublicURL, Check: checkSettings,
+		},
+		{
+			Name: realm.KindLDAPDirectory, Noun: "LDAP directory", GrantsLogin: true, NamesHosts: true, Feature: placement.FeatureStoredHosts, Form: ldapDirectoryForm(),
+			Resource: Resource{Path: "ldapDirectories", Title: "LDAP Directories"},
+			Prepare:  prepareLDAPDirectory, Redact: redactPassword,
 		},
 		{
 			Name: realm.KindEmailTemplate, Noun: "email template", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Form: templateForm(),

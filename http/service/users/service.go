@@ -35,11 +35,12 @@ type Directory struct {
 // Service gives access to the users of all realms. A write that an LDAP directory cannot accept fails with an error
 // that names the directory. It never falls back to the embedded store, because a user stored there could not log in.
 type Service struct {
-	Store       Store
-	Writer      account.Store
-	Editor      *account.Editor
-	Users       userstore.ByRealm
-	Directories map[realm.Name]Directory // indexed by realm.Name.Key
+	Store  Store
+	Writer account.Store
+	Editor *account.Editor
+	Users  userstore.ByRealm
+	// FindDirectory returns the LDAP directory that a realm has at the moment.
+	FindDirectory func(realm.Name) (_ Directory, found bool)
 	// Hash hashes a new password, and Hashing wraps imported hashes in a stronger one, unless KeepImported is set.
 	Hash         func(context.Context, identity.Secret) (identity.Hash, error)
 	Hashing      *userstore.HashPool
@@ -50,7 +51,7 @@ type Service struct {
 // Identity returns the named user from the realm's LDAP directory, if it has one, or else from the
 // embedded store.
 func (s *Service) Identity(ctx context.Context, realmName realm.Name, name string) (identity.Identity, error) {
-	if d, isLDAP := s.Directories[realmName.Key()]; isLDAP {
+	if d, isLDAP := s.FindDirectory(realmName); isLDAP {
 		user, err := s.Users.Lookup(ctx, realmName, name)
 		if errors.Is(err, identity.ErrAmbiguous) {
 			err = &service.ConflictError{Reason: d.MessagePrefix() + " has more than one entry with this user name, so none of them can log in"}
@@ -64,7 +65,7 @@ func (s *Service) Identity(ctx context.Context, realmName realm.Name, name strin
 // username after. The embedded store uses f only to choose an index, so the caller must apply the
 // filter.
 func (s *Service) Candidates(ctx context.Context, realmName realm.Name, f filter.Filter, after string, limit int) ([]identity.Identity, error) {
-	d, isLDAP := s.Directories[realmName.Key()]
+	d, isLDAP := s.FindDirectory(realmName)
 	if !isLDAP {
 		return userstore.Candidates(ctx, s.Store, realmName, f, after, limit)
 	}
@@ -85,7 +86,7 @@ func (s *Service) Candidates(ctx context.Context, realmName realm.Name, f filter
 // FindIdentities returns a page of the users who have a name or an email address that starts with text.
 // An LDAP directory compares the start of each attribute that is read from it, by its own rules.
 func (s *Service) FindIdentities(ctx context.Context, realmName realm.Name, text, after string, limit int) (page identity.SearchPage, err error) {
-	d, isLDAP := s.Directories[realmName.Key()]
+	d, isLDAP := s.FindDirectory(realmName)
 	if !isLDAP {
 		return s.Store.FindIdentities(ctx, realmName, text, after, limit)
 	}
@@ -105,7 +106,7 @@ func (s *Service) FindIdentities(ctx context.Context, realmName realm.Name, text
 // DuplicateEmails returns email addresses that several users of a realm share. It returns none for a
 // realm whose users are in LDAP.
 func (s *Service) DuplicateEmails(ctx context.Context, realmName realm.Name, limit int) ([]string, error) {
-	if _, isLDAP := s.Directories[realmName.Key()]; isLDAP {
+	if _, isLDAP := s.FindDirectory(realmName); isLDAP {
 		return nil, nil
 	}
 	return s.Store.DuplicateEmails(ctx, realmName, limit)
@@ -117,7 +118,7 @@ func (s *Service) commit(ctx context.Context, w account.Write) (err error) {
 		_, err = s.Writer.Commit(ctx, w)
 		return err
 	}
-	switch d, isLDAP := s.Directories[w.User.Realm.Key()]; {
+	switch d, isLDAP := s.FindDirectory(w.User.Realm); {
 	case isLDAP && w.User.IsDeletion():
 		err = d.readOnlyError("delete users in the LDAP directory")
 	case isLDAP:
@@ -163,7 +164,7 @@ func (s *Service) Apply(ctx context.Context, realmName realm.Name, name string, 
 		}
 	}
 	after, err := s.Editor.Apply(ctx, realmName, name, edit, actor)
-	if d, isLDAP := s.Directories[realmName.Key()]; isLDAP && edit.Current == nil {
+	if d, isLDAP := s.FindDirectory(realmName); isLDAP && edit.Current == nil {
 		return after, d.explainWriteError(err, edit)
 	}
 	return after, explainLimit(err)

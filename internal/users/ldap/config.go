@@ -134,6 +134,9 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
+// Check returns the error that New would return.
+func (c Config) Check() error { return c.withDefaults().check() }
+
 // check validates the configuration and returns all its errors, joined.
 func (c Config) check() error {
 	var errs []error

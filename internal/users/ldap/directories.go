@@ -181,7 +181,7 @@ func (d *Directories) buildConfig(directory identity.Directory) (Config, error) 
 		NestedGroups:      NestedNever,
 		Connections:       maxConnections, Timeout: timeout, ConnectTimeout: min(timeout, 5*time.Second),
 	}
-	if err := c.withDefaults().check(); err != nil {
+	if err := c.Check(); err != nil {
 		return reject("%v", err)
 	}
 	for _, server := range c.Servers {

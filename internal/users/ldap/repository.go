@@ -48,6 +48,14 @@ func New(c Config) (*Repository, error) {
 	return &Repository{config: c, servicePool: newPool(c, true), bindPool: newPool(c, false)}, nil
 }
 
+// Unavailable returns a Repository whose operations all fail with identity.ErrUnavailable.
+func Unavailable() *Repository {
+	c := Config{}.withDefaults()
+	d := &Repository{config: c, servicePool: newPool(c, true), bindPool: newPool(c, false)}
+	d.Close()
+	return d
+}
+
 // Close waits for operations in progress and closes all connections. Later calls fail with
 // identity.ErrUnavailable.
 func (d *Repository) Close() {

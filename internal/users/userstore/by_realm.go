@@ -11,16 +11,23 @@ import (
 // ByRealm is an identity.Repository that routes each call to the store that holds the realm's
 // users.
 type ByRealm struct {
-	// Default holds the users of every realm that is not in Realms.
+	// Default holds the users of every realm without an LDAP directory.
 	Default *Embedded
-	// Realms holds the LDAP directory of each realm that has one, keyed by realm.Name.Key.
-	Realms map[realm.Name]Directory
+	// FindDirectory returns the LDAP directory that a realm has at the moment. Nil means that no realm has one.
+	FindDirectory func(realm.Name) (_ Directory, found bool)
+}
+
+func (b ByRealm) directoryOf(r realm.Name) (_ Directory, found bool) {
+	if b.FindDirectory == nil {
+		return Directory{}, false
+	}
+	return b.FindDirectory(r)
 }
 
 // repositoryFor returns the realm's LDAP directory, or the embedded user store if the realm has
 // none.
 func (b ByRealm) repositoryFor(r realm.Name) identity.Repository {
-	if users, ok := b.Realms[r.Key()]; ok {
+	if users, ok := b.directoryOf(r); ok {
 		return users
 	}
 	return b.Default
@@ -28,7 +35,7 @@ func (b ByRealm) repositoryFor(r realm.Name) identity.Repository {
 
 // HasDirectory reports whether the realm's users are in an LDAP directory.
 func (b ByRealm) HasDirectory(r realm.Name) bool {
-	_, ok := b.Realms[r.Key()]
+	_, ok := b.directoryOf(r)
 	return ok
 }
 
@@ -36,7 +43,7 @@ func (b ByRealm) HasDirectory(r realm.Name) bool {
 // tokens were last revoked. It never queries an LDAP directory, so for an LDAP user the ID is empty
 // and a deleted account is not detected.
 func (b ByRealm) Revocation(ctx context.Context, r realm.Name, name string) (id string, marker identity.Revocation, err error) {
-	if directory, ok := b.Realms[r.Key()]; ok {
+	if directory, ok := b.directoryOf(r); ok {
 		record, err := directory.markerRecord(ctx, r, name)
 		return "", record.Revocation(), err
 	}
@@ -85,7 +92,7 @@ func (b ByRealm) UnlockCodes(ctx context.Context, r realm.Name, name string) err
 
 // findCounterName returns the counterName of the named user.
 func (b ByRealm) findCounterName(ctx context.Context, r realm.Name, name string) (string, error) {
-	directory, isLDAP := b.Realms[r.Key()]
+	directory, isLDAP := b.directoryOf(r)
 	if !isLDAP {
 		return name, nil
 	}
@@ -98,16 +105,24 @@ func (b ByRealm) Update(ctx context.Context, r realm.Name, name string, c identi
 	return b.repositoryFor(r).Update(ctx, r, name, c)
 }
 
-// ChangePassword verifies an LDAP user's old password and sets a new one. The realm must have an
-// LDAP directory.
+// ChangePassword verifies an LDAP user's old password and sets a new one. It returns
+// identity.ErrUnavailable if the realm has no LDAP directory.
 func (b ByRealm) ChangePassword(ctx context.Context, r realm.Name, name string, old, next identity.Secret, g identity.Guess) (identity.Verdict, identity.Identity, error) {
-	return b.Realms[r.Key()].ChangePassword(ctx, r, name, old, next, g)
+	directory, ok := b.directoryOf(r)
+	if !ok {
+		return identity.Mismatch, identity.Identity{}, identity.ErrUnavailable
+	}
+	return directory.ChangePassword(ctx, r, name, old, next, g)
 }
 
-// ResetPassword sets an LDAP user's password without verifying the old one. The realm must have an
-// LDAP directory.
+// ResetPassword sets an LDAP user's password without verifying the old one. It returns
+// identity.ErrUnavailable if the realm has no LDAP directory.
 func (b ByRealm) ResetPassword(ctx context.Context, r realm.Name, name string, next identity.Secret) (identity.Identity, error) {
-	return b.Realms[r.Key()].ResetPassword(ctx, r, name, next)
+	directory, ok := b.directoryOf(r)
+	if !ok {
+		return identity.Identity{}, identity.ErrUnavailable
+	}
+	return directory.ResetPassword(ctx, r, name, next)
 }
 
 // Create stores a new account in the user store of its realm.
@@ -119,7 +134,7 @@ func (b ByRealm) Create(ctx context.Context, user identity.Identity, password id
 // identity.Revocation covers tokens. It does so by advancing the revocation times that are stored for
 // the username. It returns identity.ErrUnavailable if the realm has no LDAP directory.
 func (b ByRealm) MoveDirectoryMarker(ctx context.Context, r realm.Name, name string, to identity.Revocation) error {
-	directory, ok := b.Realms[r.Key()]
+	directory, ok := b.directoryOf(r)
 	if !ok {
 		return identity.ErrUnavailable
 	}

@@ -47,7 +47,7 @@ func TestDirectoryRecordFollowsTheEntry(t *testing.T) {
 
 func TestDirectoryCodeLockFollowsTheEntry(t *testing.T) {
 	f := newDirectoryFixture(t, nil)
-	users := ByRealm{Default: f.Local, Realms: map[realm.Name]Directory{corp: f.Directory}}
+	users := ByRealm{Default: f.Local, FindDirectory: func(r realm.Name) (Directory, bool) { return f.Directory, r.Key() == corp }}
 	guess := identity.Guess{Journey: identity.Digest{1}, Authenticator: identity.TOTPAuthenticator, Policy: realm.Lockout{Enabled: true, Failures: 1, Duration: time.Hour}}
 	if _, _, err := users.AuthenticateFactor(t.Context(), corp, "ann", guess, rejectCode); err != nil {
 		t.Fatal(err)

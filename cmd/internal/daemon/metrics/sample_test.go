@@ -33,7 +33,7 @@ func fullSample(routes ...string) Sample {
 		s.StoreWork.Operations = append(s.StoreWork.Operations, cts.OperationStats{Token: kind, Operation: "read", Completed: counts, Unavailable: counts})
 	}
 	for _, kind := range []job.Kind{
-		"backchannel-logout", "group-removal", "invitation", "journey-email", "key-rotation", "login-message", "logout-webhook", "realm-deletion", "security-notification", "session-cleanup", "user-message",
+		"backchannel-logout", "group-removal", "invitation", "journey-email", "key-rotation", "login-message", "logout-webhook", "realm-deletion", "security-notification", "session-cleanup", "user-message", "user-store-change",
 	} {
 		s.Jobs[kind] = job.Metrics{Done: 2, Pending: 1}
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"sojourn/internal/users/ldap"
+
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/users/ldap/sambatest"
 )
@@ -45,8 +47,8 @@ func TestActiveDirectoryAttacker(t *testing.T) {
 
 func configureDomain(d *sambatest.Domain) config.LDAP {
 	return config.LDAP{
-		Realm: domainRealm.name, Type: config.LDAPActiveDirectory, Servers: []string{d.URL}, CAFile: d.CAFile, BindDN: sambatest.Writer, PasswordFile: d.PasswordFile,
-		BaseDN: domainUsersDN, UserAttribute: "sAMAccountName", LoginAttributes: []string{"mail"}, Filter: "(objectClass=person)", NestedGroups: "auto", GroupNames: config.GroupNamesShort,
+		Realm: domainRealm.name, Type: ldap.TypeActiveDirectory, Servers: []string{d.URL}, CAFile: d.CAFile, BindDN: sambatest.Writer, PasswordFile: d.PasswordFile,
+		BaseDN: domainUsersDN, UserAttribute: "sAMAccountName", LoginAttributes: []string{"mail"}, Filter: "(objectClass=person)", NestedGroups: "auto", GroupNames: ldap.GroupNamesShort,
 		Writable: []string{"userPassword", "mail", "userAccountControl"}, Connections: 2, Timeout: time.Minute,
 	}
 }
