@@ -51,7 +51,8 @@ http:
   tlsKey: ""
   # Public base URL without a path, such as https://login.example.com. Links in
   # emails and other absolute URLs start with it, and its host name is used in the
-  # SMTP greeting. If empty, the URL is derived from http.addr.
+  # SMTP greeting. It overrides the URL that is stored in the cluster. Without
+  # either, the URL is derived from http.addr.
   publicURL: ""
   # max-age of the Strict-Transport-Security (HSTS) header. The default is one year,
   # and 0s omits the header.
@@ -93,8 +94,8 @@ cookie:
   # SameSite attribute: off (omit it), lax, strict or none. The value none requires
   # a secure cookie.
   sameSite: "off"
-  # Cookie domains. The server sets one cookie for each domain. If the list is
-  # empty, it sets a host-only cookie.
+  # Cookie domains. The server sets one cookie for each domain. They override
+  # those that are stored in the cluster. Without either, it sets a host-only cookie.
   domains: []
   # Name of the load balancer cookie. Sojourn does not need sticky sessions, but AM
   # clients expect this cookie.
@@ -393,7 +394,8 @@ setup:
   expires: ""
 
 # LDAP directories, such as OpenLDAP or Active Directory. Each replaces the built-in
-# user store of one realm. You can set these keys only in the configuration file.
+# user store of one realm, and overrides its directory that is stored in the cluster.
+# These keys have no environment variables or flags.
 ldap: []
 #  - # Path of the realm, such as / or /alpha. Required. A realm can have one entry.
 #    realm: /alpha
