@@ -37,11 +37,12 @@ func BindSession(user identity.Identity, properties map[string]string) {
 // could otherwise log a user out by guessing passwords.
 func IsSessionRevoked(user identity.Identity, properties map[string]string) bool {
 	isLDAPSession := properties[session.PropertyPasswordChange] != ""
-	if !user.InDirectory {
-		return isReplaced(user, properties) || isLDAPSession && user.Name != "" // the realm has lost its directory
-	}
-	if !isLDAPSession && properties[session.PropertyAccount] != "" && user.AccountID() == "" { // it has gained one that hides IDs
+	isOfOtherStore := isLDAPSession != user.InDirectory && user.Name != "" // the realm has gained or lost a directory, whose IDs may be hidden
+	if isOfOtherStore && properties[session.PropertyAccount] != user.AccountID() && (isLDAPSession || user.AccountID() == "") { // sessions of release 0.3.0 lack the properties
 		return true
+	}
+	if !user.InDirectory {
+		return isReplaced(user, properties)
 	}
 	if isReplaced(user, properties) || user.Status == identity.Inactive || user.Directory.AwaitsNewPassword() {
 		return true
