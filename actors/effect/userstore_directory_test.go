@@ -73,7 +73,7 @@ func TestCodeGuessLimitForLDAPUsers(t *testing.T) {
 func TestDirectoryMarkerMovesWhileTheDirectoryIsDown(t *testing.T) {
 	entries, local := userstoretest.New(identity.Identity{Name: "demo", InDirectory: true}), newEmbedded(t, userstore.EmbeddedConfig{Users: userstoretest.New()})
 	d := userstore.Directory{LDAP: userstoretest.Directory{Repository: newEmbedded(t, userstore.EmbeddedConfig{Users: entries})}, Local: local}
-	users := userstore.ByRealm{Default: local, FindDirectory: func(realm.Name) (userstore.Directory, bool) { return d, true }}
+	users := userstore.ByRealm{Default: local, FindDirectory: func(r realm.Name) (userstore.Directory, bool) { return d, r == realm.Root }}
 	editor := account.Editor{Users: users, SetDirectoryMarker: users.MoveDirectoryMarker, Now: time.Now}
 	entries.Err = identity.ErrUnavailable
 	if err := editor.RevokeAll(t.Context(), realm.Root, "Demo", account.Actor{}); err != nil {

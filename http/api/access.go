@@ -33,6 +33,7 @@ const (
 	AnySession                // any valid session, sent in a header or a cookie
 	TokenHolder               // the session token that the request is about serves as the credential
 	Anyone                    // no credential is required
+	TopLevel                  // an administrator of the top-level realm, whichever realm the request is about
 )
 
 // requiredRole returns the lowest role in a realm that satisfies the access policy.
@@ -44,9 +45,17 @@ func (a Access) requiredRole() realm.Role {
 		return realm.Reader
 	case AnySession, TokenHolder, Anyone:
 		return realm.User
-	case Admin:
+	case Admin, TopLevel:
 	}
 	return realm.Administrator
+}
+
+// requiredRealm returns the realm in which the caller of a request to the given realm needs the role.
+func (a Access) requiredRealm(requested realm.Name) realm.Name {
+	if a == TopLevel {
+		return realm.Root
+	}
+	return requested
 }
 
 // OperatorID is the value of Request.CallerID for a request that is authenticated with the operator
@@ -102,31 +111,15 @@ func (r *Request) Authorize(policy Access) error {
 		return err
 	}
 	r.CallerID = caller.Principal.UniversalID
-	if err := r.requireRole(caller, policy.requiredRole(), r.Realm); err != nil {
+	if err := r.requireRole(caller, policy.requiredRole(), policy.requiredRealm(r.Realm)); err != nil {
 		return err
 	}
 	r.Touch(caller)
 	return nil
 }
 
-// RequireTopLevel returns a 403 error unless the caller, whom Authorize has admitted with the policy Admin, belongs to
-// the top-level realm.
-func (r *Request) RequireTopLevel() error {
-	switch {
-	case r.service != nil:
-		return r.service.requireRole(realm.Administrator, realm.Root)
-	case r.CallerID == OperatorID:
-		return nil
-	}
-	caller, err := r.CallerSession()
-	if err != nil {
-		return err
-	}
-	return r.requireRole(caller, realm.Administrator, realm.Root)
-}
-
-// IsTopLevel is like RequireTopLevel, but a refusal is not an error.
-func (r *Request) IsTopLevel() (bool, error) { return isAllowed(r.RequireTopLevel()) }
+// IsTopLevel reports whether the caller satisfies the policy TopLevel.
+func (r *Request) IsTopLevel() (bool, error) { return isAllowed(r.Authorize(TopLevel)) }
 
 // Reauthorize returns an error unless the caller still has the role that this request has used. It is safe for
 // concurrent use.

@@ -210,21 +210,21 @@ admin	GET realm-config/forwardAuthApps
 admin	GET realm-config/forwardAuthApps/{id}
 admin	PUT realm-config/forwardAuthApps/{id}
 admin	DELETE realm-config/forwardAuthApps/{id}
-admin	GET realm-config/mailServers
-admin	GET realm-config/mailServers/{id}
-admin	PUT realm-config/mailServers/{id}
-admin	DELETE realm-config/mailServers/{id}
-admin	POST realm-config/mailServers/{id}?test
-admin	GET realm-config/ldapDirectories
-admin	GET realm-config/ldapDirectories/{id}
-admin	PUT realm-config/ldapDirectories/{id}
-admin	DELETE realm-config/ldapDirectories/{id}
-admin	POST realm-config/ldapDirectories/{id}?test
-admin	GET realm-config/publicUrls
-admin	GET realm-config/publicUrls/{id}
-admin	PUT realm-config/publicUrls/{id}
-admin	DELETE realm-config/publicUrls/{id}
-admin	POST realm-config/publicUrls/{id}?test
+top	GET realm-config/mailServers
+top	GET realm-config/mailServers/{id}
+top	PUT realm-config/mailServers/{id}
+top	DELETE realm-config/mailServers/{id}
+top	POST realm-config/mailServers/{id}?test
+top	GET realm-config/ldapDirectories
+top	GET realm-config/ldapDirectories/{id}
+top	PUT realm-config/ldapDirectories/{id}
+top	DELETE realm-config/ldapDirectories/{id}
+top	POST realm-config/ldapDirectories/{id}?test
+top	GET realm-config/publicUrls
+top	GET realm-config/publicUrls/{id}
+top	PUT realm-config/publicUrls/{id}
+top	DELETE realm-config/publicUrls/{id}
+top	POST realm-config/publicUrls/{id}?test
 admin	GET realm-config/webhooks
 admin	GET realm-config/webhooks/{id}
 admin	PUT realm-config/webhooks/{id}
@@ -326,7 +326,7 @@ caller	DELETE users/{id}/devices/profile/{identifier}
 `
 
 func who(a api.Access) string {
-	return map[api.Access]string{api.Admin: "admin", api.Support: "support", api.Reader: "reader", api.AnySession: "caller", api.TokenHolder: "token", api.Anyone: "anyone"}[a]
+	return map[api.Access]string{api.Admin: "admin", api.TopLevel: "top", api.Support: "support", api.Reader: "reader", api.AnySession: "caller", api.TokenHolder: "token", api.Anyone: "anyone"}[a]
 }
 
 func route(name string, o api.Operation) string {
@@ -420,7 +420,7 @@ func TestRoutesEnforceTheirPolicies(t *testing.T) {
 						b.Cookie, _ = r.Login(who.Realm, who.Name)
 						b.Path = realmPrefix(in) + a.Path
 						about := in
-						if e.Scope != api.InRealm {
+						if e.Scope != api.InRealm || o.Access == api.TopLevel {
 							about = realm.Root
 						}
 						may := about.IsWithin(who.Realm) && slices.Index(roles(), who.Name) >= slices.Index(roles(), longRole(o.Access))
@@ -438,7 +438,7 @@ func TestRoutesEnforceTheirPolicies(t *testing.T) {
 func roles() []string { return []string{"user", "reader", "support", "administrator"} }
 
 func longRole(a api.Access) string {
-	return map[api.Access]string{api.Admin: "administrator", api.Support: "support", api.Reader: "reader"}[a]
+	return map[api.Access]string{api.Admin: "administrator", api.TopLevel: "administrator", api.Support: "support", api.Reader: "reader"}[a]
 }
 
 // everyRole returns a user for each role in each of the given realms. Each user is named after the role.

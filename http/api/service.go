@@ -33,7 +33,7 @@ func (r *Request) authorizeService(policy Access) error {
 	r.CallerID = service.CallerID
 	required := policy.requiredRole()
 	if required > realm.User {
-		return service.requireRole(required, r.Realm)
+		return service.requireRole(required, policy.requiredRealm(r.Realm))
 	}
 	// The handler decides by the account that the request is about. A service has none of its own to
 	// change, so a reader's write must not depend on that check.

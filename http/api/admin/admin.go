@@ -101,8 +101,8 @@ func (c Config) Mount() (api.RouteTable, error) {
 		api.Operation{Method: "GET", Path: treesPath + "nodes/{type}", Run: c.listNodesOfType},
 		api.Operation{Method: "POST", Path: treesPath + "nodes/{type}", Action: "create", Run: nodes.create},
 		api.Operation{Method: "GET", Path: "sojourn/changes", Run: c.listChanges},
-		api.Operation{Method: "POST", Path: "publicUrls/{id}", Action: "test", Run: c.testPublicURL},
-		api.Operation{Method: "POST", Path: "ldapDirectories/{id}", Action: "test", Run: c.testDirectory},
+		api.Operation{Method: "POST", Path: "publicUrls/{id}", Action: "test", Access: api.TopLevel, Run: c.testPublicURL},
+		api.Operation{Method: "POST", Path: "ldapDirectories/{id}", Action: "test", Access: api.TopLevel, Run: c.testDirectory},
 	)
 	for _, path := range []string{treesPath + "nodes/{type}/{id}", treesPath + "nodes/{type}/{version}/{id}"} {
 		realmOps = append(realmOps,

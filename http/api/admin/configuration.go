@@ -107,7 +107,7 @@ func (c Config) parseConfiguration(r *api.Request) (config.Desired, error) {
 	for _, sent := range body.Documents {
 		d := config.DocumentOf(sent)
 		if c.Service.Kinds.Of(d.Kind).NamesHosts {
-			if err := r.RequireTopLevel(); err != nil {
+			if err := r.Authorize(api.TopLevel); err != nil {
 				return desired, err
 			}
 		}

@@ -235,7 +235,7 @@ func (c Config) resourceOperations() (operations []api.Operation) {
 		}
 		for _, operation := range h.operations(kind.Resource.Path) {
 			if kind.NamesHosts {
-				operation.Run = forTopLevel(operation.Run)
+				operation.Access = api.TopLevel
 			}
 			operations = append(operations, operation)
 		}

@@ -75,7 +75,7 @@ func (c Config) emailOperations() []api.Operation {
 		{Method: "GET", Path: "sojourn/emails", Run: h.list},
 		{Method: "POST", Path: "sojourn/emails", Action: "preview", Run: h.preview},
 		{Method: "POST", Path: "sojourn/emails", Action: "test", Run: h.sendTest},
-		{Method: "POST", Path: "mailServers/{id}", Action: "test", Run: h.testServer},
+		{Method: "POST", Path: "mailServers/{id}", Action: "test", Access: api.TopLevel, Run: h.testServer},
 	}
 }
 

@@ -13,16 +13,6 @@ import (
 
 // This file has what the kinds with config.Kind.NamesHosts share.
 
-// forTopLevel returns an operation that only administrators of the top-level realm may use, in whichever realm.
-func forTopLevel(run func(*api.Request) error) func(*api.Request) error {
-	return func(r *api.Request) error {
-		if err := r.RequireTopLevel(); err != nil {
-			return err
-		}
-		return run(r)
-	}
-}
-
 // serviceFor returns the service with the kinds that the caller may read and write.
 func (c Config) serviceFor(r *api.Request) (*config.Service, error) {
 	if isTopLevel, err := r.IsTopLevel(); isTopLevel || err != nil {
@@ -44,7 +34,7 @@ func (c Config) authorizeHosts(r *api.Request, tx *config.Tx) error {
 
 // prepareTest returns the document in the request's body as it would be stored.
 func prepareTest(r *api.Request, service *config.Service, kind realm.DocumentKind) (json.RawMessage, error) {
-	if err := cmp.Or(r.RequireTopLevel(), r.RequireRecentLogin()); err != nil {
+	if err := r.RequireRecentLogin(); err != nil {
 		return nil, err
 	}
 	body, err := r.Body()
