@@ -37,8 +37,9 @@ func BindSession(user identity.Identity, properties map[string]string) {
 // could otherwise log a user out by guessing passwords.
 func IsSessionRevoked(user identity.Identity, properties map[string]string) bool {
 	isLDAPSession := properties[session.PropertyPasswordChange] != ""
-	isOfOtherStore := isLDAPSession != user.InDirectory && user.Name != "" // the realm has gained or lost a directory, whose IDs may be hidden
-	if isOfOtherStore && properties[session.PropertyAccount] != user.AccountID() && (isLDAPSession || user.AccountID() == "") { // sessions of release 0.3.0 lack the properties
+	// The realm may have gained or lost a directory whose IDs are hidden. LDAP sessions of release 0.3.0 lack the properties.
+	isOfOtherStore := isLDAPSession != user.InDirectory && user.Name != ""
+	if isOfOtherStore && properties[session.PropertyAccount] != user.AccountID() && (isLDAPSession || user.AccountID() == "") {
 		return true
 	}
 	if !user.InDirectory {

@@ -8,11 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"sojourn/internal/users/ldap"
-
 	"go.yaml.in/yaml/v3"
 
 	"sojourn/internal/textfile"
+	"sojourn/internal/users/ldap"
 )
 
 // fileDecoder decodes the YAML configuration file into a Config and records the line of every key.

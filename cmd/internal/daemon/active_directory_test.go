@@ -7,10 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/internal/users/ldap"
-
 	"sojourn/cmd/internal/config"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/ldap"
 	"sojourn/internal/users/ldap/sambatest"
 )
 

@@ -1,11 +1,11 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -96,9 +96,30 @@ func (d *Daemon) prepareUserStoreChanges(writes []config.Write) (jobs []token.Pu
 	return jobs, nil
 }
 
+// endSessionsOfFormerUsers needs no LDAP server, because a session records which store its account is in.
 func (d *Daemon) endSessionsOfFormerUsers(ctx context.Context, j job.Job) error {
-	_, err := directorySync{realm: j.Realm, lookup: d.users.Users.Lookup, sessions: d.sessions, log: d.config.Log}.endRevokedSessions(ctx)
-	return err
+	for after := (session.ID{}); ; {
+		page, err := d.sessions.ListByRealm(ctx, j.Realm, after, sessionPageSize)
+		if err != nil || len(page) == 0 {
+			return err
+		}
+		after = page[len(page)-1].ID
+		all, err := d.directories.current.get() // after the page, so that no session is newer
+		if err != nil {
+			return err
+		}
+		_, hasDirectory := all[j.Realm.Key()]
+		former := slices.DeleteFunc(page, func(sess session.Session) bool {
+			isLDAP := sess.Properties[session.PropertyPasswordChange] != ""
+			return isLDAP == hasDirectory || !isLDAP && sess.Properties[session.PropertyAccount] == "" // such a user has no profile
+		})
+		if len(former) == 0 {
+			continue
+		}
+		if _, err := d.sessions.End(ctx, session.Cause{Reason: session.Destroyed}, former...); err != nil {
+			return err
+		}
+	}
 }
 
 // run checks the realm periodically while this member is the leader, until ctx is canceled.
@@ -142,12 +163,12 @@ func (s directorySync) endRevokedSessions(ctx context.Context) (checked int, err
 				users[sess.Principal.Username] = user
 				checked++
 			}
-			isGone := user.Name == "" && cmp.Or(sess.Properties[session.PropertyPasswordChange], sess.Properties[session.PropertyAccount]) != "" // other sessions may belong to users without a profile
+			isGone := user.Name == "" && sess.Properties[session.PropertyPasswordChange] != "" // other sessions may belong to users without a profile
 			if isGone || account.IsSessionRevoked(user, sess.Properties) {
 				if _, err := s.sessions.End(ctx, session.Cause{Reason: session.Destroyed}, sess); err != nil {
 					return checked, err
 				}
-				s.log.Info("ended a session because the user's LDAP entry, password or user store has changed", "realm", s.realm, "user", sess.Principal.Username)
+				s.log.Info("ended a session because the user's LDAP entry or password has changed", "realm", s.realm, "user", sess.Principal.Username)
 			}
 		}
 	}

@@ -121,8 +121,11 @@ func TestOnlyTopLevelAdministratorsSeeADirectory(t *testing.T) {
 		{"Authorization", "Bearer " + s.serviceToken("/alpha", adminScope)},
 	} {
 		for _, request := range [][3]string{
-			{http.MethodGet, directoryPath}, {http.MethodGet, "/realm-config/ldapDirectories?_queryFilter=true"}, {http.MethodDelete, directoryPath},
-			{http.MethodPut, directoryPath, document}, {http.MethodPost, directoryPath + "?_action=test", document},
+			{http.MethodGet, directoryPath},
+			{http.MethodGet, "/realm-config/ldapDirectories?_queryFilter=true"},
+			{http.MethodDelete, directoryPath},
+			{http.MethodPut, directoryPath, document},
+			{http.MethodPost, directoryPath + "?_action=test", document},
 			{http.MethodPost, configurationPath + "?_action=apply&dryRun=true", `{"documents":[{"kind":"ldapDirectory","realm":"/alpha","id":"default","body":` + document + `}]}`},
 		} {
 			s.expect(s.do(request[0], alphaPath+request[1], request[2], caller...), http.StatusForbidden, "top-level realm")

@@ -5,9 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"sojourn/internal/users/ldap"
-
 	"sojourn/cmd/internal/config"
+	"sojourn/internal/users/ldap"
 	"sojourn/internal/users/ldap/sambatest"
 )
 
