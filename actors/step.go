@@ -240,6 +240,8 @@ type Report struct {
 	Store       realm.JourneyStore
 	// User is the username that the login refers to so far, or empty if there is none yet.
 	User string
+	// IsVerified is true if a failed login has verified a credential of that user.
+	IsVerified bool
 	// AuthLevel is the authentication level that the login has reached.
 	AuthLevel int
 	// Started is when the login began. StepStarted and At are when this step began and ended.
@@ -292,6 +294,7 @@ func (j *Journey) reportStep() {
 	default:
 		failure := j.done.ExplainFailure(r.Visits)
 		r.FailureText, r.FailureReason = failure.Text, failure.Reason
+		r.IsVerified = j.state.HasVerifiedUser()
 	}
 	j.journeys.config.OnStep(r)
 }

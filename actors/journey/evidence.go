@@ -65,6 +65,9 @@ func (s *State) evidenceFor(name string) *Evidence {
 	return new(evidenceSince(name, s.earliestReadTime()))
 }
 
+// HasVerifiedUser reports whether this login has verified a credential of its user.
+func (s *State) HasVerifiedUser() bool { return !s.evidenceFor(s.User()).Methods.IsZero() }
+
 func hasSession(request *node.Request, name string) bool {
 	return request.Session != nil && identity.SameName(request.Session[node.PropertyUser], name)
 }
