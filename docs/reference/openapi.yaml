@@ -5926,7 +5926,21 @@ components:
         latestErrors:
           type: array
           description: Up to 3 server errors of the last hour, newest first.
-          items: {type: object, required: [at, reason], properties: {at: {type: string, format: date-time}, reason: {type: string}}}
+          items: {$ref: '#/components/schemas/LoginIncident'}
+        latestDenials:
+          type: array
+          description: Up to 9 logins of the last hour that failed although no answer was wrong, newest first.
+          items: {$ref: '#/components/schemas/LoginIncident'}
+        changed: {type: string, description: 'The journey, or the inner journey, that was published last. Present if there were several incidents.'}
+        changedAt: {type: string, format: date-time, description: The time of that. The incidents of logins that began earlier are omitted.}
+    LoginIncident:
+      type: object
+      required: [at, began, reason]
+      properties:
+        at: {type: string, format: date-time}
+        began: {type: string, format: date-time}
+        reason: {type: string}
+        user: {type: integer, description: 'A checksum that tells users apart, if the user has presented a valid credential.'}
     RestoreCounts:
       type: object
       required: [back, changed, gone]

@@ -282,6 +282,7 @@ func (d *Daemon) newAPIHandler(
 
 			RealmCreated: d.changes.RealmCreated,
 			User:         userStore.Lookup,
+			ReadJourneys: d.changes.newService(requestOrigin, c.RealmsDir).ReadJourneys,
 		},
 	)
 	if err != nil {

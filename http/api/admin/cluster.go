@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"sojourn/http/api"
+	"sojourn/http/journeyhistory"
 	"sojourn/http/logbook"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -32,6 +33,8 @@ type Cluster struct {
 	RealmCreated func(context.Context, realm.Name) (time.Time, error)
 	// User looks up the account that a timeline is about. It is required if Logins is set.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
+	// ReadJourneys is config.Service.ReadJourneys. It is required if Logins is set.
+	ReadJourneys func(context.Context, realm.Name, func(*journeyhistory.History) error) error
 
 	limiter *callerLimiter // limits each caller to one login history query at a time
 }

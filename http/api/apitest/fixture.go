@@ -154,6 +154,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 		Ops: admin.Cluster{
 			Prove:        func(challenge string) (string, error) { return challenge, nil },
 			User:         r.Users.Identity,
+			ReadJourneys: r.Service.ReadJourneys,
 			RealmCreated: func(context.Context, realm.Name) (time.Time, error) { return time.Time{}, nil },
 			Health:       r, Members: r.Members, Keys: r.Keyring, Backups: r,
 			Setup: func(context.Context) (wire.Setup, error) { return wire.Setup{}, nil },
