@@ -3,13 +3,16 @@ package console_test
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"sojourn/actors/tree"
 	"sojourn/http/api/apitest"
+	"sojourn/http/client"
 	"sojourn/http/console"
 	"sojourn/http/console/consoletest"
 	"sojourn/http/logbook"
@@ -53,15 +56,39 @@ func TestOverviewShowsOnlyTheViewersRealms(t *testing.T) {
 	}
 }
 
-func TestOverviewLinksAFailingJourneyToItsRollback(t *testing.T) {
+func TestOverviewJudgesTheCurrentVersionOfAJourney(t *testing.T) {
 	s := newServer(t)
-	s.History.Stats.Health = []logbook.Health{{Realm: "/alpha", Journey: "Shop", LatestErrors: slices.Repeat([]logbook.ServerError{{At: time.Now(), Reason: "x is not defined"}}, 3)}}
+	api := s.Client(t)
+	publish := func(name, inner string) {
+		t.Helper()
+		id := tree.DerivedID(name, inner)
+		export := fmt.Sprintf(`{"tree":{"_id":%q,"entryNodeId":%[2]q,"nodes":{%[2]q:{"nodeType":%[3]q}}},"nodes":{%[2]q:{"tree":%[4]q}}}`, name, id, tree.InnerTreeType, inner)
+		if _, err := api.PutJourney(t.Context(), "/alpha", name, []byte(export), true); err != nil {
+			t.Fatal(err)
+		}
+	}
+	fail := func() {
+		incident := logbook.Incident{At: s.Now, Began: s.Now, Reason: "x is not defined"}
+		s.History.Stats.Health = []logbook.Health{{Realm: "/alpha", Journey: "Shop", LatestErrors: slices.Repeat([]logbook.Incident{incident}, 3)}}
+		s.Now = s.Now.Add(time.Microsecond)
+	}
+	publish("Shop", "Risk")
+	s.Now = s.Now.Add(time.Microsecond)
+	publish("Risk", "Broken")
+	fail()
 	for viewer, want := range map[string]bool{"chief": true, "wall": false} {
 		page := s.SignIn("/", viewer).Get("").Expect(http.StatusOK, "Logins with the journey Shop in the realm /alpha fail", "x is not defined")
-		if got := strings.Contains(page.HTML, "/journeys/history?name=Shop&amp;realm=%2Falpha"); got != want {
+		if got := strings.Contains(page.HTML, "/journeys/history?name=Risk&amp;realm=%2Falpha"); got != want {
 			t.Errorf("%s sees the link: %t", viewer, got)
 		}
 	}
+	publish("Risk", "Repaired")
+	s.SignIn("/", "wall").Get("").Expect(http.StatusOK, "Logins work.")
+	fail()
+	if err := api.DeleteJourney(t.Context(), "/alpha", "Shop", client.JourneyOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.SignIn("/", "wall").Get("").Expect(http.StatusOK, "Logins work.")
 }
 
 // An idle refresh does not extend the session. Refreshes are audited only if they show users.

@@ -16,6 +16,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
@@ -141,6 +142,21 @@ func (h *History) Versions(name string) (list []changelog.JourneyVersion, err er
 	}
 	list[0].Current = exists
 	return list, nil
+}
+
+// FindLastChange returns which of a journey and its inner journeys was published last, and when. The time is zero if
+// it was not recorded. It returns false if there is no such journey.
+func (h *History) FindLastChange(name string) (changed string, at time.Time, exists bool) {
+	set := (&tree.Set{Realm: h.realm}).WithExport(tree.Export{})
+	h.current.addWithInner(set, name)
+	changed = name
+	for _, other := range slices.Sorted(maps.Keys(set.Trees)) {
+		if published := lastOf(h.storedVersions(other)).Time; published.After(at) {
+			changed = other
+			at = published
+		}
+	}
+	return changed, at, set.Trees[name] != nil
 }
 
 // JourneyAt returns a retained version of a journey, without secrets.

@@ -142,7 +142,7 @@ func (t *Tally) Ended(l *Login) {
 	c := t.totalsFor(l.Latest, groupKey{l.Realm, l.Tree})
 	if l.Outcome == Succeeded {
 		c.Succeeded++
-		c.health.add(Health{Succeeded: 1, LastSuccess: l.Latest})
+		c.health.add(Health{Succeeded: 1, LastSuccess: l.latestStart()})
 		return
 	}
 	c.Failed++

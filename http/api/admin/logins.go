@@ -109,6 +109,7 @@ func (c Cluster) getLoginStats(r *api.Request) error {
 	if err != nil {
 		return err
 	}
+	c.ignoreReplacedVersions(r, stats.Health)
 	body, err := amjson.Marshal(stats)
 	if err != nil {
 		return err

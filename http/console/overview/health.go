@@ -36,8 +36,10 @@ type healthInput struct {
 	// Members lists the cluster's members. It is empty if the viewer may not see them.
 	Members []wire.ClusterMember
 	Minutes []logbook.Minute // login counts for each complete minute, oldest first
-	// Unhealthy lists the journeys with server errors, the worst first.
+	// Unhealthy lists the journeys with server errors or denials, the worst first.
 	Unhealthy []unhealthyJourney
+	// IsJustRepaired is true if recent failures belong to a version of a journey that has been replaced.
+	IsJustRepaired bool
 	// LacksFigures is true if the login statistics could not be loaded.
 	LacksFigures bool
 }
@@ -51,14 +53,17 @@ func assessHealth(input healthInput) healthSummary {
 	if isLeaderless(input.Members) {
 		return healthSummary{levelDown, "Logins are unavailable: the cluster is electing a leader.", nil}
 	}
-	loginWarnings := loginFailureWarnings(input.Minutes)
+	var loginWarnings []string
+	if !input.IsJustRepaired {
+		loginWarnings = loginFailureWarnings(input.Minutes)
+	}
 	if len(input.Unhealthy) > 0 { // the overview lists the others with their errors
 		loginWarnings = slices.Insert(loginWarnings, 0, input.Unhealthy[0].Summary())
 	}
 	warnings := slices.Concat(loginWarnings, unreachableWarnings(input.Members, input.Now), clockWarnings(input.Members), diskWarnings(input.Members))
 	s := healthSummary{levelOK, "Logins work.", nil}
 	switch aliveCount := countAlive(input.Members); {
-	case len(input.Unhealthy) > 0 && input.Unhealthy[0].IsFailing():
+	case len(input.Unhealthy) > 0 && input.Unhealthy[0].IsDown():
 		s = healthSummary{Level: levelDown, Title: warnings[0], Notes: warnings[1:]}
 	case len(loginWarnings) > 0:
 		s = healthSummary{Level: levelWarning, Title: warnings[0], Notes: warnings[1:]}

@@ -30,7 +30,14 @@ func TestAssessHealth(t *testing.T) {
 	failing := slices.Repeat([]logbook.Minute{{Failed: 7}}, 59)
 	recovering := append(slices.Clone(failing[:58]), logbook.Minute{Succeeded: 1, Failed: 7})
 	erratic := unhealthyJourney{logbook.Health{Realm: "/shop", Journey: "Buy", Errors: 3, Succeeded: 9}}
-	broken := unhealthyJourney{logbook.Health{Realm: "/", Journey: "Login", LatestErrors: slices.Repeat([]logbook.ServerError{{At: now}}, 3)}}
+	broken := unhealthyJourney{logbook.Health{Realm: "/", Journey: "Login", LatestErrors: slices.Repeat([]logbook.Incident{{At: now}}, 3)}}
+	denying := func(users ...uint32) unhealthyJourney {
+		h := logbook.Health{Realm: "/", Journey: "Login"}
+		for _, user := range users {
+			h.LatestDenials = append(h.LatestDenials, logbook.Incident{At: now, User: user})
+		}
+		return unhealthyJourney{Health: h}
+	}
 	for _, tc := range []struct {
 		name string
 		k    healthInput
@@ -66,6 +73,17 @@ func TestAssessHealth(t *testing.T) {
 			"frequent errors",
 			healthInput{Unhealthy: []unhealthyJourney{erratic}},
 			healthSummary{levelWarning, "3 of 12 logins with the journey Buy in the realm /shop had a server error in the last 5 minutes.", nil},
+		},
+		{"rolled back", healthInput{Minutes: failing, IsJustRepaired: true}, healthSummary{levelOK, "Logins work.", nil}},
+		{
+			"everyone is denied",
+			healthInput{Unhealthy: []unhealthyJourney{denying(1, 2, 1)}},
+			healthSummary{levelDown, "Logins with the journey Login fail for every user, even with the right credentials.", nil},
+		},
+		{
+			"one user is denied",
+			healthInput{Unhealthy: []unhealthyJourney{denying(1, 1, 1)}},
+			healthSummary{levelWarning, "The latest logins with the journey Login failed, although no password or code was wrong.", nil},
 		},
 		{"few fail", healthInput{Minutes: slices.Repeat([]logbook.Minute{{Failed: 1}}, 59)}, healthSummary{levelOK, "Logins work.", nil}},
 	} {

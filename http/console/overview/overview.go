@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"sojourn/http/client"
 	"sojourn/http/console/cluster"
@@ -86,6 +87,9 @@ func showOverview(r *ui.Request) error {
 	wg.Wait()
 	o.Unhealthy = listUnhealthyJourneys(&o.Figures)
 	input.Unhealthy = o.Unhealthy
+	input.IsJustRepaired = slices.ContainsFunc(o.Figures.Health, func(h logbook.Health) bool {
+		return !h.HasIncidents() && input.Now.Sub(h.ChangedAt) <= (failureWindowMinutes+1)*time.Minute
+	})
 	input.Minutes = o.completeMinutes()
 	input.LacksFigures = !o.HasFigures
 	o.healthSummary = assessHealth(input)

@@ -26,6 +26,20 @@ func TestOnlyServerErrorsAndOutagesCountAgainstHealth(t *testing.T) {
 	}
 }
 
+func TestOnlyFailuresWithoutAWrongAnswerAreDenials(t *testing.T) {
+	c := newFakeClock()
+	b := closeOnCleanup(t, openTestHistory(t, "one", t.TempDir(), c))
+	for i, tc := range [][2]node.Reason{{node.Denied, ""}, {node.WrongPassword, node.WrongPassword}, {node.Denied, node.WrongPassword}} {
+		r := report(i+1, c, &journey.Done{Because: tc[0]})
+		r.Visits = []journey.Visit{{Because: tc[1]}}
+		r.IsVerified = true
+		b.RecordStep(r)
+	}
+	if h := b.Figures("").Health; len(h) != 1 || len(h[0].LatestDenials) != 1 || h[0].LatestDenials[0].User == 0 {
+		t.Errorf("health: %+v", h)
+	}
+}
+
 // missingJourneys can start no journey.
 type missingJourneys struct{ Journeys }
 

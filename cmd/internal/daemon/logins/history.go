@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -130,17 +131,33 @@ func (h *History) RecordStep(r actors.Report) {
 	if r.Rejected != "" {
 		h.recordFailedAttempt(l, s, r.Rejected)
 	}
-	if r.FailureReason == node.InternalError {
-		h.countServerError(l.Realm, l.Tree, s.Reason)
-	}
+	h.countIncident(l, s, &r)
 	h.addStep(l, s)
 }
 
-// countServerError counts against the health of a journey or, for an empty name, of the whole realm.
-func (h *History) countServerError(realmPath, journey, reason string) {
+// countIncident counts against the health of the login's journey, if the step s has ended it with a server error or
+// without a wrong answer.
+func (h *History) countIncident(l logbook.Login, s logbook.Step, r *actors.Report) {
+	if s.Outcome != logbook.Failed {
+		return
+	}
+	l.Settle(s)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.tally.CountServerError(realmPath, journey, logbook.ServerError{At: h.config.Now(), Reason: cloneTruncated(reason, maxReasonBytes)})
+	switch {
+	case r.FailureReason == node.InternalError:
+		h.tally.CountServerError(l.Realm, l.Tree, logbook.NewIncident(&l))
+	case r.Done.Because == node.Denied && !slices.ContainsFunc(r.Visits, func(v journey.Visit) bool { return v.Because != "" }):
+		h.tally.CountDenial(&l, r.IsVerified)
+	}
+}
+
+// countOutage counts against the health of a whole realm.
+func (h *History) countOutage(realmPath, reason string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	now := h.config.Now()
+	h.tally.CountServerError(realmPath, "", logbook.Incident{At: now, Began: now, Reason: cloneTruncated(reason, maxReasonBytes)})
 }
 
 // setRequestInfo copies the request's transaction ID and client IP into the step, and returns a
@@ -286,7 +303,7 @@ func (h *History) RecordRefusal(l logbook.Login, r *node.Request, err error) {
 		l.Began = s.At
 	}
 	if _, isOutage := errors.AsType[*unavailable.Error](err); isOutage {
-		h.countServerError(l.Realm, "", s.Reason)
+		h.countOutage(l.Realm, s.Reason)
 	}
 	h.addStep(l, s)
 }

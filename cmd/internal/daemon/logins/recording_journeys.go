@@ -40,7 +40,7 @@ func (j RecordingJourneys) Start(ctx context.Context, r journey.StartRequest) (j
 		}
 		j.History.RecordRefusal(l, &r.Request, err)
 		if r.Tree == "" && r.Goal == nil && errors.Is(err, journey.ErrNoTree) { // the default journey cannot run
-			j.History.countServerError(l.Realm, "", describeError(err))
+			j.History.countOutage(l.Realm, describeError(err))
 		}
 		return reply, err
 	}

@@ -1,0 +1,47 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"sojourn/http/api"
+	"sojourn/http/journeyhistory"
+	"sojourn/http/logbook"
+	"sojourn/internal/realm"
+)
+
+// healthLookupTime limits the wait for the versions of journeys, because the statistics are needed most in an outage.
+const healthLookupTime = time.Second
+
+// ignoreReplacedVersions removes from the health of each journey the logins that ran an earlier version, or a journey
+// that has been deleted. If the versions cannot be read, the logins stay.
+func (c Cluster) ignoreReplacedVersions(r *api.Request, all []logbook.Health) {
+	ctx, cancel := context.WithTimeout(r.Context(), healthLookupTime)
+	defer cancel()
+	for i, health := range all {
+		if !health.HasIncidents() {
+			continue
+		}
+		settings, err := r.RealmSettings(realm.Name(health.Realm))
+		if err != nil {
+			continue
+		}
+		err = c.ReadJourneys(ctx, realm.Name(health.Realm), func(h *journeyhistory.History) error {
+			changed, at, exists := h.FindLastChange(cmp.Or(health.Journey, settings.DefaultTree))
+			isGenerated := health.Journey == "" || strings.Contains(health.Journey, "/")
+			switch {
+			case exists:
+				health.IgnoreBefore(at, changed)
+			case !isGenerated && !slices.Contains(settings.SignIn.ProvidedJourneys(true), health.Journey):
+				health.IgnoreBefore(r.Now, "")
+			}
+			return nil
+		})
+		if err == nil {
+			all[i] = health
+		}
+	}
+}
