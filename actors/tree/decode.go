@@ -235,11 +235,11 @@ func decodeVertex(id string, raw json.RawMessage) (Vertex, error) {
 				break
 			}
 			for _, outcome := range slices.Sorted(maps.Keys(targets)) {
-				var to *NodeID
-				if json.Unmarshal(targets[outcome], &to) != nil || to == nil {
+				to, err := amjson.String(targets[outcome])
+				if err != nil || amjson.DescribeType(targets[outcome]) != "a string" {
 					return Vertex{}, valueError(fmt.Errorf("expected a node ID, got %s", amjson.DescribeType(targets[outcome])), name, outcome)
 				}
-				v.Connections[Outcome(outcome)] = *to
+				v.Connections[Outcome(outcome)] = NodeID(to)
 			}
 		default:
 			if v.Extra == nil {

@@ -11,7 +11,7 @@ import (
 // may also be a marker such as realm.Unset, which IsScriptID rejects.
 func (c Config) ScriptID() string {
 	var id string
-	if json.Unmarshal(c.Attributes["script"], &id) != nil {
+	if raw := c.Attributes["script"]; raw == nil || json.Unmarshal(raw, &id) != nil {
 		return ""
 	}
 	return id

@@ -41,6 +41,9 @@ func Check(raw []byte, maxBytes int) error {
 	if !utf8.Valid(raw) {
 		return &Error{Detail: "not valid UTF-8"}
 	}
+	if json.Valid(raw) && hasPlainStructure(raw) {
+		return nil
+	}
 	c := checker{Decoder: json.NewDecoder(bytes.NewReader(raw)), raw: raw}
 	c.UseNumber()
 	if err := c.checkValue(); err != nil {
@@ -137,7 +140,7 @@ func (c *checker) nextToken() (json.Token, error) {
 
 // position returns the line and column of the next token, both counted from 1.
 func (c *checker) position() string {
-	rest := bytes.TrimLeft(c.raw[c.InputOffset():], " \t\r\n")
+	rest := bytes.TrimLeft(c.raw[c.InputOffset():], whiteSpace)
 	before := c.raw[:len(c.raw)-len(rest)]
 	line := before[bytes.LastIndexByte(before, '\n')+1:]
 	return fmt.Sprintf("line %d, column %d", bytes.Count(before, []byte("\n"))+1, utf8.RuneCount(line)+1)

@@ -44,6 +44,11 @@ func Object(raw json.RawMessage) (map[string]json.RawMessage, error) {
 	if IsAbsent(raw) {
 		return nil, nil
 	}
+	if DescribeType(raw) == "an object" && json.Valid(raw) {
+		if fields, isPlain := splitObject(bytes.Clone(raw)); isPlain {
+			return fields, nil
+		}
+	}
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(raw, &fields) != nil {
 		return nil, fmt.Errorf("expected an object, not %s", DescribeType(raw))
@@ -56,6 +61,9 @@ func String(raw json.RawMessage) (string, error) {
 	raw = bytes.TrimSpace(raw)
 	switch DescribeType(raw) {
 	case "a string":
+		if s, isPlain := unquotePlain(raw); isPlain {
+			return s, nil
+		}
 		var s string
 		err := json.Unmarshal(raw, &s)
 		return s, err
