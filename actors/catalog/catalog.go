@@ -41,6 +41,8 @@ type DocumentStore interface {
 // An old version of a journey stays available on every member for as long as a login may be using
 // it. RunVersionGC deletes it afterwards.
 type Catalog struct {
+	// SkipsStoringVersions is for a sandbox, whose journeys never change while a login runs.
+	SkipsStoringVersions bool
 	// LookupPlaceholder returns the value of a placeholder in a node's configuration. If it is nil,
 	// no placeholder has a value. Set it before using the catalog.
 	LookupPlaceholder func(name string) (string, bool)

@@ -26,7 +26,7 @@ import (
 // per member and one write per cluster.
 func (c *Catalog) ensureVersionStored(ctx context.Context, t *compiledTree) error {
 	p := t.plan
-	if p.stored.Load() {
+	if p.stored.Load() || c.SkipsStoringVersions {
 		return nil
 	}
 	select {

@@ -47,6 +47,7 @@ func newSuite(f File, journeys tree.Export, runScript ScriptFunc) (*Suite, error
 		return nil, err
 	}
 	s.catalog = catalog.New(s.documents, nodes.Builtin(), sandboxDeployment(), slog.New(slog.DiscardHandler), startTime)
+	s.catalog.SkipsStoringVersions = true
 	s.catalog.LookupPlaceholder = f.lookupIn(f.variables, f.secrets)
 	return s, nil
 }
