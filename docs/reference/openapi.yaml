@@ -3019,6 +3019,45 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/sojourn/journeys:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Journeys and nodes]
+      operationId: getJourneyIndex
+      summary: List the journeys with their state and what they refer to
+      responses:
+        '200':
+          description: The stored journeys, followed by those that the sign-in methods provide.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [result, scripts]
+                properties:
+                  scripts:
+                    type: array
+                    items: {type: object, required: [_id, name], properties: {_id: {type: string}, name: {type: string}, library: {type: boolean}}}
+                  result:
+                    type: array
+                    items:
+                      type: object
+                      required: [_id, enabled, size, errors]
+                      properties:
+                        _id: {type: string}
+                        description: {type: string}
+                        enabled: {type: boolean}
+                        innerTreeOnly: {type: boolean}
+                        provided: {type: boolean, description: 'The journey is not stored, because a sign-in method provides it.'}
+                        size: {type: integer, description: Number of nodes in the graph.}
+                        errors: {type: integer, description: Number of validation errors. Scripts are not compiled.}
+                        nodes: {type: array, items: {type: string}}
+                        scripts: {type: array, items: {type: string}}
+                        innerJourneys: {type: array, items: {type: string}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/sojourn/drafts:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:

@@ -87,6 +87,7 @@ admin	GET realm-config/sojourn/configuration
 admin	POST realm-config/sojourn/configuration?apply
 reader	GET realm-config/sojourn/source
 admin	GET realm-config/sojourn/sign-in-methods
+admin	GET realm-config/sojourn/journeys
 admin	GET realm-config/sojourn/journeys/{name}
 admin	PUT realm-config/sojourn/journeys/{name}
 admin	DELETE realm-config/sojourn/journeys/{name}

@@ -109,6 +109,11 @@ func (c *Client) Scripts(ctx context.Context, realm string) ([]json.RawMessage, 
 	return listAll[json.RawMessage](ctx, c, realmPath(realm)+"/scripts")
 }
 
+// Script returns one script of a realm.
+func (c *Client) Script(ctx context.Context, realm, id string) (json.RawMessage, error) {
+	return c.getDocument(ctx, scriptPath(realm, id))
+}
+
 // PutScript creates or replaces a script, and reports whether it was created.
 func (c *Client) PutScript(ctx context.Context, realm, id string, script []byte) (created bool, err error) {
 	return c.putDocument(ctx, scriptPath(realm, id), script)

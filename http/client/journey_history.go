@@ -22,11 +22,25 @@ func journeyPath(realm, name string) string {
 // ExportJourney returns a journey with its nodes and scripts, but without secrets, in the format that
 // PutJourney accepts. The revision changes whenever the journey, one of its nodes or one of its scripts does.
 func (c *Client) ExportJourney(ctx context.Context, realm, name string) (export json.RawMessage, rev string, err error) {
-	resp, err := c.doChecked(ctx, request{method: http.MethodGet, path: journeyPath(realm, name), admin: true})
+	return c.exportJourney(ctx, realm, name, nil)
+}
+
+// ExportJourneyWithSecrets is like ExportJourney, and includes the secrets of nodes.
+func (c *Client) ExportJourneyWithSecrets(ctx context.Context, realm, name string) (export json.RawMessage, rev string, err error) {
+	return c.exportJourney(ctx, realm, name, url.Values{"includeSecrets": {"true"}})
+}
+
+func (c *Client) exportJourney(ctx context.Context, realm, name string, query url.Values) (export json.RawMessage, rev string, err error) {
+	resp, err := c.doChecked(ctx, request{method: http.MethodGet, path: journeyPath(realm, name), query: query, admin: true})
 	if err != nil {
 		return nil, "", err
 	}
 	return resp.body, strings.Trim(resp.header.Get("Etag"), `"`), nil
+}
+
+// JourneyIndex lists the journeys and scripts of a realm. It needs release 0.5.0.
+func (c *Client) JourneyIndex(ctx context.Context, realm string) (changelog.JourneyIndex, error) {
+	return doJSON[changelog.JourneyIndex](ctx, c, request{method: http.MethodGet, path: realmPath(realm) + "/realm-config/sojourn/journeys", admin: true})
 }
 
 // JourneyOptions are the options of ImportJourney.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 
 	"sojourn/actors/tree"
@@ -41,7 +42,9 @@ type part struct {
 // compareJourneys returns the parts that differ: first the tree, then nodes, and then scripts.
 func (h *History) compareJourneys(before, after tree.Journey) []changelog.Object {
 	labels := labelNodes(before, after)
-	oldParts, newParts := h.listParts(before, labels), h.listParts(after, labels)
+	unchanged := findUnchangedNodes(before, after)
+	oldParts := h.listParts(before, labels, unchanged)
+	newParts := h.listParts(after, labels, unchanged)
 	all := maps.Clone(oldParts)
 	maps.Copy(all, newParts)
 	objects := []changelog.Object{}
@@ -63,8 +66,19 @@ func (h *History) compareJourneys(before, after tree.Journey) []changelog.Object
 	return objects
 }
 
-// listParts returns the parts of j, which may be zero.
-func (h *History) listParts(j tree.Journey, labels nodeLabels) map[partKey]part {
+// findUnchangedNodes returns the nodes that are identical in the graphs of two journeys, which may be zero.
+func findUnchangedNodes(before, after tree.Journey) map[tree.NodeID]bool {
+	unchanged := map[tree.NodeID]bool{}
+	if before.Tree != nil && after.Tree != nil {
+		for id, vertex := range after.Tree.Nodes {
+			unchanged[id] = reflect.DeepEqual(before.Tree.Nodes[id], vertex) && reflect.DeepEqual(before.Nodes[id], after.Nodes[id])
+		}
+	}
+	return unchanged
+}
+
+// listParts returns the parts of j, which may be zero, except for the omitted nodes.
+func (h *History) listParts(j tree.Journey, labels nodeLabels, omitted map[tree.NodeID]bool) map[partKey]part {
 	parts := map[partKey]part{}
 	for id, s := range j.Scripts {
 		parts[partKey{realm.KindScript, id}] = part{name: s.Name, body: encodeScript(s)}
@@ -72,7 +86,9 @@ func (h *History) listParts(j tree.Journey, labels nodeLabels) map[partKey]part 
 	if j.Tree == nil {
 		return parts
 	}
-	encoded, _ := j.Tree.Encode() // no conversion here can fail, because j was decoded from JSON
+	withoutNodes := *j.Tree
+	withoutNodes.Nodes = nil
+	encoded, _ := withoutNodes.Encode() // no conversion here can fail, because j was decoded from JSON
 	settings, _ := amjson.Object(encoded)
 	delete(settings, "nodes")
 	delete(settings, "staticNodes")
@@ -80,6 +96,9 @@ func (h *History) listParts(j tree.Journey, labels nodeLabels) map[partKey]part 
 	body, _ := amjson.Marshal(settings)
 	parts[partKey{realm.KindTree, j.Tree.Name}] = part{body: body}
 	for id, name := range NodeNames(j) {
+		if omitted[id] {
+			continue
+		}
 		body, _ := amjson.Marshal(listNodeFields(j, id, name, labels))
 		_, secrets := h.types.OmitSecrets(j.Nodes[id])
 		parts[partKey{realm.KindNode, string(id)}] = part{labels.of(id), body, secrets}

@@ -60,25 +60,56 @@ func (d definitions) readPart(key partKey) (body json.RawMessage) {
 // readJourney returns a journey with its nodes and scripts, and a hash of their documents. The revision is
 // empty if there is no such journey. A document that cannot be decoded counts as missing, as in a login.
 func (d definitions) readJourney(name string) (j tree.Journey, revision string) {
-	d.view(func(lookup func(partKey) json.RawMessage) { j, revision = assembleJourney(name, lookup) })
+	d.view(func(lookup func(partKey) json.RawMessage) {
+		j, revision = d.history.decoder.assembleJourney(name, lookup)
+	})
 	return j, revision
 }
 
+// partDecoder decodes each tree and node only once, because a change reads its journey many times. The zero value is
+// ready.
+type partDecoder struct {
+	trees map[[2]string]*tree.Tree // by name and body
+	nodes map[string]tree.Config   // by body
+}
+
+func (d *partDecoder) decodeTree(name string, body []byte) (*tree.Tree, error) {
+	return decodeOnce(&d.trees, [2]string{name, string(body)}, func() (*tree.Tree, error) { return tree.DecodeTree(name, body) })
+}
+
+func (d *partDecoder) decodeNode(body []byte) (tree.Config, error) {
+	return decodeOnce(&d.nodes, string(body), func() (tree.Config, error) { return tree.DecodeNode(body) })
+}
+
+func decodeOnce[K comparable, V any](decoded *map[K]V, key K, decode func() (V, error)) (V, error) {
+	if value, isKnown := (*decoded)[key]; isKnown {
+		return value, nil
+	}
+	value, err := decode()
+	if err == nil {
+		if *decoded == nil {
+			*decoded = map[K]V{}
+		}
+		(*decoded)[key] = value
+	}
+	return value, err
+}
+
 // assembleJourney is like definitions.readJourney. It calls lookup for each part of the journey.
-func assembleJourney(name string, lookup func(partKey) json.RawMessage) (j tree.Journey, revision string) {
+func (d *partDecoder) assembleJourney(name string, lookup func(partKey) json.RawMessage) (j tree.Journey, revision string) {
 	hash := sha256.New()
 	read := func(kind realm.DocumentKind, id string) json.RawMessage {
 		body := lookup(partKey{kind, id})
 		fmt.Fprintf(hash, "%d:%s", len(body), body)
 		return body
 	}
-	t, err := tree.DecodeTree(name, read(realm.KindTree, name))
+	t, err := d.decodeTree(name, read(realm.KindTree, name))
 	if err != nil {
 		return j, ""
 	}
 	j = tree.Journey{Tree: t, Nodes: map[tree.NodeID]tree.Config{}, Scripts: map[string]tree.Script{}}
 	addNode := func(id tree.NodeID) tree.Config {
-		config, err := tree.DecodeNode(read(realm.KindNode, string(id)))
+		config, err := d.decodeNode(read(realm.KindNode, string(id)))
 		if err == nil {
 			config.ID = id
 			j.Nodes[id] = config

@@ -47,11 +47,12 @@ type Store interface {
 type Index struct {
 	references *docindex.Index[partKey]
 	versions   *docindex.Index[versionSummary]
+	decoded    *docindex.Index[*decodedPart] // filled only by Summarize
 }
 
 // NewIndex returns an index that fills itself on demand.
 func NewIndex() *Index {
-	return &Index{references: docindex.New(listReferences), versions: docindex.New(summarizeDocument)}
+	return &Index{references: docindex.New(listReferences), versions: docindex.New(summarizeDocument), decoded: docindex.New(decodePart)}
 }
 
 // History gives access to the journeys of one realm and their versions. It reads each document when it first needs it.
@@ -63,6 +64,7 @@ type History struct {
 	types *node.Registry
 
 	parts    map[partKey]json.RawMessage // nil for a part that does not exist
+	decoder  partDecoder
 	current  definitions
 	versions map[string][]version // by journey, oldest first
 	readErr  error                // the first failure of the store
@@ -101,7 +103,8 @@ func (h *History) storedVersions(name string) []version {
 }
 
 // Journey returns the stored journey with its nodes, their secrets and its scripts. The revision changes
-// whenever one of them does, and is empty if the journey does not exist.
+// whenever one of them does, and is empty if the journey does not exist. The caller must not modify the tree or the
+// attributes of nodes.
 func (h *History) Journey(name string) (_ tree.Journey, revision string) {
 	return h.current.readJourney(name)
 }
@@ -114,8 +117,9 @@ func (h *History) listVersions(name string) (versions []version, exists bool, er
 	if revision == "" {
 		return versions, false, nil
 	}
-	current, err := newVersion(j, h.types)
+	current, content := describeVersion(j, h.types)
 	if last := lastOf(versions); last.Digest != current.Digest {
+		err = current.setContent(content, h.types)
 		current.Number = last.Number + 1
 		versions = append(versions, current)
 	}

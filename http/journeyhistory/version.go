@@ -39,7 +39,14 @@ type version struct {
 const versionFormat = 1
 
 // newVersion returns the version that retains j, without a number or an author.
-func newVersion(j tree.Journey, types *node.Registry) (v version, err error) {
+func newVersion(j tree.Journey, types *node.Registry) (version, error) {
+	v, content := describeVersion(j, types)
+	err := v.setContent(content, types)
+	return v, err
+}
+
+// describeVersion is like newVersion, but leaves it to the caller to encode the content, which is expensive.
+func describeVersion(j tree.Journey, types *node.Registry) (v version, content tree.Journey) {
 	v = version{Format: versionFormat, Journey: j.Tree.Name, Secrets: map[tree.NodeID][]string{}}
 	j.Nodes, j.Scripts = maps.Clone(j.Nodes), maps.Clone(j.Scripts)
 	for id, config := range j.Nodes {
@@ -52,10 +59,14 @@ func newVersion(j tree.Journey, types *node.Registry) (v version, err error) {
 		j.Scripts[id] = omitAuthors(s)
 	}
 	v.Digest = computeDigest(j)
+	return v, j
+}
+
+func (v *version) setContent(j tree.Journey, types *node.Registry) (err error) {
 	if v.content, err = tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, types); len(v.content) > maxVersionBytes {
 		v.content, v.TooLarge = nil, true
 	}
-	return v, err
+	return err
 }
 
 // omitAuthors returns s without the attributes that change whenever a client saves it.

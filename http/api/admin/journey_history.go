@@ -18,6 +18,7 @@ import (
 func (c Config) journeyOperations() []api.Operation {
 	const path = "sojourn/journeys/{name}"
 	return []api.Operation{
+		{Method: "GET", Path: "sojourn/journeys", Run: c.getJourneyIndex},
 		{Method: "GET", Path: path, Run: c.getJourney},
 		{Method: "PUT", Path: path, Run: c.withJourneys(putJourney)},
 		{Method: "DELETE", Path: path, Run: c.withJourneys(deleteJourney)},
