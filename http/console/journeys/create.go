@@ -14,19 +14,19 @@ import (
 // createJourney asks for the name and the starting point of a new journey. When the form is sent, it stores a
 // draft and opens the editor. The parameter "source" selects the journey to copy.
 func (s screen) createJourney(r *ui.Request) error {
-	set, err := journeys.FetchTrees(r.Context(), r.Client, r.RealmPath())
+	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
 	if err != nil {
 		return err
 	}
-	dialog := newCreateDialog(r, set)
+	dialog := newCreateDialog(r, index)
 	if !r.IsPost() {
 		return r.RenderDialog(dialog, nil)
 	}
 	name := r.Field("name")
-	if err := checkNewName(name, set); err != nil {
+	if err := checkNewName(name, index); err != nil {
 		return r.RenderDialog(dialog, err)
 	}
-	j, warnings, err := s.buildFirstVersion(r, name, r.RawField("source"))
+	j, warnings, err := s.buildFirstVersion(r, index, name, r.RawField("source"))
 	if err == nil {
 		err = s.storeFirstDraft(r, j)
 	}
@@ -36,12 +36,12 @@ func (s screen) createJourney(r *ui.Request) error {
 	return r.Redirect(r.URL(diagramPath, "name", name, "draft", "1"), ui.Notice{Text: "The draft was created. No login uses it until you publish it.", Warnings: warnings})
 }
 
-func newCreateDialog(r *ui.Request, set *tree.Set) ui.Dialog {
+func newCreateDialog(r *ui.Request, index journeys.Index) ui.Dialog {
 	source := ui.Field{
 		Type: ui.Select, Name: "source", Label: "Starting point", Value: r.Query("source"), Options: []ui.Option{{Label: "Login with username and password"}},
 		Help: "A copy has its own nodes and scripts, and calls the same inner journeys. Secrets, such as an LDAP bind password, are not copied.",
 	}
-	for _, name := range slices.Sorted(maps.Keys(set.Trees)) {
+	for _, name := range slices.Sorted(maps.Keys(index.Stored)) {
 		source.Options = append(source.Options, ui.Option{Value: name, Label: "Copy of " + name})
 	}
 	return ui.Dialog{
@@ -54,26 +54,26 @@ func newCreateDialog(r *ui.Request, set *tree.Set) ui.Dialog {
 	}
 }
 
-// checkNewName returns an error for the form unless a new journey in set can have the name.
-func checkNewName(name string, set *tree.Set) error {
+// checkNewName returns an error for the form unless a new journey in index can have the name.
+func checkNewName(name string, index journeys.Index) error {
 	switch err := tree.CheckName(name); {
 	case err != nil:
 		return ui.Invalid("name", err.Error())
 	case strings.Contains(name, trailSeparator) || name == "." || name == "..":
 		return ui.Invalid("name", "The name is part of URLs, so it cannot contain a slash, or be one or two dots.")
-	case set.Trees[name] != nil:
+	case index.Has(name):
 		return ui.Invalid("name", "A journey with this name already exists. Choose another name.")
 	}
 	return nil
 }
 
 // buildFirstVersion returns a copy of the journey source or, if source is empty, a password login.
-func (s screen) buildFirstVersion(r *ui.Request, name, source string) (j tree.Journey, warnings []string, err error) {
+func (s screen) buildFirstVersion(r *ui.Request, index journeys.Index, name, source string) (j tree.Journey, warnings []string, err error) {
 	if source == "" {
 		j, err = draft.NewPasswordLogin(name, s.types, s.random)
 		return j, nil, err
 	}
-	content, err := journeys.FetchContent(r.Context(), r.Client, r.RealmPath())
+	content, err := index.FetchJourneys(r.Context(), r.Client, source)
 	if err != nil {
 		return j, nil, err
 	}

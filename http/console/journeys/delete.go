@@ -6,7 +6,6 @@ import (
 
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
-	"sojourn/http/manage/journeys"
 )
 
 // deletion is a published journey that the viewer is about to delete.
@@ -60,18 +59,9 @@ func (s screen) deleteJourney(r *ui.Request) error {
 // loadDeletion loads the requested journey, its draft and what uses it.
 func (s screen) loadDeletion(r *ui.Request) (d deletion, err error) {
 	name := r.Query("name")
-	d.view = &view{request: r}
-	if d.set, err = journeys.FetchSet(r.Context(), r.Client, r.RealmPath()); err != nil {
+	if d.view, err = loadSummary(r); err != nil {
 		return d, err
 	}
-	if d.set.Trees[name] == nil {
-		return d, errNoJourney()
-	}
-	all, err := loadOverview(r, d.set)
-	if err != nil {
-		return d, err
-	}
-	d.summary, d.UncheckedApplications = all.byName[name], all.UncheckedApplications
 	if _, d.revision, err = r.Client.ExportJourney(r.Context(), r.RealmPath(), name); err != nil {
 		return d, err
 	}
@@ -93,7 +83,7 @@ func (d deletion) newDialog() ui.Dialog {
 		Title: "Delete the journey " + d.Name,
 		Intro: "Its scripts, stored tests and history remain, so you can restore it on the command line, except for its secrets.",
 		Effects: append(d.describeUses(), fmt.Sprintf("The journey is deleted with %s that no other journey uses.",
-			ui.Count(len(journeys.ListExclusiveNodes(d.set, d.Name)), "node"))),
+			ui.Count(d.index.CountExclusiveNodes(d.Name), "node"))),
 		Form:     ui.Form{Submit: "Delete journey", Destructive: true, Cancel: r.URL(listPath), Fields: []ui.Field{{Type: ui.Hidden, Name: "rev", Value: d.token()}}},
 		Commands: []string{r.CommandOn("journeys delete", []string{d.Name})},
 	}

@@ -287,7 +287,7 @@ func TestEditorDuringAnOutage(t *testing.T) {
 // and the request for the page that shows the result.
 func BenchmarkEdit(b *testing.B) {
 	s, chief := newServer(b)
-	s.storeJourney("Large", true, newChain(150)...)
+	s.storeJourney("Large", true, newChain("", 150)...)
 	forms := chief.Get(editorPath("Large", "75")).Forms()
 	form, edits := forms[len(forms)-1], 0 // the last button is Apply
 	for b.Loop() {

@@ -27,10 +27,14 @@ type historyView struct {
 // showHistory lists a journey's versions, and compares those in the parameters "from" and "to". By default
 // it shows the latest change.
 func (s screen) showHistory(r *ui.Request) error {
-	v, err := s.loadView(r, historyPath)
+	v, err := loadSummary(r)
+	if err == nil {
+		err = s.loadPendingDraft(v, v.Name)
+	}
 	if err != nil {
 		return err
 	}
+	v.addNavigation(historyPath)
 	page := historyView{view: v}
 	if page.Versions, err = r.Client.JourneyVersions(r.Context(), r.RealmPath(), v.Name); err != nil {
 		return err

@@ -187,23 +187,11 @@ func TestLoginPath(t *testing.T) {
 	}
 }
 
-// newChain returns a sequence of decisions, each of which can lead back to an earlier one.
-func newChain(length int) (chain []node) {
+// newChain returns a sequence of decisions, each of which can lead back to an earlier one. Their names start with prefix.
+func newChain(prefix string, length int) (chain []node) {
 	for i := range length {
-		next := map[string]string{"true": fmt.Sprint(i + 1), "false": fmt.Sprint(i / 5 * 5)}
-		chain = append(chain, node{fmt.Sprint(i), "DataStoreDecisionNode", "", next})
+		next := map[string]string{"true": fmt.Sprint(prefix, i+1), "false": fmt.Sprint(prefix, i/5*5)}
+		chain = append(chain, node{fmt.Sprint(prefix, i), "DataStoreDecisionNode", "", next})
 	}
 	return chain
-}
-
-func BenchmarkPages(b *testing.B) {
-	s, chief := newServer(b)
-	s.storeJourney("Large", true, newChain(150)...)
-	for name, path := range map[string]string{"list": "/journeys", "150 nodes": "/journeys/view?name=Large"} {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				chief.Get(path)
-			}
-		})
-	}
 }

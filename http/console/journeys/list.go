@@ -24,8 +24,12 @@ const (
 type summary struct {
 	*tree.Tree
 
-	URL       string
-	IsDefault bool
+	// Size counts the nodes of the published journey, and Errors its errors.
+	Size, Errors int
+	URL          string
+	IsDefault    bool
+	// IsProvided is true if the journey is not stored, because a sign-in method provides it.
+	IsProvided bool
 	// Applications links to some of the applications that use the journey, and MoreApplications
 	// counts the others.
 	Applications     []ui.Link
@@ -58,11 +62,11 @@ type overview struct {
 
 // showList lists the realm's journeys.
 func (s screen) showList(r *ui.Request) error {
-	set, err := journeys.FetchSet(r.Context(), r.Client, r.RealmPath())
+	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
 	if err != nil {
 		return err
 	}
-	all, err := loadOverview(r, set)
+	all, err := loadOverview(r, index)
 	if err != nil {
 		return err
 	}
@@ -71,7 +75,7 @@ func (s screen) showList(r *ui.Request) error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(page.Drafts)) {
-		if set.Trees[name] == nil {
+		if !index.Has(name) {
 			page.Unpublished = append(page.Unpublished, page.Drafts[name].Journey().Tree)
 		}
 	}
@@ -97,15 +101,22 @@ func (s screen) loadChangedDrafts(r *ui.Request) (map[string]*openDraft, error) 
 	return drafts, nil
 }
 
-// loadOverview finds out which applications and journeys use each journey in set.
-func loadOverview(r *ui.Request, set *tree.Set) (*overview, error) {
+// loadOverview finds out which applications and journeys use each journey in index.
+func loadOverview(r *ui.Request, index journeys.Index) (*overview, error) {
 	defaultName, err := journeys.FetchDefaultName(r.Context(), r.Client, r.RealmPath())
 	if err != nil {
 		return nil, err
 	}
 	all := &overview{byName: map[string]*summary{}, MissingDefault: defaultName}
+	set := index.EmptyTrees()
+	for _, name := range index.Provided {
+		set.Trees[name] = &tree.Tree{Name: name, Enabled: true}
+	}
 	for _, name := range slices.Sorted(maps.Keys(set.Trees)) {
-		journey := &summary{Tree: set.Trees[name], URL: r.URL(diagramPath, "name", name), IsDefault: name == defaultName}
+		journey := &summary{
+			Tree: set.Trees[name], Size: index.Stored[name].Size, Errors: index.Stored[name].Errors,
+			URL: r.URL(diagramPath, "name", name), IsDefault: name == defaultName, IsProvided: !index.Has(name),
+		}
 		all.byName[name] = journey
 		if journey.IsDefault {
 			all.Journeys, all.MissingDefault = slices.Insert(all.Journeys, 0, journey), ""
@@ -113,17 +124,16 @@ func loadOverview(r *ui.Request, set *tree.Set) (*overview, error) {
 			all.Journeys = append(all.Journeys, journey)
 		}
 	}
-	all.addCallers(set)
+	all.addCallers(index)
 	return all, all.addApplications(r, defaultName)
 }
 
 // addCallers adds each journey to the Callers of its inner journeys.
-func (o *overview) addCallers(set *tree.Set) {
+func (o *overview) addCallers(index journeys.Index) {
 	for _, caller := range o.Journeys {
-		link := ui.Link{Text: caller.Name, URL: caller.URL}
-		for id := range caller.Nodes {
-			if inner := o.byName[tree.InnerTreeName(set.Nodes[id])]; inner != nil && !slices.Contains(inner.Callers, link) {
-				inner.Callers = append(inner.Callers, link)
+		for _, name := range index.Stored[caller.Name].InnerJourneys {
+			if inner := o.byName[name]; inner != nil {
+				inner.Callers = append(inner.Callers, ui.Link{Text: caller.Name, URL: caller.URL})
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/draft"
 	"sojourn/actors/tree"
 	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
 )
 
 const configureNodeAction = "node"
@@ -93,7 +94,10 @@ func (v *view) addSuggestions(c *attributeControl) error {
 	case c.property.Name == scriptAttribute:
 		return v.offerScripts(c)
 	case c.property.Name == "tree":
-		listed, err = r.Client.Trees(r.Context(), r.RealmPath())
+		var index journeys.Index
+		index, err = journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
+		c.Options = toOptions(slices.Sorted(maps.Keys(index.Stored)))
+		c.isDefault = false
 	case c.property.Name == "emailTemplateName":
 		listed, err = r.Client.EmailTemplates(r.Context(), r.RealmPath())
 	}

@@ -324,7 +324,9 @@ func (p publishFixture) republish(name string) {
 	// The page skips the write for such a draft, so prove that the write would change nothing either.
 	j := p.readDraft(name).Journey()
 	if tree.Validate((&tree.Set{}).WithExport(tree.Export{Journeys: []tree.Journey{j}}), name, nodes.Builtin()).Err() == nil {
-		review, err := manage.ReviewJourney(p.T.Context(), p.api, "/", j)
+		stored, err := manage.FetchContent(p.T.Context(), p.api, "/")
+		p.must(err)
+		review, err := manage.ReviewJourney(p.T.Context(), p.api, stored, j)
 		p.must(err)
 		_, err = review.Publish(p.T.Context(), p.api, "/", revision, "", "")
 		p.must(err)

@@ -51,16 +51,24 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	published, revision, err := fetchPublished(r, v.Name)
+	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
 	if err != nil {
 		return nil, err
 	}
+	stored, err := index.FetchAffected(r.Context(), r.Client, v.journey)
+	if err != nil {
+		return nil, err
+	}
+	published, _ := stored.Journey(v.Name) // a new journey has no tree
+	published = s.types.OmitJourneySecrets(tree.Journey{Tree: published.Tree, Nodes: published.Nodes, Scripts: published.Scripts})
+	revision := stored.Revisions[v.Name]
+	v.runnable = stored.Bundle(v.journey)
 	p, reviewed := &reviewPage{view: v}, v.journey
 	isImported := revision != v.Draft.Base && s.isImportOfDraft(published, v)
 	if isImported {
 		reviewed = published
 	}
-	if p.Review, err = journeys.ReviewJourney(r.Context(), r.Client, r.RealmPath(), reviewed); err != nil {
+	if p.Review, err = journeys.ReviewJourney(r.Context(), r.Client, stored.Content, reviewed); err != nil {
 		return nil, err
 	}
 	if p.IsRedundant = isImported || p.Review.Unchanged || !v.Draft.HasChanges(); !p.IsRedundant && revision != v.Draft.Base {

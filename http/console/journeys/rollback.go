@@ -10,7 +10,7 @@ import (
 
 // rollBack asks to confirm the rollback to the parameter "version", and performs it when the form is sent.
 func (s screen) rollBack(r *ui.Request) error {
-	v, err := s.loadView(r, historyPath)
+	v, err := loadSummary(r)
 	if err != nil {
 		return err
 	}

@@ -23,31 +23,22 @@ const (
 	newScriptOption = "new"
 )
 
-// listScripts returns the realm's scripts by ID, with the draft's changes.
-func (v *view) listScripts() (map[string]tree.Script, error) {
-	listed, err := v.request.Client.Scripts(v.request.Context(), v.request.RealmPath())
-	if err != nil {
-		return nil, v.request.Explain(err)
-	}
-	scripts := map[string]tree.Script{}
-	for _, raw := range listed {
-		if s, err := tree.DecodeScript(raw); err == nil { // a script that cannot be decoded cannot run either
-			scripts[s.ID] = s
-		}
-	}
-	maps.Copy(scripts, v.journey.Scripts)
-	return scripts, nil
-}
-
-// offerScripts turns the control of a script attribute into a choice among the realm's scripts.
+// offerScripts turns the control of a script attribute into a choice among the realm's scripts and the draft's.
 func (v *view) offerScripts(c *attributeControl) error {
-	scripts, err := v.listScripts()
+	index, err := journeys.FetchIndex(v.request.Context(), v.request.Client, v.request.RealmPath())
 	if err != nil {
-		return err
+		return v.request.Explain(err)
+	}
+	scripts := map[string]string{}
+	for _, s := range index.Scripts {
+		scripts[s.ID] = s.Name
+	}
+	for id, s := range v.journey.Scripts {
+		scripts[id] = s.Name
 	}
 	c.Type, c.Help, c.isDefault = ui.Select, "", false
-	for id, s := range scripts {
-		c.Options = append(c.Options, ui.Option{Value: id, Label: s.Name})
+	for id, name := range scripts {
+		c.Options = append(c.Options, ui.Option{Value: id, Label: name})
 	}
 	slices.SortFunc(c.Options, func(a, b ui.Option) int { return cmp.Or(cmp.Compare(a.Label, b.Label), cmp.Compare(a.Value, b.Value)) })
 	first := []ui.Option{{Label: "None"}, {Value: newScriptOption, Label: "New script"}}
@@ -61,15 +52,15 @@ func (v *view) offerScripts(c *attributeControl) error {
 }
 
 // findScript returns the script of a node from the draft or else from the realm, or nil if neither has it.
-func (v *view) findScript(config tree.Config) (_ *tree.Script, err error) {
-	id, scripts := config.ScriptID(), v.journey.Scripts
-	if _, isInDraft := scripts[id]; !isInDraft && tree.IsScriptID(id) {
-		scripts, err = v.listScripts()
-	}
-	if s, exists := scripts[id]; exists {
+func (v *view) findScript(config tree.Config) (*tree.Script, error) {
+	id := config.ScriptID()
+	if s, isInDraft := v.journey.Scripts[id]; isInDraft {
 		return &s, nil
 	}
-	return nil, err
+	if !tree.IsScriptID(id) {
+		return nil, nil //nolint:nilnil // most nodes have no script
+	}
+	return journeys.FetchScript(v.request.Context(), v.request.Client, v.request.RealmPath(), id)
 }
 
 // selectScript returns the value of the script attribute for a choice, for the selected node of the given type. It

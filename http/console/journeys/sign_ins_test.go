@@ -74,13 +74,3 @@ func TestDraftThatStopsEveryoneNeedsAnOverride(t *testing.T) {
 	fields.Set("override", "Password")
 	review.Submit("Publish", fields).Expect(http.StatusOK, "was published")
 }
-
-// BenchmarkReview measures a review that signs the test users in to both versions of one journey with a script.
-func BenchmarkReview(b *testing.B) {
-	p := newScriptedFixture(b)
-	p.Realms["/"].DefaultTree = "Password"
-	p.edit("Password", replaceScript("outcome = 'true'; // changed"))
-	for b.Loop() {
-		p.review("Password")
-	}
-}

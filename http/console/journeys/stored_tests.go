@@ -10,7 +10,6 @@ import (
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/journeytest"
-	"sojourn/http/manage/journeys"
 	"sojourn/internal/textfile"
 	"sojourn/internal/unavailable"
 )
@@ -46,7 +45,16 @@ func (v *view) replaceTests(current storedTests, text string) (err error) {
 
 // fetchRunnable returns the shown journey with everything that the sandbox needs to run it.
 func (v *view) fetchRunnable() ([]tree.Journey, error) {
-	return journeys.FetchWithDependencies(v.request.Context(), v.request.Client, v.request.RealmPath(), v.journey)
+	if v.runnable == nil {
+		r := v.request
+		stored, err := v.index.FetchDependencies(r.Context(), r.Client, v.journey)
+		if err != nil {
+			return nil, err
+		}
+		v.runnable = stored.Bundle(v.journey)
+		v.set = v.set.WithExport(tree.Export{Journeys: v.runnable})
+	}
+	return v.runnable, nil
 }
 
 // explainBusy replaces the error of a sandbox without a free slot. The general message for status

@@ -1,10 +1,13 @@
 package journeys
 
 import (
+	"cmp"
 	"html/template"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"sojourn/actors/diagram"
 	"sojourn/actors/tree"
@@ -45,9 +48,13 @@ type view struct {
 	request *ui.Request
 	// journey is the journey that is shown, with its scripts but without stored secrets.
 	journey tree.Journey
-	// set holds the realm's journeys, with the draft in place of its published version.
+	// index is zero after loadEditor.
+	index journeys.Index
+	// set holds the shown journey. Of the others, it has the nodes only where they are needed.
 	set *tree.Set
-	via []string
+	// runnable is the result of fetchRunnable, once it is known.
+	runnable []tree.Journey
+	via      []string
 }
 
 // diagramView is the data of the page that shows the diagram of a published journey.
@@ -89,12 +96,13 @@ func (s screen) showOutline(r *ui.Request) error {
 	return r.Render(ui.Page{Title: v.Name + " – Journeys", Template: "journey-outline", Data: v, Width: ui.Full})
 }
 
-// loadView loads the requested journey and the rest of its realm for the page at path.
+// loadView loads the requested journey and what uses it, for the page at path.
 func (s screen) loadView(r *ui.Request, path string) (v *view, err error) {
 	v = &view{request: r}
-	if v.set, err = journeys.FetchSet(r.Context(), r.Client, r.RealmPath()); err != nil {
+	if v.index, err = journeys.FetchIndex(r.Context(), r.Client, r.RealmPath()); err != nil {
 		return nil, err
 	}
+	v.set = v.index.EmptyTrees()
 	name := r.Query("name")
 	if r.Query("draft") != "" {
 		err = s.loadDraftJourney(v, name)
@@ -104,12 +112,63 @@ func (s screen) loadView(r *ui.Request, path string) (v *view, err error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := loadOverview(r, v.set)
-	if err != nil {
+	if err := v.loadUses(name); err != nil {
 		return nil, err
 	}
-	v.summary, v.UncheckedApplications = all.byName[name], all.UncheckedApplications
+	v.Tree = v.journey.Tree
+	if err := v.loadNeighbors(); err != nil {
+		return nil, err
+	}
 	return v, s.addDiagram(v, path)
+}
+
+// loadSummary loads only what the index says about the requested journey, which must be stored, and what uses it.
+func loadSummary(r *ui.Request) (v *view, err error) {
+	v = &view{request: r}
+	if v.index, err = journeys.FetchIndex(r.Context(), r.Client, r.RealmPath()); err != nil {
+		return nil, err
+	}
+	if !v.index.Has(r.Query("name")) {
+		return nil, errNoJourney()
+	}
+	v.set = v.index.EmptyTrees()
+	return v, v.loadUses(r.Query("name"))
+}
+
+// loadUses sets the summary of the named journey from v.index. A journey that is not stored has an empty one.
+func (v *view) loadUses(name string) error {
+	all, err := loadOverview(v.request, v.index)
+	if err != nil {
+		return err
+	}
+	v.summary = cmp.Or(all.byName[name], &summary{})
+	v.UncheckedApplications = all.UncheckedApplications
+	return nil
+}
+
+// loadNeighbors completes v.set with the shown journey, the calling journey of the breadcrumb, whose nodes have the
+// counts, and the inner journeys if they lead back to the shown one.
+func (v *view) loadNeighbors() error {
+	r := v.request
+	names := v.index.WithInner(journeys.ListInnerJourneys(v.journey)...)
+	if !slices.Contains(names, v.Name) {
+		names = nil
+	}
+	trail := strings.Split(r.Query("via"), trailSeparator)
+	if i := slices.Index(trail, v.Name); i > 0 {
+		trail = trail[:i]
+	}
+	if caller := trail[len(trail)-1]; v.index.Has(caller) {
+		names = append(names, caller)
+	}
+	neighbors, err := v.index.FetchJourneys(r.Context(), r.Client, names...)
+	if err != nil {
+		return err
+	}
+	maps.Copy(v.set.Trees, neighbors.Set.Trees)
+	v.set.Nodes = neighbors.Set.Nodes
+	v.set = v.set.WithExport(tree.Export{Journeys: []tree.Journey{v.journey}})
+	return nil
 }
 
 // loadEditor loads the draft of the requested journey, without a diagram. Unlike loadView, it reads nothing else,
@@ -124,7 +183,7 @@ func (s screen) loadEditor(r *ui.Request) (*view, error) {
 }
 
 func (s screen) loadPublishedJourney(v *view, name string) (err error) {
-	if v.set.Trees[name] == nil {
+	if !v.index.Has(name) {
 		return errNoJourney()
 	}
 	if v.journey, _, err = fetchPublished(v.request, name); err != nil {
@@ -133,6 +192,10 @@ func (s screen) loadPublishedJourney(v *view, name string) (err error) {
 	if v.journey.Tree == nil {
 		return errNoJourney()
 	}
+	return s.loadPendingDraft(v, name)
+}
+
+func (s screen) loadPendingDraft(v *view, name string) (err error) {
 	if v.PendingDraft, err = s.loadStoredDraft(v.request, name); v.PendingDraft != nil && !v.PendingDraft.HasChanges() {
 		v.PendingDraft = nil
 	}

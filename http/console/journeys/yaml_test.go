@@ -118,7 +118,7 @@ func TestJourneyThatYAMLCannotExpress(t *testing.T) {
 // request for the page that shows the result.
 func BenchmarkApplyYAML(b *testing.B) {
 	s, chief := newServer(b)
-	s.storeJourney("Login", true, newChain(150)...)
+	s.storeJourney("Login", true, newChain("", 150)...)
 	page := applyYAML(b, chief.Get(draftYAMLPath), "    nodes:", "    treeTimeout: 1\n    nodes:")
 	old, replacement := "treeTimeout: 1", "treeTimeout: 2"
 	for b.Loop() {

@@ -27,12 +27,16 @@ func FetchContent(ctx context.Context, c *client.Client, realmPath string) (cont
 	if content.Resources, err = FetchResources(ctx, c, realmPath); err != nil {
 		return Content{}, err
 	}
-	providers, err := c.IdentityProviders(ctx, realmPath)
-	if err != nil {
-		return Content{}, fmt.Errorf("list identity providers: %w", err)
-	}
-	content.Providers, err = indexByID(providers)
+	content.Providers, err = fetchProviders(ctx, c, realmPath)
 	return content, err
+}
+
+func fetchProviders(ctx context.Context, c *client.Client, realmPath string) (map[string]json.RawMessage, error) {
+	listed, err := c.IdentityProviders(ctx, realmPath)
+	if err != nil {
+		return nil, fmt.Errorf("list identity providers: %w", err)
+	}
+	return indexByID(listed)
 }
 
 // Resources holds the scripts and email templates of a realm, by ID.

@@ -37,7 +37,10 @@ func AnalyzeCredentials(earlier Content, export tree.Export) (findings []Finding
 		findings = append(findings, c.analyze(j.Tree.Name, j.Tree.Name)...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(earlier.Set.Trees)) {
-		if cause := c.findCause(name, export); !imported[name] && cause != "" {
+		if imported[name] {
+			continue
+		}
+		if cause := c.findCause(name, export); cause != "" {
 			findings = append(findings, c.analyze(name, cause)...)
 		}
 	}

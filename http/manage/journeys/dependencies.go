@@ -22,7 +22,12 @@ func FetchWithDependencies(ctx context.Context, c *client.Client, realmPath stri
 	if err != nil {
 		return nil, err
 	}
-	return content.withJourney(j).bundleWithDependencies(j.Tree.Name), nil
+	return content.Bundle(j), nil
+}
+
+// Bundle is like FetchWithDependencies, for content that has been fetched.
+func (c Content) Bundle(j tree.Journey) []tree.Journey {
+	return c.withJourney(j).bundleWithDependencies(j.Tree.Name)
 }
 
 // withJourney returns the content after j has been stored.
@@ -30,6 +35,12 @@ func (c Content) withJourney(j tree.Journey) Content {
 	c.Set = c.Set.WithExport(tree.Export{Journeys: []tree.Journey{j}})
 	c.Scripts = maps.Clone(c.Scripts)
 	c.Templates = maps.Clone(c.Templates)
+	c.Providers = maps.Clone(c.Providers)
+	for name, provider := range j.Providers {
+		if c.Providers[name] == nil { // an import never replaces one
+			c.Providers[name] = provider
+		}
+	}
 	maps.Copy(c.Scripts, j.Scripts)
 	maps.Copy(c.Templates, j.EmailTemplates)
 	return c

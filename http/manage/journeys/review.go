@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"reflect"
 	"slices"
 
 	"sojourn/actors/nodes"
@@ -32,12 +33,10 @@ type Review struct {
 	before, after Content
 }
 
-// ReviewJourney returns the effects of publishing j, whose stored secrets may be null. It stores nothing.
-func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tree.Journey) (*Review, error) {
-	stored, err := FetchContent(ctx, c, realmPath)
-	if err != nil {
-		return nil, err
-	}
+// ReviewJourney returns the effects of publishing j, whose stored secrets may be null. stored must include what
+// Index.FetchAffected returns for j. It stores nothing.
+func ReviewJourney(ctx context.Context, c *client.Client, stored Content, j tree.Journey) (_ *Review, err error) {
+	realmPath := string(stored.Set.Realm)
 	export := tree.Export{Journeys: []tree.Journey{withStoredSecrets(j, stored.Set)}}
 	r := &Review{
 		Problems: slices.Concat(tree.ValidateImport(stored.Set, export, nodes.Builtin())[0].Report, ValidateReferences(j, nil, &stored.Resources), validateCallers(stored.Set, export)),
@@ -49,7 +48,7 @@ func ReviewJourney(ctx context.Context, c *client.Client, realmPath string, j tr
 		return nil, fmt.Errorf("read the realm's settings: %w", err)
 	}
 	r.Problems = slices.Concat(r.Problems, validateSecondFactor(r.Settings, r.after.Set, j.Tree.Name), validateReplacedScripts(stored, r.journey))
-	body, err := encodeJourney(r.journey)
+	body, err := encodeJourney(withoutUnchangedNodes(r.journey, stored.Set))
 	if err == nil {
 		r.Preview, err = c.PreviewJourney(ctx, realmPath, j.Tree.Name, body, client.JourneyOptions{Force: true, Prune: true})
 	}
@@ -89,6 +88,16 @@ func (r *Review) Versions(name string) (before, after []tree.Journey) {
 // draftRev, if not empty, is the revision of the draft to delete in the same transaction.
 func (r *Review) Publish(ctx context.Context, c *client.Client, realmPath, base, draftRev, note string) (changelog.Publication, error) {
 	return Store(ctx, c, realmPath, r.journey, client.JourneyOptions{Note: note, IfMatch: base, MustNotExist: base == "", Prune: true, KeepAccess: true, DiscardDraft: draftRev})
+}
+
+// withoutUnchangedNodes returns j without the nodes that are stored as they are, which shortens a preview. It retains
+// pages and nodes with a script, because the server needs them to find their children and scripts.
+func withoutUnchangedNodes(j tree.Journey, stored *tree.Set) tree.Journey {
+	j.Nodes = maps.Clone(j.Nodes)
+	maps.DeleteFunc(j.Nodes, func(id tree.NodeID, config tree.Config) bool {
+		return config.ScriptKey() == "" && tree.BaseType(config.Type) != tree.PageType && reflect.DeepEqual(config, stored.Nodes[id])
+	})
+	return j
 }
 
 // withStoredSecrets returns j as the server would store it.
