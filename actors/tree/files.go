@@ -2,6 +2,7 @@ package tree
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -355,6 +356,29 @@ func (f *Files) Export(wanted realm.Name, names ...string) (Export, error) {
 	if len(names) > 0 {
 		out.Unselected = slices.DeleteFunc(imp.seen, func(name string) bool { return slices.Contains(names, name) })
 	}
+	out.Unused = f.listUnused(src, out.Journeys)
 	slices.SortStableFunc(out.Rejected, func(a, b RejectedError) int { return strings.Compare(a.Name, b.Name) })
 	return out, nil
+}
+
+// listUnused describes the realms other than src, and the scripts and templates that none of its journeys has.
+func (f *Files) listUnused(src *realmFiles, journeys []Journey) (unused []string) {
+	for _, name := range f.Realms() {
+		if name != src.name {
+			unused = append(unused, "the journeys of realm "+string(name))
+		}
+	}
+	for _, r := range []*realmFiles{src, f.forRealm("", false)} {
+		for key, p := range r.parts {
+			switch {
+			case key.kind == realm.KindScript && !slices.ContainsFunc(journeys, func(j Journey) bool { return j.Scripts[key.id].ID != "" }):
+				s, _ := decodeScript(p.raw) // an invalid script has no name
+				unused = append(unused, fmt.Sprintf("script %q, which no journey uses", cmp.Or(s.Name, key.id)))
+			case key.kind == realm.KindEmailTemplate && !slices.ContainsFunc(journeys, func(j Journey) bool { return j.EmailTemplates[key.id] != nil }):
+				unused = append(unused, fmt.Sprintf("email template %q, which no node uses", key.id))
+			}
+		}
+	}
+	slices.Sort(unused)
+	return unused
 }

@@ -25,6 +25,8 @@ type Export struct {
 	Rejected []RejectedError
 	// Ignored describes the content of the file that this server does not import.
 	Ignored []string
+	// Unused describes the other realms of the file, and its scripts and email templates that none of Journeys uses.
+	Unused []string
 	// Unselected names the journeys in the file that the caller did not request.
 	Unselected []string
 }
