@@ -49,6 +49,9 @@ func New(name string, published tree.Journey, revision string) *Draft {
 // Journey returns a copy of the journey with the draft's changes. Its Tree is nil if the draft is empty.
 func (d *Draft) Journey() tree.Journey { return d.current.assembleJourney() }
 
+// IsEmpty reports whether the draft has no journey yet.
+func (d *Draft) IsEmpty() bool { return d.current[treeKey] == nil }
+
 // Published returns a copy of the journey without the draft's changes. Its Tree is nil for a new journey.
 func (d *Draft) Published() tree.Journey { return d.published.assembleJourney() }
 
@@ -95,13 +98,16 @@ func (d *Draft) Commit(label string, j tree.Journey) error { return d.CommitYAML
 
 // CommitYAML is like Commit, and also stores the YAML text from which j was read.
 func (d *Draft) CommitYAML(label string, j tree.Journey, text string) error {
-	if j.Tree == nil || j.Tree.Name != d.name {
+	return d.commitParts(label, splitJourney(j).withYAML(text).withAttachmentsOf(d.current))
+}
+
+func (d *Draft) commitParts(label string, next parts) error {
+	if t, _ := next[treeKey].(tree.Tree); t.Name != d.name {
 		return fmt.Errorf("the draft must contain the journey %q", d.name)
 	}
-	if len(j.Tree.Nodes) > tree.MaxNodes {
+	if next.countVertices() > tree.MaxNodes {
 		return fmt.Errorf("a journey can have at most %d nodes", tree.MaxNodes)
 	}
-	next := splitJourney(j).withYAML(text)
 	next.retainBuiltIn(d.current)
 	reverse, err := next.patchTo(d.current)
 	if err != nil || len(reverse) == 0 {
@@ -179,7 +185,7 @@ func (d *Draft) Rebase(published tree.Journey, revision string) (conflicts []str
 			}
 			merged.set(k, d.current[k])
 		}
-		merged = merged.withDependenciesFrom(d.current, theirs).withYAML(d.YAML())
+		merged = merged.withDependenciesFrom(d.current, theirs).withYAML(d.YAML()).withAttachmentsOf(d.current)
 		merged.retainBuiltIn(theirs)
 	}
 	if merged[treeKey] == nil {

@@ -25,6 +25,11 @@ const (
 	vertexKind key = "vertex" // tree.Vertex
 	nodeKind   key = "node"   // tree.Config
 	scriptKind key = "script" // tree.Script
+
+	// The kinds of attachments. Release 0.4.0 refuses to read a draft that has one.
+	libraryKind  key = "library"  // tree.Script
+	templateKind key = "template" // json.RawMessage
+	providerKind key = "provider" // json.RawMessage
 )
 
 func newKey[ID ~string](kind key, id ID) key { return kind + "/" + key(id) }
@@ -74,7 +79,10 @@ func (p parts) assembleJourney() tree.Journey {
 	t.Nodes = map[tree.NodeID]tree.Vertex{}
 	j := tree.Journey{Tree: &t, Nodes: map[tree.NodeID]tree.Config{}, Scripts: map[string]tree.Script{}}
 	for k, part := range p {
-		_, id := k.split()
+		kind, id := k.split()
+		if kind == libraryKind {
+			continue
+		}
 		switch part := clonePart(part).(type) {
 		case tree.Vertex:
 			t.Nodes[tree.NodeID(id)] = part
@@ -107,6 +115,15 @@ func clonePart(part any) any {
 		return part
 	}
 	return part
+}
+
+func (p parts) countVertices() (n int) {
+	for k := range p {
+		if kind, _ := k.split(); kind == vertexKind {
+			n++
+		}
+	}
+	return n
 }
 
 // set stores a part, or removes it if it is nil.
@@ -274,8 +291,10 @@ func decodePart(name string, k key, raw json.RawMessage) (part any, err error) {
 		}
 	case kind == nodeKind:
 		part, err = tree.DecodeNode(raw)
-	case kind == scriptKind:
+	case kind == scriptKind, kind == libraryKind:
 		part, err = tree.DecodeScript(raw)
+	case kind == templateKind, kind == providerKind:
+		part = raw
 	default:
 		err = errors.New("the kind of this part is unknown")
 	}

@@ -1,16 +1,15 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"sojourn/actors/script"
-	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
 	"sojourn/http/journeyhistory"
+	"sojourn/http/manage/journeys"
 )
 
 // journeySupport records whether Sojourn can run a journey, and with which limitations.
@@ -120,12 +119,10 @@ func displayNameOrID(displayName string, id tree.NodeID) string {
 // inner journeys also suggest a fix. unselected names the journeys that are in the file but that
 // the user did not select.
 func addAdvice(j tree.Journey, report tree.Report, unselected []string) tree.Report {
-	report = slices.Clone(report)
+	report = journeys.SuggestReplacements(j, report)
 	for i, p := range report {
 		inner := tree.InnerTreeName(j.Nodes[p.Node])
 		switch {
-		case p.Kind == tree.KindUnknownType:
-			report[i].Text += shortform.SuggestReplacement(cmp.Or(tree.BaseType(j.Tree.Nodes[p.Node].Type), tree.BaseType(j.Nodes[p.Node].Type)))
 		case p.Kind != tree.KindMissingInner:
 		case slices.Contains(unselected, inner):
 			report[i].Text += " among those that were named, but the file has it: name it too"

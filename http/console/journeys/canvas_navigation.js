@@ -194,6 +194,11 @@ function ignoreStrayClicks () {
   }, { capture: true })
 }
 
+// Only the browser knows the origin under which the console was opened.
+const showFullLoginURL = () => $('#login-url')?.replaceChildren($('#login-url').href)
+showFullLoginURL()
+addEventListener('diagramchange', showFullLoginURL)
+
 if ($('.workspace .panel') && $('#node-search')) {
   ignoreStrayClicks()
   addEventListener('click', followLink)

@@ -42,8 +42,8 @@ func TestPublishedJourneyShowsItsLoginPage(t *testing.T) {
 	s, chief := newServer(t)
 	s.storeJourney("A&B", true, node{"Ask", "UsernameCollectorNode", "", nil})
 	s.storeJourney("Off", false, node{"Ask", "UsernameCollectorNode", "", nil})
-	chief.Get("/journeys/view?name=A%26B").Expect(http.StatusOK, "/am/XUI/?realm=%2F&service=A%26B", "Change the default journey")
-	for name, unwanted := range map[string]string{"Off": "Login page", "Login": "Change the default journey"} {
+	chief.Get("/journeys/view?name=A%26B").Expect(http.StatusOK, "/am/XUI/?realm=/&service=A%26B", "Make default")
+	for name, unwanted := range map[string]string{"Off": "Login page", "Login": "Make default"} {
 		if text := chief.Get("/journeys/view?name=" + name).Expect(http.StatusOK).Text(); strings.Contains(text, unwanted) {
 			t.Errorf("%s offers %q", name, unwanted)
 		}

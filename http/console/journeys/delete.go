@@ -95,22 +95,22 @@ func (d deletion) newDialog() ui.Dialog {
 }
 
 // describeUses returns a sentence for each kind of login that fails without the journey.
-func (d deletion) describeUses() (uses []string) {
-	if d.IsDefault {
+func (v *view) describeUses() (uses []string) {
+	if v.IsDefault {
 		uses = append(uses, "It is the default journey, so the login page of this realm stops working.")
 	}
-	if names := listLinkTexts(d.Applications); len(names) > 0 {
-		if d.MoreApplications > 0 {
-			names = append(names, ui.Count(d.MoreApplications, "other application"))
+	if names := listLinkTexts(v.Applications); len(names) > 0 {
+		if v.MoreApplications > 0 {
+			names = append(names, ui.Count(v.MoreApplications, "other application"))
 		}
 		uses = append(uses, "Users can no longer sign in to "+ui.List(names)+".")
 	}
-	if names := listLinkTexts(d.Callers); len(names) > 0 {
+	if names := listLinkTexts(v.Callers); len(names) > 0 {
 		uses = append(uses, "It is an inner journey of "+ui.List(names)+", whose logins can no longer complete.")
 	}
 	switch {
-	case d.UncheckedApplications > 0:
-		uses = append(uses, "This page leaves out "+ui.Count(d.UncheckedApplications, "application")+", which may also use it.")
+	case v.UncheckedApplications > 0:
+		uses = append(uses, "This page leaves out "+ui.Count(v.UncheckedApplications, "application")+", which may also use it.")
 	case len(uses) == 0:
 		uses = append(uses, "No application or other journey is configured to use it. Login URLs that name it stop working.")
 	}

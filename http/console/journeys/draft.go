@@ -88,6 +88,15 @@ func (s screen) loadDraft(r *ui.Request, name string) (*openDraft, error) {
 	if tree.CheckName(name) != nil {
 		return nil, errNoJourney()
 	}
+	d, err := s.findDraft(r, name)
+	if err == nil && d.IsEmpty() {
+		return nil, errNoJourney()
+	}
+	return d, err
+}
+
+// findDraft is like loadDraft, but returns an empty draft if the journey does not exist.
+func (s screen) findDraft(r *ui.Request, name string) (*openDraft, error) {
 	d, err := s.loadStoredDraft(r, name)
 	if d != nil && d.decodeErr != nil {
 		return nil, &ui.Error{Status: http.StatusConflict, Title: "The draft cannot be opened", Message: fmt.Sprintf(
@@ -101,10 +110,10 @@ func (s screen) loadDraft(r *ui.Request, name string) (*openDraft, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case revision == "":
-		return nil, errNoJourney()
 	case d == nil:
 		return &openDraft{Draft: draft.New(name, published, revision)}, nil
+	case revision == "": // a deleted journey has left the draft behind
+		d.Draft = draft.New(name, published, revision)
 	case d.Base != revision:
 		_, err = d.Rebase(published, revision)
 	}

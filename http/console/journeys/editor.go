@@ -8,6 +8,7 @@ import (
 	"sojourn/actors/diagram"
 	"sojourn/actors/tree"
 	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
 )
 
 // editorView is the data of the page that shows the diagram of a draft. Its side panel shows the first of Catalog,
@@ -31,6 +32,9 @@ func (editorView) SuccessID() tree.NodeID { return tree.Success }
 // FailureID returns the target of a connection that fails a login.
 func (editorView) FailureID() tree.NodeID { return tree.Failure }
 
+// Attachments names what an import has added to the draft in addition to its journey.
+func (e editorView) Attachments() []string { return listAttachments(e.Draft.Draft) }
+
 // showEditor shows the diagram of a draft. If failure is not nil, the request is an edit that was refused for that
 // reason, and the side panel shows what the viewer has entered.
 func (s screen) showEditor(r *ui.Request, failure error) error {
@@ -44,7 +48,7 @@ func (s screen) showEditor(r *ui.Request, failure error) error {
 	if err != nil {
 		return cmp.Or(failure, err)
 	}
-	data := editorView{view: v, Problems: tree.Validate(v.set, v.Name, s.types)}
+	data := editorView{view: v, Problems: v.pointToInnerDrafts(journeys.SuggestReplacements(v.journey, tree.Validate(v.set, v.Name, s.types)))}
 	v.markErrors(data.Problems)
 	form, err := s.addPanel(&data)
 	if err != nil {
@@ -149,6 +153,9 @@ func (v *view) markErrors(problems tree.Report) {
 		}
 		if box, _ := findNode(v.Diagram, p.Node); box != nil && box.Type != nil {
 			box.Caption = "Needs configuration"
+			if p.Kind == tree.KindMissingInner && box.InnerURL != "" {
+				box.Caption = "Not published yet"
+			}
 		}
 	}
 }

@@ -2,14 +2,18 @@ package journeys
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"sojourn/actors/tree"
+	"sojourn/http/changelog"
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/clients"
 	"sojourn/http/manage/journeys"
+	"sojourn/internal/cache"
 )
 
 const (
@@ -43,9 +47,32 @@ type listView struct {
 	*overview
 
 	// Drafts holds the drafts with changes, by journey.
-	Drafts map[string]*openDraft
+	Drafts map[string]draftSummary
 	// Unpublished holds the journeys that exist only as drafts, sorted by name.
-	Unpublished []*tree.Tree
+	Unpublished []draftSummary
+}
+
+// draftSummary describes a draft in the list.
+type draftSummary struct {
+	changelog.JourneyDraft
+
+	Description string
+	Size        int
+	hasChanges  bool
+}
+
+// maxCachedSummaries limits the memory of draftSummaries.
+const maxCachedSummaries = 1000
+
+// draftSummaries caches the summaries of drafts, because an import can leave 200 drafts to decode.
+type draftSummaries struct {
+	mu    sync.Mutex
+	known cache.Map[draftRevision, draftSummary]
+}
+
+type draftRevision struct {
+	realm, journey, rev string
+	time                int64
 }
 
 // overview holds the summaries of a realm's journeys.
@@ -76,29 +103,49 @@ func (s screen) showList(r *ui.Request) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(page.Drafts)) {
 		if !index.Has(name) {
-			page.Unpublished = append(page.Unpublished, page.Drafts[name].Journey().Tree)
+			page.Unpublished = append(page.Unpublished, page.Drafts[name])
 		}
 	}
 	return r.Render(ui.Page{Title: "Journeys", Template: "journeys", Data: page, Commands: []string{r.Command("journeys", "list"), r.Command("journeys", "drafts", "list")}})
 }
 
 // loadChangedDrafts returns the realm's drafts that differ from the version that they started from, by journey.
-func (s screen) loadChangedDrafts(r *ui.Request) (map[string]*openDraft, error) {
+func (s screen) loadChangedDrafts(r *ui.Request) (map[string]draftSummary, error) {
 	listed, err := r.Client.JourneyDrafts(r.Context(), r.RealmPath())
 	if err != nil {
 		return nil, err
 	}
-	drafts := map[string]*openDraft{}
+	drafts := map[string]draftSummary{}
 	for _, entry := range listed {
-		d, err := s.loadStoredDraft(r, entry.Journey)
+		summary, err := s.summarizeDraft(r, entry)
 		if err != nil {
 			return nil, err
 		}
-		if d != nil && d.HasChanges() && d.Journey().Tree != nil {
-			drafts[entry.Journey] = d
+		if summary.hasChanges {
+			drafts[entry.Journey] = summary
 		}
 	}
 	return drafts, nil
+}
+
+func (s screen) summarizeDraft(r *ui.Request, entry changelog.JourneyDraft) (draftSummary, error) {
+	key := draftRevision{realm: r.RealmPath(), journey: entry.Journey, rev: entry.Rev, time: entry.Time.UnixNano()}
+	s.listedDrafts.mu.Lock()
+	summary, isKnown := s.listedDrafts.known[key]
+	s.listedDrafts.mu.Unlock()
+	if isKnown {
+		return summary, nil
+	}
+	d, err := s.loadStoredDraft(r, entry.Journey)
+	if d == nil || d.IsEmpty() {
+		return draftSummary{}, err
+	}
+	t := d.Journey().Tree
+	summary = draftSummary{JourneyDraft: entry, Description: fmt.Sprintf("%.1000s", t.Description), Size: len(t.Nodes), hasChanges: d.HasChanges()}
+	s.listedDrafts.mu.Lock()
+	defer s.listedDrafts.mu.Unlock()
+	s.listedDrafts.known.Put(key, summary, maxCachedSummaries)
+	return summary, nil
 }
 
 // loadOverview finds out which applications and journeys use each journey in index.

@@ -55,15 +55,16 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	stored, err := index.FetchAffected(r.Context(), r.Client, v.journey)
+	reviewed := v.Draft.JourneyToPublish()
+	stored, err := index.FetchAffected(r.Context(), r.Client, reviewed)
 	if err != nil {
 		return nil, err
 	}
 	published, _ := stored.Journey(v.Name) // a new journey has no tree
 	published = s.types.OmitJourneySecrets(tree.Journey{Tree: published.Tree, Nodes: published.Nodes, Scripts: published.Scripts})
 	revision := stored.Revisions[v.Name]
-	v.runnable = stored.Bundle(v.journey)
-	p, reviewed := &reviewPage{view: v}, v.journey
+	v.runnable = stored.Bundle(reviewed)
+	p := &reviewPage{view: v}
 	isImported := revision != v.Draft.Base && s.isImportOfDraft(published, v)
 	if isImported {
 		reviewed = published
@@ -75,6 +76,7 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 		p.Outdated, err = v.describeNewerVersion(revision)
 		return p, err
 	}
+	p.Review.Problems = v.pointToInnerDrafts(p.Review.Problems)
 	for _, f := range p.Review.Findings {
 		if f.Existed {
 			p.OldFindings = append(p.OldFindings, f)
@@ -103,7 +105,7 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 // isImportOfDraft reports whether the published journey has the same YAML as the draft. After the draft's download
 // has been imported, only the IDs of their nodes differ, so updating the draft would duplicate its new nodes.
 func (s screen) isImportOfDraft(published tree.Journey, v *view) bool {
-	if published.Tree == nil {
+	if published.Tree == nil || len(listAttachments(v.Draft.Draft)) > 0 {
 		return false
 	}
 	edited := v.journey

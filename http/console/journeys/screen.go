@@ -10,7 +10,7 @@
 //
 // The other tabs of a journey load it with loadView (view.go): yaml.go edits it as text, try*.go and
 // stored_tests.go run it in the sandbox, review.go and publish.go publish it, and traffic*.go and history.go show
-// its counts and versions.
+// its counts and versions. import.go turns a file into drafts, and state.go changes a journey without one.
 //
 // Every page works without a script. canvas.js and editor.js send the same requests without leaving the page.
 package journeys
@@ -53,6 +53,7 @@ type screen struct {
 	types         *node.Registry
 	random        io.Reader
 	drafts        *draftDecoder
+	listedDrafts  *draftSummaries
 	sandbox       *journeytest.Runner
 	loadLanguages func() (*language.Languages, error)
 }
@@ -60,12 +61,16 @@ type screen struct {
 // Screen returns the Journeys tab. random is the source of IDs, and must be safe for concurrent use. sandbox
 // runs test logins.
 func Screen(random io.Reader, sandbox *journeytest.Runner) ui.Screen {
-	s := screen{types: nodes.Builtin(), random: random, drafts: new(draftDecoder), sandbox: sandbox, loadLanguages: sync.OnceValues(language.Load)}
+	s := screen{types: nodes.Builtin(), random: random, drafts: new(draftDecoder), listedDrafts: new(draftSummaries), sandbox: sandbox, loadLanguages: sync.OnceValues(language.Load)}
 	return ui.Screen{
 		Tab: "Journeys", Files: []fs.FS{files, diagram.Styles(), logins.Files()},
 		Routes: []ui.Route{
 			{Path: listPath, Get: s.showList, Role: realm.Administrator},
 			{Path: createPath, Get: s.createJourney, Post: s.createJourney, Role: realm.Administrator},
+			{Path: importPath, Get: s.importJourneys, Post: s.importJourneys, Role: realm.Administrator, MaxBodyBytes: maxImportBytes},
+			{Path: enablePath, Get: enableJourney, Post: enableJourney, Role: realm.Administrator},
+			{Path: disablePath, Get: disableJourney, Post: disableJourney, Role: realm.Administrator},
+			{Path: makeDefaultPath, Get: makeDefault, Post: makeDefault, Role: realm.Administrator},
 			{Path: deletePath, Get: s.deleteJourney, Post: s.deleteJourney, Role: realm.Administrator},
 			{Path: diagramPath, Get: s.showDiagram, Post: s.editDraft, Role: realm.Administrator},
 			{Path: scriptPath, Get: s.editScript, Post: s.editScript, Role: realm.Administrator, MaxBodyBytes: 3 * realm.MaxDocumentBytes},

@@ -47,11 +47,15 @@ func (v *view) replaceTests(current storedTests, text string) (err error) {
 func (v *view) fetchRunnable() ([]tree.Journey, error) {
 	if v.runnable == nil {
 		r := v.request
-		stored, err := v.index.FetchDependencies(r.Context(), r.Client, v.journey)
+		j := v.journey
+		if v.Draft != nil {
+			j = v.Draft.JourneyToPublish()
+		}
+		stored, err := v.index.FetchDependencies(r.Context(), r.Client, j)
 		if err != nil {
 			return nil, err
 		}
-		v.runnable = stored.Bundle(v.journey)
+		v.runnable = stored.Bundle(j)
 		v.set = v.set.WithExport(tree.Export{Journeys: v.runnable})
 	}
 	return v.runnable, nil

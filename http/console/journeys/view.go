@@ -14,7 +14,6 @@ import (
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/journeys"
-	"sojourn/internal/realm"
 )
 
 // view is the data of the pages that show one journey. Their parameters are:
@@ -270,13 +269,13 @@ func (d diagramView) LoginURL() string {
 	if !d.Enabled || d.InnerOnly || d.Transactional {
 		return ""
 	}
-	return d.request.Base() + "/XUI/?" + url.Values{"realm": {d.request.RealmPath()}, "service": {d.Name}}.Encode()
+	return d.request.Base() + "/XUI/?" + strings.ReplaceAll(url.Values{"realm": {d.request.RealmPath()}, "service": {d.Name}}.Encode(), "%2F", "/")
 }
 
-// MakeDefaultURL returns the URL of the setting for the realm's default journey, or "" if there is nothing to change.
+// MakeDefaultURL returns the URL of the form that makes the journey the default, or "" if it is or cannot be.
 func (d diagramView) MakeDefaultURL() string {
-	if d.IsDefault || !d.request.CanConfigure() {
+	if d.IsDefault || d.Errors > 0 || !d.request.CanConfigure() {
 		return ""
 	}
-	return d.request.URL("/settings/edit", "service", realm.DocumentAuthentication, "name", "core.orgConfig")
+	return d.request.URL(makeDefaultPath, "name", d.Name)
 }

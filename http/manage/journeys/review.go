@@ -47,14 +47,13 @@ func ReviewJourney(ctx context.Context, c *client.Client, stored Content, j tree
 	if r.Settings, err = c.SettingsInForce(ctx, realmPath); err != nil {
 		return nil, fmt.Errorf("read the realm's settings: %w", err)
 	}
-	r.Problems = slices.Concat(r.Problems, validateSecondFactor(r.Settings, r.after.Set, j.Tree.Name), validateReplacedScripts(stored, r.journey))
-	body, err := encodeJourney(withoutUnchangedNodes(r.journey, stored.Set))
-	if err == nil {
-		r.Preview, err = c.PreviewJourney(ctx, realmPath, j.Tree.Name, body, client.JourneyOptions{Force: true, Prune: true})
-	}
+	attachments := validateAttachments(stored, j)
+	r.Problems = slices.Concat(SuggestReplacements(j, r.Problems), validateSecondFactor(r.Settings, r.after.Set, j.Tree.Name), validateReplacedScripts(stored, r.journey), attachments)
+	r.Preview, err = Preview(ctx, c, realmPath, withoutUnchangedNodes(r.journey, stored.Set), client.JourneyOptions{Force: true, Prune: true})
 	if err != nil && (!client.IsStatus(err, http.StatusBadRequest) || r.Problems.Err() == nil) {
 		return nil, err
 	}
+	r.Unchanged = r.Unchanged && len(attachments) == 0 // they are not part of the journey's revision
 	if err := r.addSyntaxErrors(ctx, c, realmPath); err != nil {
 		return nil, err
 	}
@@ -114,9 +113,9 @@ func withStoredSecrets(j tree.Journey, stored *tree.Set) tree.Journey {
 // does not use. The journey's revision does not cover such a script, so a newer version of it causes no conflict.
 func validateReplacedScripts(stored Content, j tree.Journey) (report tree.Report) {
 	published, _ := stored.Journey(j.Tree.Name) // a new journey has no scripts
-	for _, id := range slices.Sorted(maps.Keys(j.Scripts)) {
+	for _, id := range j.ScriptIDs() {
 		_, isUsed := published.Scripts[id]
-		if s, exists := stored.Scripts[id]; exists && !isUsed {
+		if s, exists := stored.Scripts[id]; exists && !isUsed && j.Scripts[id].ID != "" {
 			report = append(report, tree.Problem{
 				Severity: tree.Warning, Kind: kindReplacedScript, Tree: j.Tree.Name,
 				Text: fmt.Sprintf("the draft replaces the realm's script %q, which may have changed since it was copied into the draft: check the changed lines", s.Name),

@@ -21,6 +21,15 @@ func Store(ctx context.Context, c *client.Client, realmPath string, j tree.Journ
 	return c.ImportJourney(ctx, realmPath, j.Tree.Name, body, options)
 }
 
+// Preview returns the effect that Store would have, and stores nothing.
+func Preview(ctx context.Context, c *client.Client, realmPath string, j tree.Journey, options client.JourneyOptions) (changelog.Preview, error) {
+	body, err := encodeJourney(j)
+	if err != nil {
+		return changelog.Preview{}, err
+	}
+	return c.PreviewJourney(ctx, realmPath, j.Tree.Name, body, options)
+}
+
 func encodeJourney(j tree.Journey) ([]byte, error) {
 	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
 	if err != nil {

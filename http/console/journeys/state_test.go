@@ -1,0 +1,41 @@
+package journeys_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"sojourn/internal/realm"
+)
+
+func TestJourneyWithErrorsCanBeDisabledFromTheList(t *testing.T) {
+	p := newPublishFixture(t)
+	p.storeJourney("Odd", true, node{"Vendor", "UsernameCollectorNode", "", nil})
+	p.admin.Get("/journeys").Expect(http.StatusOK, "Odd 1 Enabled")
+	p.store(realm.KindNode, nodeID("Vendor"), `{"_type":{"_id":"AcmeNode"},"license":"hush"}`)
+	list := p.admin.Get("/journeys").Expect(http.StatusOK, "Odd 1 1 error")
+	dialog := p.admin.Get(findLink(t, list, "Disable.*Odd"))
+	dialog.Submit("Disable journey", nil).Expect(http.StatusOK, "Odd 1 Disabled")
+	list = dialog.Submit("Disable journey", nil).Expect(http.StatusOK, "Odd is disabled")
+	p.admin.Get(findLink(t, list, "Enable.*Odd")).Expect(http.StatusOK, "It has 1 error").Submit("Enable journey", nil).Expect(http.StatusOK, "Odd 1 1 error")
+	if d, _ := p.Docs.Document(t.Context(), realm.KindNode, realm.Root, nodeID("Vendor")); !strings.Contains(string(d.Body), "hush") {
+		t.Errorf("the node has become %s", d.Body)
+	}
+	for _, name := range []string{"Login", "Password"} {
+		p.admin.Post("/journeys/disable?name="+name, checkBoxes("acknowledged")).Expect(http.StatusUnprocessableEntity, "lock administrators out")
+	}
+}
+
+func TestListHasProvidedJourneys(t *testing.T) {
+	p := newPublishFixture(t)
+	p.Realms["/"].SignIn[realm.MethodPasskey] = realm.Enabled
+	p.storeJourney("Passkey", true, node{"Own", "UsernameCollectorNode", "", nil})
+	p.admin.Get("/journeys").Expect(http.StatusOK, "AddPasskey Built in, and provided by a sign-in method Provided", "Passkey 1 Enabled")
+}
+
+func TestMakeDefault(t *testing.T) {
+	p := newPublishFixture(t)
+	dialog := p.admin.Get(findLink(t, p.admin.Get("/journeys/view?name=Password").Expect(http.StatusOK, "/XUI/?realm=/&service=Password"), "Make default"))
+	dialog.Submit("Make default", nil).Expect(http.StatusBadRequest)
+	dialog.Submit("Make default", checkBoxes("acknowledged")).Expect(http.StatusOK, "Password Default")
+}
