@@ -112,6 +112,19 @@ func New(t *tree.Tree, set *tree.Set, types *node.Registry) *Diagram {
 	return d
 }
 
+// InsertBeforeSuccess adds a node that is not part of the journey, and leads all connections to Success there instead.
+func (d *Diagram) InsertBeforeSuccess(last *Node) {
+	for _, n := range d.Nodes {
+		for _, port := range n.Ports {
+			if port.Target == tree.Success {
+				port.Target = last.ID
+			}
+		}
+	}
+	d.Nodes = append(d.Nodes, last)
+	d.byID[last.ID] = last
+}
+
 // Node returns the node with the given ID, or nil if the diagram has none.
 func (d *Diagram) Node(id tree.NodeID) *Node { return d.byID[id] }
 

@@ -80,6 +80,15 @@ type Edge struct {
 	Outcome string `json:"outcome,omitempty"`
 }
 
+// The counts treat the MFA policy as a node of each journey. A login passes it if it has reached Success, and must
+// still use or enroll a second factor.
+const (
+	PolicyNode      = "mfa-policy"
+	PolicyName      = "MFA policy"
+	PolicyCompleted = "completed"
+	PolicyFailed    = "failed"
+)
+
 // EdgeCount is the number of times that logins took an edge. A login that loops is counted each time.
 type EdgeCount struct {
 	Edge
@@ -184,6 +193,9 @@ func (s *TrafficSum) Traffic() Traffic {
 		names[Edge{Tree: e.Tree, Node: e.Node}] = e.Name
 	}
 	for node, e := range s.left {
+		if node.Node == PolicyNode {
+			names[node] = PolicyName
+		}
 		if e.Count != 0 {
 			t.Left = append(t.Left, EdgeCount{node, names[node], e.Count})
 		}

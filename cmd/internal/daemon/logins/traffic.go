@@ -11,6 +11,7 @@ import (
 
 	"sojourn/actors"
 	"sojourn/actors/journey"
+	"sojourn/actors/tree"
 	"sojourn/cluster/placement"
 	"sojourn/http/logbook"
 )
@@ -122,6 +123,13 @@ func (c *TrafficCounter) Count(p actors.Progress) {
 			edge := logbook.Edge{Tree: v.Tree, Node: string(v.Node), Outcome: string(v.Outcome)}
 			sum.AddEdge(logbook.EdgeCount{Edge: edge, Name: cmp.Or(v.Name, v.Type), Count: 1})
 		}
+		if p.Done != nil && isAtPolicy(p.From) {
+			edge := logbook.Edge{Tree: p.Tree, Node: logbook.PolicyNode, Outcome: logbook.PolicyFailed}
+			if p.Done.Success {
+				edge.Outcome = logbook.PolicyCompleted
+			}
+			sum.AddEdge(logbook.EdgeCount{Edge: edge, Name: logbook.PolicyName, Count: 1})
+		}
 		switch {
 		case p.Done == nil:
 		case p.Done.Success:
@@ -132,7 +140,15 @@ func (c *TrafficCounter) Count(p actors.Progress) {
 	})
 }
 
+// isAtPolicy reports whether a login has reached Success, and waits in a step-up journey.
+func isAtPolicy(position []journey.Frame) bool {
+	return len(position) > 1 && position[0].Node == tree.Success
+}
+
 func addLeft(sum *logbook.TrafficSum, position []journey.Frame, n int) {
+	if isAtPolicy(position) {
+		sum.AddLeft(position[0].Tree, logbook.PolicyNode, n)
+	}
 	for _, frame := range position {
 		if !frame.Node.IsTerminal() {
 			sum.AddLeft(frame.Tree, string(frame.Node), n)

@@ -262,3 +262,22 @@ func TestFindLoginsBehindACount(t *testing.T) {
 		h.flush()
 	}
 }
+
+func TestLoginsAtTheMFAPolicyAreCounted(t *testing.T) {
+	c := newTrafficCounter(maxCounters)
+	enrolling := []journey.Frame{{Tree: "Login", Node: tree.Success}, {Tree: "sojourn/Enrollment", Node: "Scan"}}
+	for _, done := range []*journey.Done{nil, {Success: true}, {}} {
+		c.Count(actors.Progress{Realm: "/", Tree: "Login", To: enrolling})
+		if done != nil {
+			c.Count(actors.Progress{Realm: "/", Tree: "Login", From: enrolling, To: enrolling[:1], Done: done})
+		}
+	}
+	traffic := c.query(logbook.TrafficQuery{Realm: "/", Journey: "Login"})
+	counts := slices.Concat(traffic.Edges, traffic.Left)
+	for _, outcome := range []string{"", logbook.PolicyCompleted, logbook.PolicyFailed} {
+		want := logbook.EdgeCount{Edge: logbook.Edge{Tree: "Login", Node: logbook.PolicyNode, Outcome: outcome}, Name: logbook.PolicyName, Count: 1}
+		if !slices.Contains(counts, want) {
+			t.Errorf("%v lacks %v", counts, want)
+		}
+	}
+}
