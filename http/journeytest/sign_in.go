@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"sojourn/actors/callback"
+	"sojourn/actors/journey"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 )
@@ -30,6 +31,8 @@ type SignIn struct {
 	Admission Admission
 	// Reason is empty if the user was admitted.
 	Reason string
+	// IsError is true if an error has stopped the user, such as an exception in a script.
+	IsError bool
 
 	// guesses describes the callbacks that kept their default, because the sandbox knows no answer.
 	guesses []string
@@ -89,6 +92,7 @@ func (a *automaticLogins) signIn(ctx context.Context, user User) SignIn {
 		result.Admission = Admitted
 	case current.result == resultFailure:
 		result.Reason = truncate(d.failure, maxTextBytes)
+		result.IsError = current.cause != nil && !journey.IsRefusal(current.cause)
 	default:
 		result.Reason = "the login does not end: " + truncate(current.String(), maxTextBytes)
 	}
