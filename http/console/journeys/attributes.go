@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,13 +18,14 @@ import (
 type notation int
 
 const (
-	asText    notation = iota
-	asBoolean          // a checkbox
-	asInteger          // digits, or a placeholder
-	asLines            // a list with one element on each line
-	asEntries          // a map with "name: value" on each line
-	asSecret           // never shown; an empty field retains the value
-	asJSON             // any value that the attribute's usual notation cannot represent
+	asText      notation = iota
+	asBoolean            // a checkbox
+	asInteger            // digits, or a placeholder
+	asLines              // a list with one element on each line
+	asEntries            // a map with "name: value" on each line
+	asLocalized          // the English text, with a second field for its translations
+	asSecret             // never shown; an empty field retains the value
+	asJSON               // any value that the attribute's usual notation cannot represent
 )
 
 // secretMarker stands for the value of a map entry that is a secret.
@@ -42,6 +42,8 @@ type attributeControl struct {
 	stored json.RawMessage
 	// isDefault is true if the attribute has its default value and needs no other.
 	isDefault bool
+	// translations is the second field of the notation asLocalized.
+	translations ui.Field
 }
 
 // newAttributeControl returns the control for an attribute. visible is its value with secrets replaced by null.
@@ -61,6 +63,9 @@ func newAttributeControl(p node.Property, help string, stored, visible json.RawM
 	c.notation, c.shown = formatAttribute(p, visible)
 	_, defaultText := formatAttribute(p, defaultJSON)
 	c.isDefault = c.shown == defaultText && (!p.Required || c.shown != "")
+	if c.notation == asEntries && strings.Contains(help, "by locale") { // only its description says so
+		c.splitTranslations()
+	}
 	c.selectFieldType()
 	return c
 }
@@ -76,9 +81,6 @@ func (c *attributeControl) selectFieldType() {
 		c.Type, c.Checked = ui.Checkbox, c.shown != ""
 	case c.notation == asLines:
 		c.Type, c.Help = ui.TextArea, c.Help+" Enter one value on each line."
-	case c.isLocalized():
-		c.Type = ui.TextArea
-		c.Help += ` Enter the English text, and each translation on its own line, such as "de: Hallo".`
 	case c.notation == asEntries:
 		c.Type, c.Help = ui.TextArea, c.Help+` Enter "name: value" on each line.`
 	case c.notation == asJSON:
@@ -168,7 +170,7 @@ func parseAttribute(n notation, text string) (json.RawMessage, error) {
 			return nil, errors.New("enter valid JSON")
 		}
 		return json.RawMessage(trimmed), nil
-	case asText, asSecret:
+	case asText, asSecret, asLocalized:
 	}
 	return amjson.Marshal(text)
 }
@@ -189,25 +191,6 @@ func parseEntries(text string) (json.RawMessage, error) {
 	return amjson.Marshal(entries)
 }
 
-// isLocalized reports whether the attribute is a text with its translations. Only its description says so.
-func (c *attributeControl) isLocalized() bool {
-	return c.notation == asEntries && strings.Contains(c.Help, "by locale")
-}
-
-var localePattern = regexp.MustCompile(`^[a-z]{2,3}([-_][A-Za-z0-9]{2,8})*\s*:`)
-
-// addDefaultLocale marks each line of text as English, unless it starts with a locale or with a stored entry's name.
-func (c *attributeControl) addDefaultLocale(text string) string {
-	stored, _ := amjson.Object(c.stored) // an unset attribute has no entries
-	lines := ui.SplitLines(text)
-	for i, line := range lines {
-		if name, _, _ := strings.Cut(line, ":"); stored[name] == nil && !localePattern.MatchString(line) {
-			lines[i] = "en: " + line
-		}
-	}
-	return strings.Join(lines, "\n")
-}
-
 // newRemovalField returns the checkbox that removes the control's secret.
 func (c *attributeControl) newRemovalField() ui.Field {
 	return ui.Field{Type: ui.Checkbox, Name: "remove-" + c.property.Name, Label: "Remove the value of " + c.Label}
@@ -220,11 +203,11 @@ func (c *attributeControl) readValue(r *ui.Request) (_ json.RawMessage, isChange
 		return json.RawMessage(`""`), true, nil
 	}
 	text := r.RawField(c.Name)
+	if c.notation == asLocalized {
+		return c.readLocalized(text, r.RawField(c.translations.Name))
+	}
 	if text == c.shown {
 		return nil, false, nil
-	}
-	if c.isLocalized() {
-		text = c.addDefaultLocale(text)
 	}
 	value, err := parseAttribute(c.notation, text)
 	if err != nil {

@@ -2,7 +2,6 @@
 // The diagram is an ordinary scrolling element with links. This script adds zooming, dragging and a search for nodes.
 const canvas = $('.canvas')
 const zoomStep = 1.25, minZoom = 0.05, maxZoom = 2
-const minReadableZoom = 0.85 // at which the smallest text has about 10 px
 const dragThreshold = 4 // in pixels; a shorter movement is a click
 
 // The zoom factor is the ratio of the SVG's size to that of its viewBox.
@@ -34,11 +33,9 @@ function zoomByKey (key) {
   return Boolean(target)
 }
 
-// showStart shows the whole journey if it is readable that way. Otherwise it scrolls to the selected node, the end of
-// a login's path, or the start.
+// showStart scrolls to the selected node, the end of a login's path, or the start. It does not zoom out, because the
+// smallest text has only 11 px.
 function showStart () {
-  const fit = fittingZoom(canvas.firstElementChild)
-  zoomTo(fit >= minReadableZoom ? fit : 1)
   const part = $('.node.selected') ?? [...canvas.querySelectorAll('.node.on-path')].at(-1) ?? $('.diagram .start')
   const from = centerOf(canvas), to = centerOf(part)
   canvas.scrollBy(to.clientX - from.clientX, to.clientY - from.clientY)

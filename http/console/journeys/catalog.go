@@ -7,6 +7,7 @@ import (
 	"sojourn/actors/diagram"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
+	"sojourn/internal/users/identity"
 )
 
 // The values of the parameter "add", which specify where a new node goes. With any other value, the node is not
@@ -42,13 +43,24 @@ func (s screen) newCatalog(v *view, anchor *diagram.Node) *nodeCatalog {
 		for _, t := range s.types.Types() {
 			if t.Help.Category == category && !tree.IsDesignerType(t.Name) && (!isForPage || !t.IsStructural()) {
 				summary, _, _ := strings.Cut(t.Help.Purpose, ". ")
-				group.Types = append(group.Types, catalogEntry{t.Name, t.ShortTitle(), strings.TrimSuffix(summary, ".") + "."})
+				group.Types = append(group.Types, catalogEntry{t.Name, t.ShortTitle(), strings.TrimSuffix(summary, ".") + "." + describeFurtherUse(t.Name)})
 			}
 		}
 		slices.SortStableFunc(group.Types, func(a, b catalogEntry) int { return strings.Compare(a.Title, b.Title) })
 		catalog.Groups = append(catalog.Groups, group)
 	}
 	return catalog
+}
+
+// describeFurtherUse returns a sentence about a task that users search for, and for which no node type is named.
+func describeFurtherUse(typeName string) string {
+	switch typeName {
+	case "AttributeValueDecisionNode":
+		return " To decide on groups, compare `" + identity.AttributeMemberOf + "` with a group's name. For roles that a user has directly, compare `" + identity.AttributeRole + "`."
+	case scriptedDecisionType:
+		return " It can decide on several groups or roles at once."
+	}
+	return ""
 }
 
 // describePlace returns a sentence that says where the requested node will be added.

@@ -158,13 +158,18 @@ func TestScriptFormRetainsAnotherChange(t *testing.T) {
 func TestLocalizedTextNeedsNoLocale(t *testing.T) {
 	s, chief := newServer(t)
 	s.storeJourney("Ask", true, node{"Say", "MessageNode", `"message":{"DE":"Hallo"},`, nil})
-	for _, tc := range [][2]string{
-		{"Tell us more\nDE: Mehr", `{"DE":"Mehr","en":"Tell us more"}`},
-		{"Step 2: your details\npt-BR: Passo 2: dados", `{"en":"Step 2: your details","pt-BR":"Passo 2: dados"}`},
-	} {
-		chief.Get(editorPath("Ask", "Say")).Submit("Apply", url.Values{"attribute-message": {tc[0]}}).Expect(http.StatusOK)
-		s.expectAttributes("Ask", "Say", map[string]string{"message": tc[1]})
+	apply := func(text, translations string) consoletest.Page {
+		return chief.Get(editorPath("Ask", "Say")).Submit("Apply", url.Values{"attribute-message": {text}, "translations-message": {translations}})
 	}
+	for _, tc := range [][3]string{
+		{"Tell us more", "DE: Mehr", `{"DE":"Mehr","en":"Tell us more"}`},
+		{"Step 2: your details", "pt-BR: Passo 2: dados", `{"en":"Step 2: your details","pt-BR":"Passo 2: dados"}`},
+		{"tip: look twice", "", `{"en":"tip: look twice"}`},
+	} {
+		apply(tc[0], tc[1]).Expect(http.StatusOK)
+		s.expectAttributes("Ask", "Say", map[string]string{"message": tc[2]})
+	}
+	apply("Hello", "Step 2: Ihre Daten").Expect(http.StatusBadRequest, "Line 1 must start with a language code")
 }
 
 func TestDraftWithoutChangesFollowsThePublishedJourney(t *testing.T) {

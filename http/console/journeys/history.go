@@ -44,13 +44,20 @@ func (s screen) showHistory(r *ui.Request) error {
 	}
 	from, to := parseVersion(r, "from"), parseVersion(r, "to")
 	page.Commands = []string{r.Command("journeys", "history", v.Name)}
+	if len(page.Versions) == 1 && page.Versions[0].Number == 1 && from == 0 && to == 0 { // there is nothing to compare
+		return page.render()
+	}
 	if page.Difference, err = r.Client.CompareJourneyVersions(r.Context(), r.RealmPath(), v.Name, from, to); err != nil {
 		page.Unavailable = r.Explain(err).Message
 	} else if from, to = page.Difference.From, page.Difference.To; from > 0 {
 		page.Commands = append(page.Commands, r.Command("journeys", "diff", v.Name, "--from", strconv.Itoa(from), "--to", strconv.Itoa(to)))
 	}
 	page.From, page.To = versionField("from", "From version", from, page.Versions), versionField("to", "To version", to, page.Versions)
-	return r.Render(ui.Page{Title: v.Name + " – Journeys", Template: "journey-history", Data: page, Width: ui.Full})
+	return page.render()
+}
+
+func (h historyView) render() error {
+	return h.request.Render(ui.Page{Title: h.Name + " – Journeys", Template: "journey-history", Data: h, Width: ui.Full})
 }
 
 // parseVersion returns the version number in a query parameter, or zero if it has none.

@@ -59,6 +59,8 @@ func (s screen) newNodePanel(v *view, box *diagram.Node, label diagram.Label) (_
 		}
 		if *section = append(*section, c.Field); c.notation == asSecret && c.hasSecret() {
 			*section = append(*section, c.newRemovalField())
+		} else if c.notation == asLocalized {
+			*section = append(*section, c.translations)
 		}
 	}
 	if p.IsPage {

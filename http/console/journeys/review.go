@@ -77,6 +77,9 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 		return p, err
 	}
 	p.Review.Problems = v.pointToInnerDrafts(p.Review.Problems)
+	for i, problem := range p.Review.Problems {
+		p.Review.Problems[i].Text = nameNodes(problem.Text, v.runnable)
+	}
 	for _, f := range p.Review.Findings {
 		if f.Existed {
 			p.OldFindings = append(p.OldFindings, f)
@@ -235,7 +238,10 @@ func (p *reviewPage) render(failure error) error {
 
 // NodeLink returns the link to a node of the draft, or of another journey's published version.
 func (p *reviewPage) NodeLink(journey string, id tree.NodeID, name string) ui.Link {
-	link := ui.Link{Text: cmp.Or(name, string(id)), URL: p.NodeURL(id)}
+	if name == "" {
+		name = cmp.Or(findNodeName(id, p.runnable), "Unnamed node")
+	}
+	link := ui.Link{Text: name, URL: p.NodeURL(id)}
 	if journey != p.Name {
 		link = ui.Link{Text: journey + " / " + link.Text, URL: p.journeyURL(diagramPath, journey, nil, "node", string(id))}
 	}

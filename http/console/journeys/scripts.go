@@ -98,6 +98,14 @@ func (e *edit) initializeScriptedDecision() error {
 	return e.Configure(e.selected, map[string]json.RawMessage{scriptAttribute: id, "outcomes": json.RawMessage(`["true","false"]`)})
 }
 
+// scriptView is the data of the page that edits the script of a node.
+type scriptView struct {
+	Journey, Node string
+	Form          ui.Form
+	IsLegacy      bool
+	Bindings      []binding
+}
+
 // editScript shows the script of the selected node, and stores it in the draft when the form is sent.
 func (s screen) editScript(r *ui.Request) error {
 	v, err := s.loadEditor(r)
@@ -126,10 +134,8 @@ func (s screen) editScript(r *ui.Request) error {
 	if err != nil {
 		page.Status = form.Reject(r, err)
 	}
-	page.Data = struct {
-		Journey, Node string
-		Form          ui.Form
-	}{v.Name, e.findName(e.selected), form}
+	isLegacy := string(script.Attributes["evaluatorVersion"]) != `"2.0"`
+	page.Data = scriptView{Journey: v.Name, Node: e.findName(e.selected), Form: form, IsLegacy: isLegacy, Bindings: listBindings(isLegacy)}
 	return r.Render(page)
 }
 

@@ -38,9 +38,24 @@ func (s screen) compareSignIns(p *reviewPage) (report signInReport, err error) {
 		if err != nil {
 			return report, explainBusy(err)
 		}
+		for i := range users {
+			users[i].After.Reason = nameNodes(users[i].After.Reason, after.Journeys)
+		}
 		report.Journeys = append(report.Journeys, comparedJourney{Name: name, Users: users})
 	}
 	return report, nil
+}
+
+// Errors returns the distinct errors that stop test users in the draft.
+func (s signInReport) Errors() (reasons []string) {
+	for _, j := range s.Journeys {
+		for _, u := range j.Users {
+			if u.After.IsError && !slices.Contains(reasons, u.After.Reason) {
+				reasons = append(reasons, u.After.Reason)
+			}
+		}
+	}
+	return reasons
 }
 
 // verdict returns the worst verdict on any journey.

@@ -69,6 +69,10 @@ func TestDraftThatStopsEveryoneNeedsAnOverride(t *testing.T) {
 	p.edit("Password", replaceScript("outcome = 'true'; // fine")).Expect(http.StatusOK, "Test users Sign in", "User in Login")
 	p.edit("Password", replaceScript("systemEnv.getProperty('esv.a'); outcome = 'true';")).Expect(http.StatusOK, "Test users Unknown", "no value for esv.a")
 	review := p.edit("Password", replaceScript("throw new Error('broken');")).Expect(http.StatusOK, "All are stopped", "plain Signs in Stopped", "broken", "At risk")
+	review.Expect(http.StatusOK, "Nodes and scripts Fails in the sandbox", `fails in the sandbox node "Risk": `)
+	if strings.Contains(review.Text(), nodeID("Risk")) {
+		t.Errorf("the review names a node by its ID: %s", review.Text())
+	}
 	fields := checkBoxes("acknowledged", "accept-findings", "override")
 	review.Submit("Publish", fields).Expect(http.StatusBadRequest, "was not published")
 	fields.Set("override", "Password")

@@ -117,6 +117,9 @@ func (s screen) runTests(v *view, text string) (testReport, error) {
 	}
 	for _, result := range report.Results {
 		if len(result.Failures) > 0 {
+			for i, failure := range result.Failures {
+				result.Failures[i] = nameNodes(failure, runnable)
+			}
 			report.Failed++
 			continue
 		}

@@ -29,6 +29,8 @@ type traffic struct {
 
 	// counts holds both Edges and Left.
 	counts map[logbook.Edge]int
+	// undrawn holds the nodes that have counts, but are not in the diagram.
+	undrawn []*diagram.Node
 }
 
 // outermostJourney returns the first journey of the breadcrumb.
@@ -58,6 +60,7 @@ func (v *view) loadTraffic() {
 		t.counts[e.Edge] = e.Count
 	}
 	if t.Started > 0 || len(t.counts) > 0 {
+		v.addPolicyNode()
 		v.addCounts()
 	}
 }
@@ -87,7 +90,7 @@ func (v *view) addCounts() {
 			edge := edgeOf(d, n, port)
 			count := v.Traffic.counts[edge]
 			port.Weight = weighEdge(count, entries)
-			if port.Count = ui.Number(count); count > 0 {
+			if port.Count = ui.Number(count); count > 0 && n.ID != logbook.PolicyNode {
 				port.CountURL = v.journeyURL(loginsPath, v.Name, v.via, "node", edge.Node, "outcome", edge.Outcome)
 			}
 		}
@@ -125,13 +128,17 @@ const maxLosses = 5
 // Losses returns the nodes at which the most logins have left, and the outcomes with which the most have
 // failed, largest count first.
 func (v *view) Losses() (losses []loss) {
-	for _, n := range v.Diagram.Nodes {
+	for _, n := range slices.Concat(v.Diagram.Nodes, v.Traffic.undrawn) {
 		if left := v.countLeft(n); left > 0 {
 			losses = append(losses, loss{"Left at " + n.Name, cmp.Or(n.InnerURL, n.URL), left})
 		}
 		for _, port := range n.Ports {
-			if port.Target == tree.Failure && port.CountURL != "" {
-				losses = append(losses, loss{"Failed at " + n.Name + ": " + port.Name, port.CountURL, v.Traffic.counts[edgeOf(v.Diagram, n, port)]})
+			switch count := v.Traffic.counts[edgeOf(v.Diagram, n, port)]; {
+			case port.Target != tree.Failure:
+			case port.CountURL != "":
+				losses = append(losses, loss{Text: "Failed at " + n.Name + ": " + port.Name, URL: port.CountURL, Count: count})
+			case n.ID == logbook.PolicyNode && count > 0:
+				losses = append(losses, loss{Text: "Failed at " + n.Name, URL: n.URL, Count: count})
 			}
 		}
 	}

@@ -115,3 +115,21 @@ func TestCountsOnADraft(t *testing.T) {
 		t.Error("a draft offers to select a version")
 	}
 }
+
+func TestMFAPolicyIsDrawnWithItsLosses(t *testing.T) {
+	s, chief := newServer(t)
+	policy := func(outcome string, count int) logbook.EdgeCount {
+		return logbook.EdgeCount{Edge: logbook.Edge{Tree: "Login", Node: logbook.PolicyNode, Outcome: outcome}, Count: count}
+	}
+	traffic := logbook.Traffic{Totals: logbook.Totals{Started: 10, Succeeded: 6, Failed: 1}}
+	s.History.Traffic = map[string]logbook.Traffic{"Login": traffic}
+	chief.Get("/journeys/nodes?name=Login").Expect(http.StatusOK, "True → Success")
+	traffic.Edges = []logbook.EdgeCount{policy(logbook.PolicyCompleted, 2), policy(logbook.PolicyFailed, 1)}
+	traffic.Left = []logbook.EdgeCount{policy("", 3)}
+	s.History.Traffic["Login"] = traffic
+	chief.Get("/journeys/nodes?name=Login").Expect(http.StatusOK, "True → MFA policy", "MFA policy 3 left here", "Not asked → Success 4", "Completed → Success 2")
+	for _, draft := range []string{"", "1"} {
+		page := chief.Get("/journeys/view?name=Login&draft="+draft).Expect(http.StatusOK, "Left at MFA policy 3", "Failed at MFA policy 1")
+		chief.Get(findLink(t, page, "Left at MFA")).Expect(http.StatusOK, "enroll a second factor")
+	}
+}
