@@ -58,7 +58,8 @@ func (s screen) importJourneys(r *ui.Request) error {
 		Form: ui.Form{Submit: "Import as drafts", Cancel: r.URL(listPath), Fields: []ui.Field{
 			{
 				Type: ui.File, Name: "file", Label: "File", Accept: ".json,.yaml,.yml", Required: true,
-				Help: fmt.Sprintf("A JSON export from PingAM or frodo, or Sojourn's YAML, of up to %d MB. It may include scripts and inner journeys.", tree.MaxFileSize>>20),
+				Help: fmt.Sprintf("A JSON export from PingAM or frodo, or Sojourn's YAML, of up to %d MB. It may include scripts and inner journeys. "+
+					"For an exported directory, such as Amster's, use the command \"sojourn journeys import\".", tree.MaxFileSize>>20),
 			},
 			{Name: "from", Label: "Realm in the file", Help: "Optional. It is needed only if the file has the journeys of several realms."},
 		}},
