@@ -12,6 +12,7 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
+	"sojourn/internal/realm"
 	"sojourn/internal/textfile"
 	"sojourn/internal/users/identity"
 )
@@ -43,9 +44,14 @@ func newLocalDriver(ctx context.Context, s *Suite, c *Case) (*localDriver, error
 		return nil, err
 	}
 	if len(c.settings) > 0 {
-		if settings, err = c.settings.resolve(settings.IdentityProviders); err != nil {
-			return nil, fmt.Errorf("settings: %w", err)
+		if s.resolved[c] == nil {
+			resolved, err := c.settings.resolve(settings.IdentityProviders)
+			if err != nil {
+				return nil, fmt.Errorf("settings: %w", err)
+			}
+			s.resolved = map[*Case]*realm.Settings{c: resolved}
 		}
+		settings = s.resolved[c]
 	}
 	plan, err := s.catalog.CurrentPlan(ctx, s.file.Realm, c.journey)
 	if err != nil {

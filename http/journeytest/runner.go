@@ -2,11 +2,14 @@ package journeytest
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"sojourn/actors/tree"
+	"sojourn/internal/cache"
 	"sojourn/internal/unavailable"
 )
 
@@ -16,7 +19,8 @@ const (
 	// always find a worker.
 	maxConcurrentRuns = 2
 	maxCases          = 200 // in one file
-	maxFailures       = 20  // reported for one case
+	maxCachedSignIns  = 32
+	maxFailures       = 20 // reported for one case
 )
 
 // Runner runs the sandbox inside a server. It is safe for concurrent use.
@@ -24,6 +28,9 @@ type Runner struct {
 	runScript ScriptFunc
 	timeLimit time.Duration
 	slots     chan struct{}
+
+	mu      sync.Mutex
+	signIns cache.Map[[sha256.Size]byte, []SignIn] // see signInAll
 }
 
 // NewRunner returns a Runner whose calls each take at most timeLimit, including the wait for other

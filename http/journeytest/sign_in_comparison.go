@@ -2,6 +2,8 @@ package journeytest
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"slices"
 	"strings"
 )
@@ -52,24 +54,24 @@ func (c Comparison) Verdict() Verdict {
 // CompareSignIns signs each test user in to two versions of a journey. before has no journeys if the journey is new.
 func (r *Runner) CompareSignIns(ctx context.Context, before, after Subject) (c Comparison, err error) {
 	err = r.runWithinLimits(ctx, func(ctx context.Context) error {
-		changed, err := r.newAutomaticLogins(after)
+		trial, err := newTrial(after, Attempt{})
 		if err != nil {
 			return err
 		}
-		var earlier *automaticLogins
+		users := trial.Users[:min(len(trial.Users), maxSignInUsers)]
+		changed, err := r.signInAll(ctx, after, users)
+		if err != nil {
+			return err
+		}
+		earlier := make([]SignIn, len(users))
 		if len(before.Journeys) > 0 {
-			if earlier, err = r.newAutomaticLogins(before); err != nil {
+			if earlier, err = r.signInAll(ctx, before, users); err != nil {
 				return err
 			}
 		}
-		for _, user := range changed.trial.Users[:min(len(changed.trial.Users), maxSignInUsers)] {
-			u := UserComparison{User: user, After: changed.signIn(ctx, user)}
-			if earlier != nil {
-				u.Before = earlier.signIn(ctx, user)
-			}
-			u.After = u.After.discountGuesses(u.Before)
-			u.Before = u.Before.discountGuesses(SignIn{})
-			if earlier != nil && !earlier.trial.recorded.forceStart && changed.trial.recorded.forceStart {
+		for i, user := range users {
+			u := UserComparison{User: user, Before: earlier[i].discountGuesses(SignIn{}), After: changed[i].discountGuesses(earlier[i])}
+			if len(before.Journeys) > 0 && before.tree().Enabled && !before.tree().InnerOnly && trial.recorded.forceStart {
 				u.After = SignIn{Admission: Stopped, Reason: "the journey is disabled, or runs only as an inner journey"}
 			}
 			c = append(c, u)
@@ -77,6 +79,36 @@ func (r *Runner) CompareSignIns(ctx context.Context, before, after Subject) (c C
 		return nil
 	})
 	return c, err
+}
+
+// signInAll signs each user in to a journey. The sandbox is deterministic, so it reuses the result of an identical
+// call, such as that for the published version while a draft is edited. It does not reuse errors and unknown results,
+// which a busy server can cause.
+func (r *Runner) signInAll(ctx context.Context, subject Subject, users []User) (results []SignIn, err error) {
+	input, err := json.Marshal([]any{subject, users})
+	if err != nil {
+		return nil, err
+	}
+	key := sha256.Sum256(input)
+	r.mu.Lock()
+	results = r.signIns[key]
+	r.mu.Unlock()
+	if results != nil {
+		return results, nil
+	}
+	logins, err := r.newAutomaticLogins(subject)
+	if err != nil {
+		return nil, err
+	}
+	for _, user := range users {
+		results = append(results, logins.signIn(ctx, user))
+	}
+	if !slices.ContainsFunc(results, func(s SignIn) bool { return s.IsError || s.Admission == Unknown }) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.signIns.Put(key, results, maxCachedSignIns)
+	}
+	return results, nil
 }
 
 // discountGuesses makes the result unknown if the user may have been stopped only because the sandbox had to guess an

@@ -14,6 +14,7 @@ import (
 	"sojourn/actors/script/machine"
 	"sojourn/actors/tree"
 	"sojourn/http/client"
+	"sojourn/internal/realm"
 )
 
 // Suite holds a file of test cases and the journeys under test. It runs one case at a time, and is
@@ -26,6 +27,8 @@ type Suite struct {
 	covered   map[transition]bool // node outcomes that any test case has taken so far
 	refused   []tree.RejectedError
 	runScript ScriptFunc
+	// resolved holds the settings of the latest case, which a comparison runs once for each user.
+	resolved map[*Case]*realm.Settings
 }
 
 // ScriptFunc runs a script within its resource limits, as effect.ScriptsConfig.Run does.
@@ -39,14 +42,15 @@ func New(f File, journeys tree.Export) (*Suite, error) {
 
 func newSuite(f File, journeys tree.Export, runScript ScriptFunc) (*Suite, error) {
 	s := &Suite{file: f, runScript: runScript, covered: map[transition]bool{}, refused: journeys.Rejected, set: (&tree.Set{Realm: f.Realm}).WithExport(journeys)}
+	types := nodes.Builtin()
 	var err error
-	if s.documents, err = newDocumentStore(&f, journeys, nodes.Builtin()); err != nil {
+	if s.documents, err = newDocumentStore(&f, journeys, types); err != nil {
 		return nil, err
 	}
 	if err := s.documents.addProviders(f.Realm, f.providers); err != nil {
 		return nil, err
 	}
-	s.catalog = catalog.New(s.documents, nodes.Builtin(), sandboxDeployment(), slog.New(slog.DiscardHandler), startTime)
+	s.catalog = catalog.New(s.documents, types, sandboxDeployment(), slog.New(slog.DiscardHandler), startTime)
 	s.catalog.SkipsStoringVersions = true
 	s.catalog.LookupPlaceholder = f.lookupIn(f.variables, f.secrets)
 	return s, nil
