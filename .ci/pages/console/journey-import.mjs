@@ -19,6 +19,8 @@ export default async ({ base, password, page, newPage, open, press, check, api, 
   }
   await open('/journeys');
   await press('Import');
+  await page.getByLabel('File', { exact: true }).setInputFiles({ name: 'huge.json', mimeType: 'text/plain', buffer: Buffer.alloc(9 << 20) });
+  expect('a large file is refused at once', (await page.locator('#field-file').evaluate((field) => field.validationMessage)).includes('too large'));
   await upload('notes.txt', 'Not a journey');
   await check('refused file');
   await upload('large.json', JSON.stringify(large));

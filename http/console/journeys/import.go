@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 
 	"sojourn/actors/draft"
 	"sojourn/actors/tree"
@@ -16,8 +17,6 @@ import (
 
 const (
 	importPath = "/journeys/import"
-	// maxImportBytes leaves room for the form's other fields.
-	maxImportBytes = tree.MaxFileSize + 4<<10
 	// maxImportedJourneys is the number of drafts that a realm can have.
 	maxImportedJourneys = 200
 )
@@ -61,6 +60,7 @@ func (s screen) importJourneys(r *ui.Request) error {
 				Help: fmt.Sprintf("A JSON export from PingAM or frodo, or Sojourn's YAML, of up to %d MB. It may include scripts and inner journeys. "+
 					"For an exported directory, such as Amster's, use the command \"sojourn journeys import\".", tree.MaxFileSize>>20),
 			},
+			{Type: ui.Hidden, Name: "max-bytes", Value: strconv.Itoa(tree.MaxFileSize - 4<<10)}, // for import.js; the rest is for the other fields
 			{Name: "from", Label: "Realm in the file", Help: "Optional. It is needed only if the file has the journeys of several realms."},
 		}},
 	}

@@ -24,6 +24,7 @@ import (
 	"sojourn/actors/diagram"
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
+	"sojourn/actors/tree"
 	"sojourn/http/console/logins"
 	"sojourn/http/console/ui"
 	"sojourn/http/journeytest"
@@ -67,7 +68,7 @@ func Screen(random io.Reader, sandbox *journeytest.Runner) ui.Screen {
 		Routes: []ui.Route{
 			{Path: listPath, Get: s.showList, Role: realm.Administrator},
 			{Path: createPath, Get: s.createJourney, Post: s.createJourney, Role: realm.Administrator},
-			{Path: importPath, Get: s.importJourneys, Post: s.importJourneys, Role: realm.Administrator, MaxBodyBytes: maxImportBytes},
+			{Path: importPath, Get: s.importJourneys, Post: s.importJourneys, Role: realm.Administrator, MaxBodyBytes: tree.MaxFileSize},
 			{Path: enablePath, Get: enableJourney, Post: enableJourney, Role: realm.Administrator},
 			{Path: disablePath, Get: disableJourney, Post: disableJourney, Role: realm.Administrator},
 			{Path: makeDefaultPath, Get: makeDefault, Post: makeDefault, Role: realm.Administrator},

@@ -6,7 +6,6 @@ import (
 
 	"sojourn/actors/analysis"
 	"sojourn/actors/catalog"
-	"sojourn/actors/nodes"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 )
@@ -96,11 +95,11 @@ func (c change) runsChangedScript(id tree.NodeID) bool {
 }
 
 func (c change) analyze(name, cause string) (findings []Finding) {
-	current := analysis.Analyze(c.after, c.before, name, nodes.Builtin())
+	current := analysis.Analyze(c.after, c.before, name, nodeTypes())
 	if len(current) == 0 {
 		return nil
 	}
-	earlier := analysis.Analyze(c.before, c.before, name, nodes.Builtin())
+	earlier := analysis.Analyze(c.before, c.before, name, nodeTypes())
 	for _, f := range current {
 		existed := slices.ContainsFunc(earlier, func(old analysis.Finding) bool { return isSameFinding(old, f) }) &&
 			!slices.ContainsFunc(f.Path, func(s analysis.Step) bool { return c.runsChangedScript(s.Node) })

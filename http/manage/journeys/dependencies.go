@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"sojourn/actors/catalog"
-	"sojourn/actors/nodes"
 	"sojourn/actors/script"
 	"sojourn/actors/tree"
 	"sojourn/http/client"
@@ -64,7 +63,7 @@ func (c Content) bundleWithDependencies(name string) (all []tree.Journey) {
 // templates that its scripts may use.
 func (c Content) bundleJourney(name string) tree.Journey {
 	j, _ := c.Journey(name)
-	j = nodes.Builtin().OmitJourneySecrets(j)
+	j = nodeTypes().OmitJourneySecrets(j)
 	for _, s := range j.AllScripts() {
 		if script.MayRequireLibraries(s.Text) {
 			c.copyLibraries(j.Scripts)

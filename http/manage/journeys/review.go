@@ -8,7 +8,6 @@ import (
 	"reflect"
 	"slices"
 
-	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
@@ -39,7 +38,7 @@ func ReviewJourney(ctx context.Context, c *client.Client, stored Content, j tree
 	realmPath := string(stored.Set.Realm)
 	export := tree.Export{Journeys: []tree.Journey{withStoredSecrets(j, stored.Set)}}
 	r := &Review{
-		Problems: slices.Concat(tree.ValidateImport(stored.Set, export, nodes.Builtin())[0].Report, ValidateReferences(j, nil, &stored.Resources), validateCallers(stored.Set, export)),
+		Problems: slices.Concat(tree.ValidateImport(stored.Set, export, nodeTypes())[0].Report, ValidateReferences(j, nil, &stored.Resources), validateCallers(stored.Set, export)),
 		Findings: AnalyzeCredentials(stored, export), journey: j, before: stored, after: stored.withJourney(j),
 	}
 	r.journey.Scripts = maps.Clone(j.Scripts)
@@ -101,7 +100,7 @@ func withoutUnchangedNodes(j tree.Journey, stored *tree.Set) tree.Journey {
 
 // withStoredSecrets returns j as the server would store it.
 func withStoredSecrets(j tree.Journey, stored *tree.Set) tree.Journey {
-	types := nodes.Builtin()
+	types := nodeTypes()
 	j.Nodes = maps.Clone(j.Nodes)
 	for id, config := range j.Nodes {
 		j.Nodes[id], _ = types.KeepSecrets(config, stored.Nodes[id])
@@ -131,7 +130,7 @@ func validateCallers(stored *tree.Set, export tree.Export) (report tree.Report) 
 	if inner.Enabled {
 		return nil
 	}
-	merged, types := stored.WithExport(export), nodes.Builtin()
+	merged, types := stored.WithExport(export), nodeTypes()
 	for _, name := range slices.Sorted(maps.Keys(stored.Trees)) {
 		for _, p := range tree.Validate(merged, name, types) {
 			if p.Kind == tree.KindDisabledInner && tree.InnerTreeName(merged.Nodes[p.Node]) == inner.Name {

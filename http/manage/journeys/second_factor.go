@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"sojourn/actors/analysis"
-	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -16,7 +15,7 @@ const kindSkippedFactor tree.Kind = "skipped-factor"
 // validateSecondFactor warns if users who have a second factor can complete the named journey without it. It
 // warns only if the realm's mfa.mode is builtIn, and the journey is not built in.
 func validateSecondFactor(settings []wire.SettingInForce, set *tree.Set, name string) tree.Report {
-	if t := set.Trees[name]; t.BuiltIn() || t.NoSession || !analysis.CanSkipSecondFactor(set, name, nodes.Builtin()) {
+	if t := set.Trees[name]; t.BuiltIn() || t.NoSession || !analysis.CanSkipSecondFactor(set, name, nodeTypes()) {
 		return nil
 	}
 	if !slices.ContainsFunc(settings, func(s wire.SettingInForce) bool {

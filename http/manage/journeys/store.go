@@ -5,12 +5,15 @@ package journeys
 import (
 	"context"
 	"fmt"
+	"sync"
 
 	"sojourn/actors/nodes"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
 )
+
+var nodeTypes = sync.OnceValue(nodes.Builtin) //nolint:gochecknoglobals // computed once, then read-only
 
 // Store stores a journey with its nodes, scripts and email templates in one atomic request, and returns the effect.
 func Store(ctx context.Context, c *client.Client, realmPath string, j tree.Journey, options client.JourneyOptions) (changelog.Publication, error) {
@@ -31,7 +34,7 @@ func Preview(ctx context.Context, c *client.Client, realmPath string, j tree.Jou
 }
 
 func encodeJourney(j tree.Journey) ([]byte, error) {
-	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodes.Builtin())
+	body, err := tree.EncodeExport([]tree.Journey{j}, tree.ExportMeta{}, nodeTypes())
 	if err != nil {
 		return nil, fmt.Errorf("encode the journey: %w", err)
 	}
