@@ -48,13 +48,14 @@ func (d *Draft) Attachments() tree.Journey {
 	j := tree.Journey{Scripts: map[string]tree.Script{}, EmailTemplates: map[string]json.RawMessage{}, Providers: map[string]json.RawMessage{}}
 	for k, part := range d.current {
 		raw, _ := part.(json.RawMessage)
-		switch kind, id := k.split(); {
-		case kind == libraryKind:
+		switch kind, id := k.split(); kind {
+		case libraryKind:
 			j.Scripts[id], _ = clonePart(part).(tree.Script)
-		case kind == templateKind:
+		case templateKind:
 			j.EmailTemplates[id] = raw
-		case kind == providerKind:
+		case providerKind:
 			j.Providers[id] = raw
+		default:
 		}
 	}
 	return j

@@ -65,7 +65,8 @@ func (h *History) Summarize() changelog.JourneyIndex {
 	for key, part := range parts {
 		if key.kind == realm.KindScript {
 			x.Scripts = append(x.Scripts, part.script)
-		} else if key.kind == realm.KindTree {
+		}
+		if key.kind == realm.KindTree {
 			summary := part.summary.Load()
 			if summary == nil || !summary.isCurrent(parts) {
 				summary = h.summarizeJourney(part.tree, parts)

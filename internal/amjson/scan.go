@@ -3,6 +3,7 @@ package amjson
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"unicode/utf8"
 )
 
@@ -88,8 +89,7 @@ func splitObject(valid []byte) (map[string]json.RawMessage, bool) {
 		case depth == 1 && b == ':':
 			valueStart = i + 1
 		case depth == 1 && valueStart > 0 && (b == ',' || b == '}'):
-			value := bytes.Trim(valid[valueStart:i], whiteSpace)
-			fields[key] = value[:len(value):len(value)]
+			fields[key] = slices.Clip(bytes.Trim(valid[valueStart:i], whiteSpace))
 			valueStart = 0
 		case b == '{' || b == '[':
 			depth++
