@@ -46,6 +46,18 @@ func (c *Client) Trees(ctx context.Context, realm string) ([]json.RawMessage, er
 	return listAll[json.RawMessage](ctx, c, realmPath(realm)+treesPath+"trees")
 }
 
+// TreeNames lists the names of a realm's journeys.
+func (c *Client) TreeNames(ctx context.Context, realm string) ([]string, error) {
+	trees, err := listAll[struct {
+		Name string `json:"_id"`
+	}](ctx, c, realmPath(realm)+treesPath+"trees")
+	names := make([]string, len(trees))
+	for i, tree := range trees {
+		names[i] = tree.Name
+	}
+	return names, err
+}
+
 // Tree returns one journey definition (authentication tree) in PingAM's JSON format.
 func (c *Client) Tree(ctx context.Context, realm, name string) (json.RawMessage, error) {
 	return c.getDocument(ctx, treePath(realm, name))

@@ -187,11 +187,13 @@ func formValues(form, button *nethtml.Node) url.Values {
 		case isElement(control, "textarea"):
 			fields.Add(name, textOf(control))
 		case isElement(control, "select"):
+			var chosen []string
 			for option := range control.Descendants() {
-				if isElement(option, "option") && (hasAttribute(option, "selected") || !fields.Has(name)) {
-					fields.Set(name, attributeOr(option, "value", textOf(option)))
+				if isElement(option, "option") && (hasAttribute(option, "selected") || chosen == nil) {
+					chosen = []string{attributeOr(option, "value", textOf(option))}
 				}
 			}
+			fields[name] = append(fields[name], chosen...)
 		}
 	}
 	return fields

@@ -31,6 +31,7 @@ func Screen() ui.Screen {
 			{Path: "/groups/show", Get: withGroup(showGroup), Role: realm.Reader},
 			form("/groups/add", addGroup),
 			form("/groups/edit", withGroup(editGroup)),
+			form("/groups/policy", withGroup(editPolicy)),
 			form("/groups/rename", withGroup(renameGroup)),
 			form("/groups/delete", withGroup(deleteGroup)),
 			form("/groups/add-member", withGroup(addMember)),

@@ -8,7 +8,6 @@ import (
 
 	"sojourn/http/console/ui"
 	"sojourn/internal/amjson"
-	"sojourn/internal/realm/settings"
 )
 
 const valueField = "value"
@@ -80,46 +79,28 @@ func toOptions(values []string) []ui.Option {
 	return options
 }
 
-// suggestJourneys returns the names of the selected realm's journeys if the setting names one. The
-// suggestions are optional, so an error is ignored.
-func (s setting) suggestJourneys(r *ui.Request) (options []ui.Option) {
-	if s.AllowedValues != settings.JourneyName {
-		return nil
-	}
-	journeys, _ := r.Client.Trees(r.Context(), r.RealmPath())
-	for _, body := range journeys {
-		var journey struct {
-			Name string `json:"_id"`
-		}
-		if json.Unmarshal(body, &journey) == nil {
-			options = append(options, ui.Option{Value: journey.Name})
-		}
-	}
-	return options
-}
-
-// readValue converts the submitted control to the JSON type of the setting. The API validates the value.
-func (s setting) readValue(r *ui.Request) (json.RawMessage, error) {
-	text := r.Field(valueField)
+// readValue converts the submitted field with the given name to the JSON type of the setting. The API validates the value.
+func (s setting) readValue(r *ui.Request, name string) (json.RawMessage, error) {
+	text := r.Field(name)
 	switch s.valueType() {
 	case boolType:
 		if text != "true" && text != "false" {
-			return nil, ui.Invalid(valueField, "Select on or off")
+			return nil, ui.Invalid(name, "Select on or off")
 		}
 	case integerType:
 		n, err := strconv.ParseInt(text, 10, 64)
 		if err != nil {
-			return nil, ui.Invalid(valueField, "Enter a whole number")
+			return nil, ui.Invalid(name, "Enter a whole number")
 		}
 		return amjson.Marshal(n)
 	case objectType:
 		var compact bytes.Buffer
 		if !strings.HasPrefix(text, "{") || json.Compact(&compact, []byte(text)) != nil {
-			return nil, ui.Invalid(valueField, `Enter a JSON object, such as {"name": "value"}`)
+			return nil, ui.Invalid(name, `Enter a JSON object, such as {"name": "value"}`)
 		}
 		return compact.Bytes(), nil
 	case listType:
-		return amjson.Marshal(r.Lines(valueField))
+		return amjson.Marshal(ui.SplitLines(r.Fields(name)...))
 	case textType:
 		return amjson.Marshal(text)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"sojourn/http/client"
+	"sojourn/http/console/groups"
 	"sojourn/http/console/ui"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm/settings"
@@ -57,7 +58,7 @@ func (s scope) edit(r *ui.Request) error {
 	}
 	value := json.RawMessage("null")
 	if !r.Checked(resetField) {
-		if value, err = e.setting.readValue(r); err != nil {
+		if value, err = e.setting.readValue(r, valueField); err != nil {
 			return e.renderRefusal(view, err)
 		}
 	}
@@ -69,6 +70,9 @@ func (s scope) edit(r *ui.Request) error {
 	if r.Checked(resetField) {
 		notice.Text = e.setting.Path + " was reset."
 	}
+	if !s.global && e.setting.AllowedValues == settings.GroupNames {
+		notice.Warnings = groups.WarnOfMissing(r, toLines(value))
+	}
 	return r.Redirect(r.URL(s.path()), notice)
 }
 
@@ -79,10 +83,7 @@ func (s scope) newEditor(r *ui.Request) (editor, error) {
 	if !slices.Contains(settings.GlobalDocumentIDs(), service) {
 		return e, notFound
 	}
-	_, revision, err := r.Client.SettingsWithRevision(r.Context(), s.apiRealm(r), service)
-	if client.IsStatus(err, http.StatusNotFound) && settings.IsOptional(service) {
-		return e, ui.NotFound("OpenID Connect is not enabled in this realm", "Add an application to enable it. Then you can change this setting.")
-	}
+	revision, err := s.loadRevision(r, service)
 	if err != nil {
 		return e, err
 	}
@@ -96,6 +97,15 @@ func (s scope) newEditor(r *ui.Request) (editor, error) {
 	}
 	e.setting, e.revision = found, revision
 	return e, nil
+}
+
+// loadRevision returns the revision of one of the scope's settings documents.
+func (s scope) loadRevision(r *ui.Request, document string) (string, error) {
+	_, revision, err := r.Client.SettingsWithRevision(r.Context(), s.apiRealm(r), document)
+	if client.IsStatus(err, http.StatusNotFound) && settings.IsOptional(document) {
+		return "", ui.NotFound("OpenID Connect is not enabled in this realm", "Add an application to enable it. Then you can change its settings, such as token lifetimes.")
+	}
+	return revision, err
 }
 
 // toMergePatch returns the JSON merge patch (RFC 7396) that replaces current with value. A patch is
@@ -158,7 +168,10 @@ func (e editor) view() editView {
 		view.Save = &ui.Form{Cancel: e.r.URL(e.path())}
 		if control.Disabled = !e.r.CanConfigure(); !control.Disabled {
 			view.Save.Submit = "Save"
-			control.Options = append(control.Options, e.setting.suggestJourneys(e.r)...)
+			if e.setting.AllowedValues == settings.JourneyName {
+				journeys, _ := e.r.Client.TreeNames(e.r.Context(), e.r.RealmPath()) // the suggestions are optional
+				control.Options = toOptions(journeys)
+			}
 		}
 		view.Save.Fields = []ui.Field{revision, control}
 	}
@@ -194,7 +207,7 @@ func (e editor) renderRefusal(view editView, err error) error {
 func (e editor) render(view editView, status int) error {
 	page := ui.Page{Title: e.setting.Path, Template: "setting", Data: view, Status: status}
 	shown := e.setting.current.Value
-	if typed, err := e.setting.readValue(e.r); e.r.IsPost() && !e.r.Checked(resetField) && err == nil {
+	if typed, err := e.setting.readValue(e.r, valueField); e.r.IsPost() && !e.r.Checked(resetField) && err == nil {
 		shown = toMergePatch(shown, typed)
 	}
 	if e.setting.IsInForce() && len(shown) <= maxSingleLine {

@@ -3,21 +3,17 @@ package settings
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/realms"
 	"sojourn/internal/realm/settings"
 )
 
-// listView is the data of the template "settings".
+// listView is the data of the template "all-settings".
 type listView struct {
-	Global   bool
-	Sections []ui.Link
-	Search   string
+	Global bool
 	// Groups starts with the changed settings, which the other groups do not repeat.
-	Groups      []group
-	Ineffective []ineffective
+	Groups []group
 	// LacksOpenID is true if the realm has no OpenID provider settings.
 	LacksOpenID bool
 }
@@ -36,23 +32,19 @@ type ineffective struct {
 	URL string
 }
 
-// list shows the scope's settings that match the search.
+// list shows all of the scope's settings under their keys.
 func (s scope) list(r *ui.Request) error {
 	all, err := s.loadSettings(r)
 	if err != nil {
 		return err
 	}
-	view := listView{Global: s.global, Sections: sections(r, s.path()), Search: strings.TrimSpace(r.Query("find"))}
-	if view.Ineffective, err = s.findIneffective(r, all); err != nil {
-		return err
-	}
-	view.LacksOpenID = slices.ContainsFunc(all, func(s setting) bool { return !s.Ignored && !s.IsInForce() && settings.IsOptional(s.Document) })
-	view.Groups = groupSettings(slices.DeleteFunc(all, func(s setting) bool { return !s.IsInForce() || !s.matches(view.Search) }))
-	title := "Settings"
-	if s.global {
-		title = "Global settings"
-	}
-	return r.Render(ui.Page{Title: title, Template: "settings", Data: view, Commands: []string{ui.GlobalCommand("realms", "settings", s.commandRealm(r))}})
+	view := listView{Global: s.global, LacksOpenID: lacksOpenID(all)}
+	view.Groups = groupSettings(slices.DeleteFunc(all, func(s setting) bool { return !s.IsInForce() }))
+	return r.Render(ui.Page{Title: "All settings", Template: "all-settings", Data: view, Commands: []string{ui.GlobalCommand("realms", "settings", s.commandRealm(r))}})
+}
+
+func lacksOpenID(all []setting) bool {
+	return slices.ContainsFunc(all, func(s setting) bool { return !s.Ignored && !s.IsInForce() && settings.IsOptional(s.Document) })
 }
 
 // findIneffective returns the scope's stored settings that have no effect, with a link for each one
@@ -73,15 +65,6 @@ func findSetting(all []setting, service, path string) (setting, bool) {
 		}
 	}
 	return setting{}, false
-}
-
-// matches reports whether each word of search is in the setting's name, heading, description or value.
-func (s setting) matches(search string) bool {
-	if search == "" {
-		return true
-	}
-	text := strings.ToLower(strings.Join([]string{s.Document, s.Path, s.Heading(), s.Description, s.Value()}, " "))
-	return !slices.ContainsFunc(strings.Fields(strings.ToLower(search)), func(word string) bool { return !strings.Contains(text, word) })
 }
 
 // groupSettings returns the changed settings, followed by the others by heading.

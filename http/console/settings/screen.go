@@ -5,10 +5,12 @@ package settings
 import (
 	"embed"
 	"io/fs"
+	"slices"
 
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 //go:embed *.html *.css
@@ -22,9 +24,13 @@ func Screen() ui.Screen {
 	return ui.Screen{
 		Tab: "Settings", Files: []fs.FS{files},
 		Routes: []ui.Route{
-			{Path: own.path(), Role: role, Get: own.list},
+			{Path: own.path(), Role: role, Get: own.index},
+			{Path: own.formPath(), Role: role, Get: own.editForm, Post: own.editForm},
+			{Path: own.listPath(), Role: role, Get: own.list},
 			{Path: own.editPath(), Role: role, Get: own.edit, Post: own.edit, MaxBodyBytes: realm.MaxDocumentBytes},
-			{Path: global.path(), Role: role, Global: true, Get: global.list},
+			{Path: global.path(), Role: role, Global: true, Get: global.index},
+			{Path: global.formPath(), Role: role, Global: true, Get: global.editForm, Post: global.editForm},
+			{Path: global.listPath(), Role: role, Global: true, Get: global.list},
 			{Path: global.editPath(), Role: role, Global: true, Get: global.edit, Post: global.edit, MaxBodyBytes: realm.MaxDocumentBytes},
 			{Path: realmsPath, Role: role, Global: true, Get: listRealms},
 			{Path: realmsPath + "/add", Role: role, Global: true, Get: addRealm, Post: addRealm},
@@ -43,7 +49,21 @@ func (s scope) path() string {
 	return "/settings"
 }
 
+func (s scope) formPath() string { return s.path() + "/topic" }
+
+func (s scope) listPath() string { return s.path() + "/all" }
+
 func (s scope) editPath() string { return s.path() + "/edit" }
+
+// definitions returns the settings that the scope can have, in the order of the reference.
+func (s scope) definitions() []settings.Setting {
+	return slices.DeleteFunc(settings.Reference(), func(d settings.Setting) bool { return s.global && !d.Global || !s.global && !d.Realm })
+}
+
+// settingURL returns the URL of the page that edits one setting under its key.
+func (s scope) settingURL(r *ui.Request, d settings.Setting) string {
+	return r.URL(s.editPath(), "service", d.Document, "name", d.Path)
+}
 
 // apiRealm returns the realm argument with which the API client selects the realm's settings or the
 // global settings.

@@ -34,11 +34,8 @@ func (s scope) loadSettings(r *ui.Request) (all []setting, err error) {
 	for _, current := range inForce {
 		byID[current.ID] = current
 	}
-	for _, definition := range settings.Reference() {
-		if s.global && definition.Global || !s.global && definition.Realm {
-			url := r.URL(s.editPath(), "service", definition.Document, "name", definition.Path)
-			all = append(all, setting{definition, byID[definition.Document+"."+definition.Path], url})
-		}
+	for _, d := range s.definitions() {
+		all = append(all, setting{Setting: d, current: byID[d.Document+"."+d.Path], URL: s.settingURL(r, d)})
 	}
 	return all, nil
 }

@@ -47,8 +47,8 @@ func TestList(t *testing.T) {
 	s.store(realm.KindGlobal, "/", "session", `{"dynamic":{"maxSessionTime":480}}`)
 	s.store(realm.KindSettings, "/", "sojourn", `{"pages":{"name":"<b>Acme</b>"}}`)
 	s.store(realm.KindSettings, "/", "session", `{"dynamic":{"maxCachingTime":9},"stateless":{"statelessSigningHmacSecret":"hush"}}`)
-	page := chief.Get("/settings").Expect(http.StatusOK,
-		"480 minutes Default: 120 minutes Global setting", "<b>Acme</b> Default: none Set in this realm", "1 stored setting without effect dynamic.maxCachingTime")
+	chief.Get("/settings").Expect(http.StatusOK, "1 stored setting without effect dynamic.maxCachingTime")
+	page := chief.Get("/settings/all").Expect(http.StatusOK, "480 minutes Default: 120 minutes Global setting", "<b>Acme</b> Default: none Set in this realm")
 	if text := page.Text(); strings.Index(text, "pages.name") > strings.Index(text, "trees.authenticationSessionsMaxDuration") {
 		t.Error("a changed setting is not listed first")
 	}
@@ -61,7 +61,7 @@ func TestList(t *testing.T) {
 		t.Errorf("the search finds too much: %s", text)
 	}
 	chief.Get("/settings?find=nothing+like+it").Expect(http.StatusOK, "No setting matches")
-	chief.Get("/settings/global").Expect(http.StatusOK, "cookieDomains", "accessTokenLifetime", "sojourn realms settings @global")
+	chief.Get("/settings/global/all").Expect(http.StatusOK, "cookieDomains", "accessTokenLifetime", "sojourn realms settings @global")
 	chief.Get("/settings/edit?service=session&name=dynamic.maxCachingTime").Submit("Reset", nil).Expect(http.StatusOK, "was reset")
 
 	s.Docs.FailWith(&unavailable.Error{Reason: "no leader"})
@@ -83,8 +83,8 @@ func TestEachControlRetainsTheValue(t *testing.T) {
 			continue
 		}
 		tried[control] = true
-		list := chief.Get("/settings/global/edit?service="+setting.Document+"&name="+setting.Path).Submit("Save", nil).Expect(http.StatusOK, setting.Path+" was saved")
-		if strings.Contains(list.Text(), "Changed from the default") {
+		chief.Get("/settings/global/edit?service="+setting.Document+"&name="+setting.Path).Submit("Save", nil).Expect(http.StatusOK, setting.Path+" was saved")
+		if strings.Contains(chief.Get("/settings/global/all").Text(), "Changed from the default") {
 			t.Fatalf("saving %s has changed its value", setting.Path)
 		}
 	}
@@ -143,7 +143,7 @@ func TestFromFiles(t *testing.T) {
 	form := chief.Get(idleTime)
 	s.Service.RealmsDir = "realms"
 	form.Submit("Save", value("15")).Expect(http.StatusConflict, "read-only")
-	for _, path := range []string{idleTime, "/realms"} {
+	for _, path := range []string{idleTime, sessions, "/realms"} {
 		if page := chief.Get(path).Expect(http.StatusOK, "managed from files"); strings.Contains(page.Text(), "Save") || strings.Contains(page.Text(), "Add a realm") {
 			t.Errorf("%s offers a change", path)
 		}
@@ -186,7 +186,7 @@ func BenchmarkLists(b *testing.B) {
 	for i := range 1000 {
 		s.store(realm.KindRealm, "/", fmt.Sprint("/realm-", i), fmt.Sprintf(`{"name":"realm-%d","parentPath":"/"}`, i))
 	}
-	for _, path := range []string{"/settings", "/settings?find=timeout", "/settings/global", "/realms"} {
+	for _, path := range []string{"/settings", "/settings/all", "/settings/topic?name=roles", "/settings?find=timeout", "/settings/global", "/realms"} {
 		b.Run(path[1:], func(b *testing.B) {
 			for b.Loop() {
 				if page := chief.Get(path); page.Status != http.StatusOK {

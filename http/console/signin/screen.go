@@ -3,18 +3,13 @@ package signin
 
 import (
 	"encoding/json"
-	"net/http"
 
-	"sojourn/http/client"
+	"sojourn/http/console/groups"
 	"sojourn/http/console/ui"
-	"sojourn/http/manage/clients"
 	"sojourn/internal/realm"
 )
 
 const path = "/sign-in"
-
-// confirmField is the checkbox with which the viewer accepts the risk of a lockout.
-const confirmField = "confirm"
 
 // Screen returns the screen.
 func Screen() ui.Screen {
@@ -37,28 +32,15 @@ func edit(r *ui.Request) error {
 	if err := dialog.Form.Merge(r); err != nil || !r.IsPost() {
 		return r.RenderDialog(dialog, err)
 	}
-	if err = save(r, current); err == nil {
-		return r.Redirect(r.URL(path), ui.Notice{Text: "The sign-in methods were saved.", Warnings: warnOfMissingGroups(r)})
+	if err := save(r, &dialog.Form, current); err != nil {
+		return r.RenderDialog(dialog, err)
 	}
-	if client.IsStatus(err, http.StatusUnprocessableEntity) {
-		dialog.Form.Destructive = true
-		dialog.Form.Fields = append(dialog.Form.Fields, ui.Field{Type: ui.Checkbox, Name: confirmField, Label: "I accept the risk"})
-		err = &ui.Error{Status: http.StatusUnprocessableEntity, Field: confirmField, Message: r.Explain(err).Message + " Nothing was saved."}
-	}
-	return r.RenderDialog(dialog, err)
-}
-
-// warnOfMissingGroups names the groups of the submitted MFA policy that are probably mistyped.
-func warnOfMissingGroups(r *ui.Request) (warnings []string) {
-	for _, note := range (clients.Options{Groups: r.Lines(groupsField)}).WarnOfMissingReferences(r.Context(), r.Client, r.RealmPath()) {
-		warnings = append(warnings, note.Text)
-	}
-	return warnings
+	return r.Redirect(r.URL(path), ui.Notice{Text: "The sign-in methods were saved.", Warnings: groups.WarnOfMissing(r, r.Lines(groupsField))})
 }
 
 // save changes, in one request, only the settings that differ from the current ones. That leaves an untouched switch
 // to the journeys or the global settings.
-func save(r *ui.Request, current values) error {
+func save(r *ui.Request, form *ui.Form, current values) error {
 	changes := readValues(r).changesSince(current)
 	if len(changes) == 0 {
 		return nil
@@ -67,9 +49,5 @@ func save(r *ui.Request, current values) error {
 	if err != nil {
 		return err
 	}
-	change := r.Client.ChangeSettingsKeepingAccess
-	if r.Checked(confirmField) {
-		change = r.Client.ChangeSettingsIfMatch
-	}
-	return change(r.Context(), r.RealmPath(), realm.DocumentSojourn, "", patch)
+	return form.SaveSettings(r, ui.SettingsPatch{Realm: r.RealmPath(), Document: realm.DocumentSojourn, Body: patch})
 }

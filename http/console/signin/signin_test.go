@@ -17,7 +17,7 @@ func TestSavingChangesOnlyWhatTheViewerTouched(t *testing.T) {
 	s.Realms[realm.Root].SignIn[realm.MethodPasswordReset] = realm.Enabled
 	b := s.SignIn(realm.Root, "chief")
 	stale := b.Get("/sign-in").Expect(http.StatusOK, "Password reset (on, but the server cannot send email yet)", "Require passkeys")
-	b.Get("/sign-in").Submit("Save", url.Values{"registration": {"true"}, "groups": {"finance"}}).Expect(http.StatusOK, "were saved", `has no group "finance"`)
+	b.Get("/sign-in").Submit("Save", url.Values{"registration": {"true"}, "groups": {"finance"}}).Expect(http.StatusOK, "were saved", `has no group “finance”`)
 	stale.Submit("Save", url.Values{"passkey": {"true"}}).Expect(http.StatusOK, "were saved")
 	stored, err := s.Docs.Document(t.Context(), realm.KindSettings, realm.Root, realm.DocumentSojourn)
 	if want := `{"mfa":{"groups":["finance"]},"signIn":{"passkey":"enabled","registration":"enabled"}}`; err != nil || string(stored.Body) != want {

@@ -15,6 +15,7 @@ const (
 	URL        FieldType = "url"
 	Password   FieldType = "password" // never filled in again
 	Integer    FieldType = "number"
+	Quantity   FieldType = "quantity" // a number with a unit from Options; Values holds both
 	Color      FieldType = "color"
 	File       FieldType = "file"
 	Hidden     FieldType = "hidden"
@@ -61,7 +62,7 @@ type Option struct{ Value, Label, Help string }
 
 // Has reports whether the option with the given value is selected.
 func (f Field) Has(value string) bool {
-	if f.Type == Checkboxes {
+	if f.Type == Checkboxes || f.Type == Quantity {
 		return slices.Contains(f.Values, value)
 	}
 	return f.Value == value

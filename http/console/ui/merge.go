@@ -52,13 +52,18 @@ func (f *Form) Merge(r *Request) (conflict error) {
 	return conflict
 }
 
+// IsChanged reports whether the viewer has submitted another value than the one in the field.
+func (f Field) IsChanged(r *Request) bool {
+	return digestValues(r.Fields(f.Name)) != digestValues(f.listValues())
+}
+
 // isSubmitted reports whether a browser sends the field as text.
 func (f Field) isSubmitted() bool { return f.Type != Heading && f.Type != File && !f.Disabled }
 
 // listValues returns what a browser sends for the field if the viewer does not change it.
 func (f Field) listValues() []string {
 	switch {
-	case f.Type == Checkboxes:
+	case f.Type == Checkboxes || f.Type == Quantity:
 		return f.Values
 	case f.Type != Checkbox:
 		return []string{f.Value}
@@ -85,6 +90,8 @@ func (f Field) describeValue() string {
 		return "on"
 	case f.Type == Checkbox:
 		return "off"
+	case f.Type == Quantity:
+		return strings.Join(f.Values, " ")
 	case i >= 0:
 		return f.Options[i].Label
 	}

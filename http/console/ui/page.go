@@ -119,7 +119,7 @@ func (v View) IsSignedIn() bool { return v.Client != nil }
 func (r *Request) tabs() (tabs []Link) {
 	for _, screen := range r.handler.screens {
 		if screen.Tab != "" && r.mayUse(screen.Routes[0]) {
-			tabs = append(tabs, Link{screen.Tab, r.URL(screen.Routes[0].Path), screen == r.screen})
+			tabs = append(tabs, Link{screen.Tab, r.URL(screen.Routes[0].Path), screen == r.screen || screen.Tab == r.screen.ParentTab})
 		}
 	}
 	return tabs

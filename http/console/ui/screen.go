@@ -23,8 +23,10 @@ var sharedFiles embed.FS
 type Screen struct {
 	// Tab is the screen's label in the navigation. The tab links to the first route, and is shown
 	// to viewers who may open that route. A screen without a label has no tab.
-	Tab    string
-	Routes []Route
+	Tab string
+	// ParentTab is the label of the tab that is selected on a screen without a tab of its own.
+	ParentTab string
+	Routes    []Route
 	// Files holds the screen's templates (*.html), styles (*.css) and scripts (*.js). Styles and
 	// scripts are appended to the shared ones on all pages of the screen.
 	Files []fs.FS

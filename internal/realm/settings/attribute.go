@@ -43,6 +43,10 @@ type attribute struct {
 	unit time.Duration
 	// choices lists the values of an attribute that accepts only a few names.
 	choices []string
+	// form, title and choiceTitles are set for the common settings, which the console edits by topic.
+	form         FormID
+	title        string
+	choiceTitles []string
 }
 
 // path returns the attribute's dotted path in its document, such as "dynamic.maxIdleTime".
@@ -251,6 +255,13 @@ func stringListAttr(group, name string, dst *[]string, check func(string) error)
 	return a
 }
 
+// groupListAttr is like stringListAttr, for the names of user groups.
+func groupListAttr(group, name string, dst *[]string, check func(string) error) attribute {
+	a := stringListAttr(group, name, dst, check)
+	a.allowedValues = GroupNames
+	return a
+}
+
 // journeyNameAttr defines a setting that holds a journey name, stored in *dst. The value "[Empty]",
 // which AM writes for an unset option, leaves *dst unchanged.
 func journeyNameAttr(group, name string, dst *string) attribute {
@@ -274,7 +285,7 @@ func firstURLAttr(group, name string, dst *string, fallback string) attribute {
 		items = slices.DeleteFunc(items, func(s string) bool { return s == "" })
 		return append(items, fallback)[0], err
 	}
-	return newAttribute(group, name, "list of URLs (only the first is used)", dst, decode, func(url string) any {
+	return newAttribute(group, name, FirstURL, dst, decode, func(url string) any {
 		if url == "" {
 			return []string{}
 		}

@@ -30,19 +30,19 @@ func authenticationAttributes(b *builder) []attribute {
 		boolAttr(journeys, "authenticationTreeCookieHttpOnly", &b.HidesTokenID).
 			withDescription("Returns an empty `tokenId` when a login request already has a valid session. Applies only if the session cookie is HttpOnly."),
 
-		boolAttr(lockout, "loginFailureLockoutMode", &b.Lockout.Enabled).
+		boolAttr(lockout, "loginFailureLockoutMode", &b.Lockout.Enabled).inForm(formLockout, "Lock accounts after wrong passwords").
 			withDescription("Enables account lockout, which locks an account after repeated wrong passwords. A new cluster " +
-				"enables it globally, with `lockoutDuration` 5 and `lockoutDurationMultiplier` 2."),
-		intAttr(lockout, "loginFailureCount", &b.Lockout.Failures, 1).
+				"enables it globally, with a lockout duration of 5 minutes and a multiplier of 2."),
+		intAttr(lockout, "loginFailureCount", &b.Lockout.Failures, 1).inForm(formLockout, "Wrong passwords before a lockout").
 			withDescription("The number of wrong passwords that locks an account."),
-		durationAttr(lockout, "loginFailureDuration", &b.Lockout.Window, time.Second, 0).
+		durationAttr(lockout, "loginFailureDuration", &b.Lockout.Window, time.Second, 0).inForm(formLockout, "Count wrong passwords within").
 			withDescription("The time window in which wrong passwords count toward account lockout."),
-		durationAttr(lockout, "lockoutDuration", &b.Lockout.Duration, time.Minute, 0).
+		durationAttr(lockout, "lockoutDuration", &b.Lockout.Duration, time.Minute, 0).inForm(formLockout, "Lockout duration").
 			withDescription("How long an account stays locked. With 0, the account is disabled until an administrator " +
 				"enables it. Administrators of the top-level realm are locked for at most one hour."),
-		intAttr(lockout, "lockoutDurationMultiplier", &b.Lockout.Multiplier, 1).
+		intAttr(lockout, "lockoutDurationMultiplier", &b.Lockout.Multiplier, 1).inForm(formLockout, "Multiplier for repeated lockouts").
 			withDescription("Multiplies the lockout duration for each repeated lockout, up to one day."),
-		intAttr(lockout, "lockoutWarnUserCount", &b.Lockout.WarnAfter, 0).
+		intAttr(lockout, "lockoutWarnUserCount", &b.Lockout.WarnAfter, 0).inForm(formLockout, "Wrong passwords before a warning").
 			withDescription("The number of wrong passwords after which the user is warned how many attempts remain. 0 disables the warning."),
 		ignoredAttr(lockout, "storeInvalidAttemptsInDataStore", true, "Failed attempts are always stored with the user, so that all members share one count."),
 	}, append(generalAttributes(b), securityAttributes(b)...)...)
@@ -67,13 +67,13 @@ func generalAttributes(b *builder) []attribute {
 		ignoredAttr(general, "twoFactorRequired", false, "This setting applies to AM's authentication modules. To require MFA, use `mfa.mode` or the nodes of a journey."),
 		ignoredAttr(general, "userStatusCallbackPlugins", []string{}, "Sojourn does not run Java classes."),
 
-		journeyNameAttr(core, "orgConfig", &b.DefaultTree).
+		journeyNameAttr(core, "orgConfig", &b.DefaultTree).inForm(formJourney, "Default journey").
 			withDescription("The default journey, which runs when a login request names no journey."),
 		ignoredAttr(core, "adminAuthModule", "Login", "There is no separate administrator login. To restrict how administrators log in, use `administrators.journey`."),
 
-		firstURLAttr(postAuth, "loginSuccessUrl", &b.SuccessURL, b.SuccessURL).
+		firstURLAttr(postAuth, "loginSuccessUrl", &b.SuccessURL, b.SuccessURL).inForm(formJourney, "URL after a successful login").
 			withDescription("The default redirect URL after a successful login. The `goto` parameter and the success URLs of the journey and the user take precedence."),
-		firstURLAttr(postAuth, "loginFailureUrl", &b.FailureURL, "").
+		firstURLAttr(postAuth, "loginFailureUrl", &b.FailureURL, "").inForm(formJourney, "URL after a failed login").
 			withDescription("The default redirect URL after a failed login. The `gotoOnFail` parameter and the journey's failure URL take precedence."),
 		mappingListAttr(postAuth, "userAttributeSessionMapping", &b.SessionMapping).
 			withDescription("Copies attributes of the user's profile to properties of each new session, except authenticator secrets and security answers."),

@@ -17,7 +17,7 @@ func mfaAttributes(m *realm.MFA) []attribute {
 			withDescription("When the server requires MFA. `journey`: each journey decides. `builtIn`: users who have a second factor " +
 				"must use it in the built-in journeys. `enrolled`: users who have a second factor must use it in every " +
 				"journey. `always`: every user needs a second factor and is asked to enroll one. New installations and new realms start with `enrolled`."),
-		stringListAttr(group, "groups", &m.Groups, checkGroupName).
+		groupListAttr(group, "groups", &m.Groups, checkGroupName).
 			withDescription("Members of these groups always need MFA."),
 		roleAttr(group, &m.Role).
 			withDescription("Users with this role or a higher one always need MFA."),

@@ -28,7 +28,7 @@ func providerAttributes(b *builder) []attribute {
 			boolAttr(groupSojourn, attributeOfflineAccess, &p.OfflineAccess).
 				withDescription("Lets refresh tokens with the scope `offline_access` outlive a logout. It applies to grants that are issued " +
 					"afterward. `sojourn clients add` turns it on when it enables OpenID Connect for a realm."),
-			durationAttr(groupSojourn, attributeRefreshMaxLifetime, &p.RefreshTokenMaxLifetime, time.Second, 0).
+			durationAttr(groupSojourn, attributeRefreshMaxLifetime, &p.RefreshTokenMaxLifetime, time.Second, 0).inForm(formTokens, "Absolute refresh token lifetime").
 				withDescription("The absolute refresh token lifetime, from the login to the application. 0 means no limit. Offline " +
 					"grants are exempt. `sojourn clients add` sets 30 days when it enables OpenID Connect for a realm."),
 		},
@@ -77,15 +77,15 @@ func KeepExtensions(body, stored json.RawMessage) (json.RawMessage, error) {
 func providerCoreAttributes(p *realm.Provider) []attribute {
 	const core = "coreOAuth2Config"
 	return slices.Concat([]attribute{
-		durationAttr(core, "codeLifetime", &p.CodeLifetime, time.Second, 1).
+		durationAttr(core, "codeLifetime", &p.CodeLifetime, time.Second, 1).inForm(formTokens, "Authorization code lifetime").
 			withDescription("The authorization code lifetime: how long a code can be exchanged for tokens."),
-		durationAttr(core, "accessTokenLifetime", &p.AccessTokenLifetime, time.Second, 1).
-			withDescription("The access token lifetime."),
-		lifetimeAttr(core, "refreshTokenLifetime", &p.RefreshTokenLifetime, 1).
-			withDescription("The refresh token lifetime, which restarts with each refresh. The effective maximum is one year."),
-		boolAttr(core, "issueRefreshToken", &p.IssueRefreshTokens).
+		durationAttr(core, "accessTokenLifetime", &p.AccessTokenLifetime, time.Second, 1).inForm(formTokens, "Access token lifetime").
+			withDescription("The access token lifetime: how long an application can call APIs before it needs a new token."),
+		lifetimeAttr(core, "refreshTokenLifetime", &p.RefreshTokenLifetime, 1).inForm(formTokens, "Refresh token lifetime").
+			withDescription("The refresh token lifetime, which restarts with each refresh. The effective maximum is one year, also with -1 (no expiry)."),
+		boolAttr(core, "issueRefreshToken", &p.IssueRefreshTokens).inForm(formTokens, "Issue refresh tokens").
 			withDescription("Issues refresh tokens to clients that have the `refresh_token` grant type."),
-		boolAttr(core, "issueRefreshTokenOnRefreshedToken", &p.RotateRefreshTokens).
+		boolAttr(core, "issueRefreshTokenOnRefreshedToken", &p.RotateRefreshTokens).inForm(formTokens, "Rotate refresh tokens").
 			withDescription("Enables refresh token rotation: each refresh issues a new refresh token and " +
 				"invalidates the old one. Refresh tokens of public clients are always rotated."),
 	}, ignoredAttrs(core, "Macaroons and token exchange are not supported.", map[string]any{
@@ -147,8 +147,8 @@ func providerOpenIDAttributes(p *realm.Provider) []attribute {
 		encrypted["supported"+kind+"SigningAlgorithms"] = amSigningAlgorithms()
 	}
 	return slices.Concat([]attribute{
-		durationAttr(core, "jwtTokenLifetime", &p.IDTokenLifetime, time.Second, 1).
-			withDescription("The ID token lifetime."),
+		durationAttr(core, "jwtTokenLifetime", &p.IDTokenLifetime, time.Second, 1).inForm(formTokens, "ID token lifetime").
+			withDescription("The ID token lifetime: how long an application accepts the token as proof of a login."),
 		nameListAttr(core, "supportedClaims", &p.Claims).
 			withDescription("The claims that the discovery document lists, in addition to `amr`."),
 		ignoredAttr(core, "supportedIDTokenSigningAlgorithms", amSigningAlgorithms(), "RS256, PS256 and ES256 are always available. Each client selects one of them."),

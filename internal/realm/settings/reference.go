@@ -35,6 +35,11 @@ type Setting struct {
 	// Choices lists the values of a setting that accepts only a few names. It is nil for other
 	// settings.
 	Choices []string
+	// Form is the console's form that has the setting, and Title is its label there. Both are empty for most settings.
+	Form  FormID
+	Title string
+	// ChoiceTitles, if not nil, has a label for each of Choices.
+	ChoiceTitles []string
 }
 
 // Name returns the setting's key within its group.
@@ -42,6 +47,12 @@ func (s Setting) Name() string { return strings.TrimPrefix(s.Path, s.Group+".") 
 
 // JourneyName is the AllowedValues of a setting that names a journey.
 const JourneyName = "journey name"
+
+// GroupNames is the AllowedValues of a setting that lists user groups.
+const GroupNames = "list of group names"
+
+// FirstURL is the AllowedValues of a setting that holds one URL in a list.
+const FirstURL = "list of URLs (only the first is used)"
 
 // AnyValue is the AllowedValues of an ignored setting whose value is stored without validation.
 const AnyValue = "any"
@@ -87,6 +98,7 @@ func (a attribute) toSetting(document string, global bool) Setting {
 	return Setting{
 		Document: document, Path: a.path(), Group: a.group, Secret: a.secret, Global: global, Realm: !global, GlobalInAM: a.globalInAM, AllowedValues: a.allowedValues, Description: a.description,
 		Ignored: a.ignored, Default: defaultValue, ProcessDefault: a.processDefault, Unit: a.unit, Choices: a.choices,
+		Form: a.form, Title: a.title, ChoiceTitles: a.choiceTitles,
 	}
 }
 

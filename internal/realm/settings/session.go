@@ -17,14 +17,14 @@ const quotaClassPrefix = "org.forgerock.openam.session.service."
 func sessionAttributes(b *builder) []attribute {
 	const limits = "dynamic"
 	return slices.Concat([]attribute{
-		durationAttr(limits, "maxSessionTime", &b.MaxSession, time.Minute, 1).
+		durationAttr(limits, "maxSessionTime", &b.MaxSession, time.Minute, 1).inForm(formSessions, "Maximum session lifetime").
 			withDescription("The absolute session timeout: the maximum lifetime of a session. The user's profile, the journey or a node can override it."),
-		durationAttr(limits, "maxIdleTime", &b.MaxIdle, time.Minute, 1).
+		durationAttr(limits, "maxIdleTime", &b.MaxIdle, time.Minute, 1).inForm(formSessions, "Idle timeout").
 			withDescription("The idle session timeout: a server-side session expires after this time without " +
 				"use. The user's profile, the journey or a node can override it."),
 		durationAttr(limits, "maxCachingTime", &b.MaxCaching, time.Minute, 0).
 			markIgnored("This setting advises AM's web agents how long to cache a session. Sojourn's responses are always current."),
-		intAttr(limits, "quotaLimit", &b.quotaLimit, 1).
+		intAttr(limits, "quotaLimit", &b.quotaLimit, 1).inForm(formSessions, "Maximum sessions per user").
 			withDescription("The maximum number of concurrent server-side sessions per user, if session quotas are enabled. The user's profile can override it."),
 	}, markGlobalInAM(slices.Concat(sessionGeneralAttributes(b), quotaAttributes(b), statelessAttributes(b))...))
 }
@@ -58,16 +58,18 @@ func sessionGeneralAttributes(b *builder) []attribute {
 func quotaAttributes(b *builder) []attribute {
 	const quotas = "quotas"
 	return []attribute{
-		enumAttr(quotas, "iplanet-am-session-enable-session-constraint", &b.quotasEnabled, choice[bool]{"OFF", false}, choice[bool]{"ON", true}).
-			withDescription("Enables session quotas, which limit the concurrent sessions of each user to `dynamic.quotaLimit`. Client-side sessions are not counted."),
+		enumAttr(quotas, "iplanet-am-session-enable-session-constraint", &b.quotasEnabled, choice[bool]{"OFF", false}, choice[bool]{"ON", true}).inForm(formSessions, "Enforce the maximum sessions per user").
+			withDescription("Enables session quotas, which limit the concurrent sessions of each user. Client-side sessions are not counted."),
 		enumAttr(
 			quotas, "behaviourWhenQuotaExhausted", &b.Quota.Action,
 			choice[realm.QuotaAction]{quotaClassPrefix + "DestroyNextExpiringAction", realm.DestroyNextExpiring},
 			choice[realm.QuotaAction]{quotaClassPrefix + "DestroyOldestAction", realm.DestroyOldest},
 			choice[realm.QuotaAction]{quotaClassPrefix + "DestroyAllAction", realm.DestroyAllOld},
 			choice[realm.QuotaAction]{quotaClassPrefix + "DenyAccessAction", realm.DenyAccess},
-		).withDescription("What happens when a login would exceed the session quota: end the session that expires " +
-			"next, end the oldest session, end all other sessions, or deny the login."),
+		).inForm(formSessions, "When a login would exceed the maximum").
+			withChoiceTitles("End the session that expires next", "End the oldest session", "End all other sessions", "Deny the login").
+			withDescription("What happens when a login would exceed the session quota: end the session that expires " +
+				"next, end the oldest session, end all other sessions, or deny the login."),
 		ignoredAttr(quotas, "quotaConstraintMaxWaitTime", 6000, "Sessions are counted in the same write that creates a session, so there is no wait."),
 		ignoredAttr(quotas, "denyLoginWhenRepoDown", "NO", "A login always fails with status 503 while the token store is unavailable."),
 	}
@@ -122,7 +124,7 @@ func propertyAllowlistAttributes(b *builder) []attribute {
 // service), which holds the redirect allowlist.
 func validationAttributes(b *builder) []attribute {
 	return []attribute{
-		stringListAttr("", "validGotoDestinations", &b.GotoPatterns, realm.CheckGotoPattern).
+		stringListAttr("", "validGotoDestinations", &b.GotoPatterns, realm.CheckGotoPattern).inForm(formRedirects, "Allowed redirect URLs").
 			withDescription("The allowlist of redirect URLs for the `goto` and `gotoOnFail` parameters. `*` is a wildcard. An empty list allows only URLs on this site."),
 	}
 }
