@@ -8,7 +8,8 @@
 //
 // Webhook calls are built defensively. The host never contains session properties, and values
 // substituted into the URL, body and headers are escaped for their context. Redirects are not
-// followed, and response bodies are not read. TLS is required unless the operator lists the host.
+// followed, and response bodies are not read. TLS is required unless the host is listed, by the
+// operator or in the global settings.
 //
 // All requests use a [Transport], which applies SSRF protection and the operator's forward [Proxy].
 package outbound

@@ -37,6 +37,8 @@ type WebhooksConfig struct {
 	// Hosts lists the hosts, as "host" or "host:port", that webhooks may call without TLS and at
 	// addresses that SSRF protection would block.
 	Hosts []string
+	// Settings returns a realm's settings, for CheckURL. It may be nil.
+	Settings func(context.Context, realm.Name) (*realm.Settings, error)
 	// Dial opens the connections. If it is nil, SystemDial is used.
 	Dial Dial
 	// TLS configures HTTPS connections. If it is nil, the system's CA certificates are trusted.
@@ -130,7 +132,13 @@ func (wh *Webhooks) Call(ctx context.Context, realmName realm.Name, name string,
 	if err != nil {
 		return permanentError{err}
 	}
-	if err := wh.CheckURL(w); err != nil {
+	settings := &realm.Settings{}
+	if wh.config.Settings != nil {
+		if settings, err = wh.config.Settings(ctx, realm.Root); err != nil {
+			return fmt.Errorf("read the global settings: %w", err)
+		}
+	}
+	if err := wh.CheckURL(w, settings.WebhookHTTPHosts); err != nil {
 		return permanentError{err}
 	}
 	rendered, err := renderWebhook(w, values)

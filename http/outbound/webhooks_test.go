@@ -174,6 +174,36 @@ func TestWebhookHostRestrictions(t *testing.T) {
 }
 
 // A call fails without retries if its webhook is missing or invalid.
+func TestStoredHostsLiftOnlyTheTLSRequirement(t *testing.T) {
+	r := newReceiver(t)
+	call := func(host string, inFile ...string) error {
+		return callOne(t, newSender(t, WebhooksConfig{
+			Hosts: inFile, Documents: fakeDocuments{"one": `{"url":"http://` + host + `/p"}`},
+			Settings: func(context.Context, realm.Name) (*realm.Settings, error) {
+				return &realm.Settings{WebhookHTTPHosts: []string{"Hooks.example", r.host()}}, nil
+			},
+			Dial: func(ctx context.Context, network, address string, control func(string, string, syscall.RawConn) error) (net.Conn, error) {
+				if address != r.host() { // the receiver stands for a remote host
+					control = nil
+				}
+				return SystemDial(time.Minute)(ctx, network, r.host(), control)
+			},
+		}), session.Logout)
+	}
+	if err := call("hooks.example"); err != nil {
+		t.Errorf("a listed host: %v", err)
+	}
+	if err := call("other.example"); !errors.Is(err, errTLSRequired) {
+		t.Errorf("another host: %v", err)
+	}
+	if err := call("hooks.example", "other.example"); !errors.Is(err, errTLSRequired) {
+		t.Errorf("with a list in the configuration file: %v", err)
+	}
+	if err := call(r.host()); !IsBlocked(err) || r.conns.Load() != 1 {
+		t.Errorf("a listed loopback address: %v after %d connections", err, r.conns.Load())
+	}
+}
+
 func TestMissingOrInvalidWebhookIsNotRetried(t *testing.T) {
 	s := newSender(t, WebhooksConfig{Documents: fakeDocuments{"none": `{"url":"ftp://h/"}`}})
 	for _, name := range []string{"none", "absent"} {

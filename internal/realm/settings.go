@@ -19,6 +19,8 @@ type Settings struct {
 	Enabled bool
 	// DefaultTree is the journey to run when a login request names none (core.orgConfig).
 	DefaultTree string
+	// WebhookHTTPHosts lists the hosts that webhooks may call without TLS (the global setting webhooks.httpHosts).
+	WebhookHTTPHosts []string
 
 	// JourneyMaxDuration is the time limit for a login from start to end
 	// (trees.authenticationSessionsMaxDuration).

@@ -46,6 +46,14 @@ func CheckWebhookName(name string) error {
 	return nil
 }
 
+// CheckWebhookHost returns an error unless host is one host name or IP address, with an optional port.
+func CheckWebhookHost(host string) error {
+	if host == "" || strings.ContainsAny(host, "/*@ ") {
+		return fmt.Errorf("%.300q is not a host such as hooks.example.com or hooks.example.com:8080", host)
+	}
+	return nil
+}
+
 // DecodeWebhook parses and validates a document of KindWebhook. It ignores unknown fields. Every
 // error is a *SettingError.
 func DecodeWebhook(raw json.RawMessage) (Webhook, error) {

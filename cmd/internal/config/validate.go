@@ -27,8 +27,8 @@ func (c Config) findProblems() []Problem {
 		v.addProblem("journeys.replicas", "%d is not allowed: use 1, 3 or 5", n)
 	}
 	for _, h := range c.Webhooks.Hosts {
-		if h == "" || strings.ContainsAny(h, "/*@ ") {
-			v.addProblem("webhooks.hosts", "%q is not a host such as hooks.example.com or hooks.example.com:8080", h)
+		if err := realm.CheckWebhookHost(h); err != nil {
+			v.addProblem("webhooks.hosts", "%v", err)
 		}
 	}
 	for _, h := range c.Scripts.Hosts {

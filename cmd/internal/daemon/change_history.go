@@ -33,9 +33,9 @@ func (d *Daemon) newChangeHistory(catalog *catalog.Catalog) changeHistory {
 	history := config.NewHistory(d.store, d.clock.Now, d.config.componentLog("changes"))
 	environment := config.NewEnvironment(deploymentSettings(d.config.Config))
 	environment.LookupPlaceholder = catalog.LookupPlaceholder
+	environment.CheckWebhook = func(w realm.Webhook, hosts []string) error { return d.webhooks.CheckURL(w, hosts) } // the webhooks start later
 	environment.Supports = d.store.Supports
 	environment.PrepareJobs = d.prepareUserStoreChanges
-	environment.CheckWebhook = func(w realm.Webhook) error { return d.webhooks.CheckURL(w) } // the webhooks start later
 	return changeHistory{History: history, environment: environment, realms: realmsWithFallback{catalog}, trail: d.audit}
 }
 

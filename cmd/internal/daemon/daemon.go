@@ -243,7 +243,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	d.keys.now = d.clock.Now
 	d.grants = d.newGrantService(catalog)
 	d.webhooks, err = outbound.NewWebhooks(outbound.WebhooksConfig{
-		Documents: d.store.Configuration, Hosts: c.Webhooks.Hosts, Dial: dial, TLS: d.network.TLS, Proxy: d.network.Proxy,
+		Documents: d.store.Configuration, Hosts: c.Webhooks.Hosts, Settings: catalog.SettingsIncludingInactive, Dial: dial, TLS: d.network.TLS, Proxy: d.network.Proxy,
 		Resolve: func(webhook json.RawMessage) json.RawMessage {
 			return node.ResolveDocument(webhook, values.resolvePlaceholder)
 		},

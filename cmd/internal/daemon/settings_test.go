@@ -287,6 +287,7 @@ var elsewhere = map[string][2]string{
 	"oauth-oidc sojournConfig.dynamicClientIdleLifetime": {"http/oauth2/dynamic_test.go", "TestRegistrationsExpire"},
 	"session search.sessionListRetrievalTimeout":         {"http/api/session/list_test.go", "TestSessionListTimeout"},
 	"sojourn journeys.replicas":                          {"cmd/internal/daemon/settings_cluster_test.go", "TestReplicasOfARealm"},
+	"sojourn webhooks.httpHosts":                         {"cmd/internal/daemon/webhooks_test.go", "TestStoredWebhookHosts"},
 
 	"sojourn signIn.password":         {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
 	"sojourn signIn.passkey":          {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},

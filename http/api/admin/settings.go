@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"reflect"
+	"slices"
 
 	"sojourn/http/api"
 	"sojourn/http/service/config"
@@ -336,7 +337,7 @@ func (c Config) authorizeSettings(r *api.Request, tx *config.Tx) error {
 // logins and accounts in the same way.
 func hasSameAccessPolicy(a, b *realm.Settings) bool {
 	return a.Administrators == b.Administrators && a.LoginPage == b.LoginPage && // emailed links lead to that page
-		a.Passwords.RestrictFirst == b.Passwords.RestrictFirst && a.SignIn == b.SignIn &&
+		a.Passwords.RestrictFirst == b.Passwords.RestrictFirst && a.SignIn == b.SignIn && slices.Equal(a.WebhookHTTPHosts, b.WebhookHTTPHosts) &&
 		reflect.DeepEqual(a.Roles, b.Roles) && reflect.DeepEqual(a.MFA, b.MFA) && reflect.DeepEqual(a.Account, b.Account)
 }
 

@@ -12,7 +12,7 @@ import (
 
 func TestWebhooks(t *testing.T) {
 	r := apitest.New(t, func(c *apitest.Config) {
-		c.Admin.Service.CheckWebhook = func(w realm.Webhook) error {
+		c.Admin.Service.CheckWebhook = func(w realm.Webhook, _ []string) error {
 			if strings.HasPrefix(w.URL, "http:") {
 				return errors.New("this host needs TLS")
 			}

@@ -97,8 +97,8 @@ type Environment struct {
 	// LookupPlaceholder returns the value of a placeholder. It can read only scripts.values and the variables that
 	// are meant for placeholders.
 	LookupPlaceholder func(name string) (string, bool)
-	// CheckWebhook returns an error if the server would refuse to call a webhook.
-	CheckWebhook func(realm.Webhook) error
+	// CheckWebhook returns an error if the server would refuse to call a webhook, given the setting webhooks.httpHosts.
+	CheckWebhook func(w realm.Webhook, httpHosts []string) error
 	// Supports reports whether the cluster has enabled a feature.
 	Supports func(placement.Feature) bool
 	// PrepareJobs returns the follow-up work that is committed together with a change.
@@ -113,7 +113,7 @@ func NewEnvironment(process realm.Deployment) Environment {
 	return Environment{
 		Kinds: Kinds(), NodeTypes: builtinNodes(), Process: process,
 		LookupPlaceholder: func(string) (string, bool) { return "", false },
-		CheckWebhook:      func(realm.Webhook) error { return nil },
+		CheckWebhook:      func(realm.Webhook, []string) error { return nil },
 		Supports:          func(placement.Feature) bool { return true },
 		PrepareJobs:       func([]Write) ([]token.Put, error) { return nil, nil },
 	}
@@ -164,7 +164,7 @@ func Kinds() Table {
 		{
 			Name: realm.KindWebhook, Noun: "webhook", GrantsLogin: true, ResolvesPlaceholders: true, Form: webhookForm(),
 			Resource: Resource{Path: "webhooks", Title: "Webhook Service"},
-			Prepare:  prepareWebhook, Minimize: minimizeWebhook, Redact: redactWebhook, Secrets: fixedSecrets("url", "headers", "body"), Readable: withHost,
+			Prepare:  prepareWebhook, Check: checkWebhooks, Minimize: minimizeWebhook, Redact: redactWebhook, Secrets: fixedSecrets("url", "headers", "body"), Readable: withHost,
 		},
 		{
 			Name: realm.KindMailServer, Noun: "SMTP server", GrantsLogin: true, NamesHosts: true, Form: mailServerForm(),

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"context"
 	"encoding/json"
 	"maps"
 	"regexp"
@@ -54,9 +55,6 @@ func prepareWebhook(d Draft) (json.RawMessage, error) {
 	if err := checkKnown("", fields, DecodeObject(d.Stored), webhookShape().Fields, true); err != nil {
 		return nil, err
 	}
-	if err := d.CheckWebhook(w); err != nil {
-		return nil, &realm.SettingError{Attribute: "url", Detail: err.Error()}
-	}
 	stored, _ := realm.DecodeWebhook(d.Stored) // a new webhook has no headers
 	headers, _ := fields["headers"].(Object)
 	for name, value := range headers {
@@ -70,6 +68,25 @@ func prepareWebhook(d Draft) (json.RawMessage, error) {
 		}
 	}
 	return withoutMetadata(EncodeValue(fields), false)
+}
+
+// checkWebhooks refuses the webhooks that the server would not call with the settings after the change.
+func checkWebhooks(ctx context.Context, tx *Tx, writes []Write) (refusals Refusals, err error) {
+	layers, err := tx.service.Layers(ctx, tx, realm.Root)
+	if err != nil {
+		return nil, err
+	}
+	effective, _ := layers.Settings() // an invalid value does not affect the others
+	for _, w := range writes {
+		webhook, err := realm.DecodeWebhook(w.After)
+		if err != nil { // it is being deleted
+			continue
+		}
+		if err := tx.service.CheckWebhook(webhook, effective.WebhookHTTPHosts); err != nil {
+			refusals.add(w, &realm.SettingError{Attribute: "url", Detail: err.Error()})
+		}
+	}
+	return refusals, nil
 }
 
 func minimizeWebhook(d realm.Document, _ Bodies) json.RawMessage {

@@ -35,6 +35,15 @@ func restAttributes(b *builder) []attribute {
 	}
 }
 
+// globalSojournAttributes adds the settings that only administrators of the top-level realm may change to those of
+// the document "sojourn".
+func globalSojournAttributes(b *builder) []attribute {
+	return append(sojournAttributes(b),
+		stringListAttr("webhooks", "httpHosts", &b.WebhookHTTPHosts, realm.CheckWebhookHost).inForm(formWebhookHosts, "Hosts that webhooks may call over plain HTTP").
+			withDescription("Each is `NAME` or `NAME:PORT`. HTTPS needs no entry. Loopback, link-local and cloud metadata addresses "+
+				"stay blocked. The list is ignored if the configuration file has `webhooks.hosts`."))
+}
+
 // Attribute groups of AM's server properties.
 const (
 	groupCookie     = "amconfig.header.cookie"

@@ -15,6 +15,7 @@ const (
 	formAdministrators FormID = "administrators"
 	formAccount        FormID = "account"
 	formNotifications  FormID = "notifications"
+	formWebhookHosts   FormID = "webhook-hosts"
 )
 
 // Form is a topic whose settings the console edits together. Each setting's definition names its form.
@@ -36,6 +37,7 @@ func Forms() []Form {
 		{ID: formAdministrators, Title: "Administrator login", Summary: "How users with a role must sign in."},
 		{ID: formAccount, Title: "Account self-service", Summary: "What users can change on their account page."},
 		{ID: formNotifications, Title: "Security notifications", Summary: "Emails that notify users of changes to their accounts."},
+		{ID: formWebhookHosts, Title: "Webhook hosts", Summary: "The hosts that webhooks may call without TLS."},
 	}
 }
 

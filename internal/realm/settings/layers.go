@@ -59,7 +59,7 @@ func documentSpecs(global bool) []documentSpec {
 			{realm.DocumentProperties, defaults, propertyAllowlistAttributes},
 			{realm.DocumentValidation, defaults, validationAttributes},
 			{realm.DocumentProvider, defaults, providerAttributes},
-			{realm.DocumentSojourn, defaults, sojournAttributes},
+			{realm.DocumentSojourn, defaults, globalSojournAttributes},
 			{realm.DocumentPlatform, "", platformAttributes},
 			{realm.DocumentREST, "", restAttributes},
 			{realm.DocumentServerSession, "", serverSessionAttributes},

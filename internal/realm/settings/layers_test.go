@@ -207,7 +207,7 @@ func plain(s realm.Settings) realm.Settings {
 	}
 	for _, list := range []*[]string{
 		&p.DefaultScopes, &p.Claims, &p.DefaultACR, &s.SessionProperties, &s.GotoPatterns, &s.NotifiedProperties, &s.ZeroPage.Referrers, &s.Deployment.Cookies.Domains, &s.Account.EditableAttributes,
-		&s.Roles.Administrators, &s.Roles.Support, &s.Roles.Readers, &s.MFA.Groups, &s.LoginJourneys,
+		&s.Roles.Administrators, &s.Roles.Support, &s.Roles.Readers, &s.MFA.Groups, &s.LoginJourneys, &s.WebhookHTTPHosts,
 		&p.DynamicClients.MetadataHosts, &p.DynamicClients.Audiences, (*[]string)(&p.DynamicClients.AllowedGroups),
 	} {
 		if len(*list) == 0 {

@@ -58,6 +58,7 @@ var samples = map[string][]string{
 	"sojourn account.attributes":                                             {`["mail","sn"]`, `[]`},
 	"sojourn account.strongestLogin":                                         {"true", "false"},
 	"sojourn journeys.allowedForLogin":                                       {`["Login"]`, `[]`},
+	"sojourn webhooks.httpHosts":                                             {`["hooks.example:8080"]`, `[]`},
 	"sojourn mfa.mode":                                                       {`"always"`, `"journey"`, `"enrolled"`, `"builtIn"`},
 	"sojourn mfa.groups":                                                     {`["admins"]`, `[]`},
 	"sojourn mfa.role":                                                       {`"support"`, `"none"`},
