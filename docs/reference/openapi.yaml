@@ -3053,6 +3053,8 @@ paths:
                         nodes: {type: array, items: {type: string}}
                         scripts: {type: array, items: {type: string}}
                         innerJourneys: {type: array, items: {type: string}}
+                        usesProviders: {type: boolean}
+                        webhooks: {type: array, items: {type: object, properties: {webhook: {type: string}, event: {type: string, enum: [logout, code, push]}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -4060,6 +4062,21 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Email templates and webhooks]
+      operationId: testWebhook
+      summary: Call a webhook with sample values
+      description: It returns 429 after 30 tests in an hour, and 502 if the call fails.
+      parameters:
+        - {name: _action, in: query, required: true, schema: {type: string, enum: [test]}}
+        - {name: to, in: query, schema: {type: string}, description: The recipient of a text message.}
+      responses:
+        '200': {description: The receiver has accepted the request., content: {application/json: {schema: {type: object}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
         default: {$ref: '#/components/responses/Error'}
     delete:
       tags: [Email templates and webhooks]

@@ -230,6 +230,7 @@ admin	GET realm-config/webhooks
 admin	GET realm-config/webhooks/{id}
 admin	PUT realm-config/webhooks/{id}
 admin	DELETE realm-config/webhooks/{id}
+admin	POST realm-config/webhooks/{id}?test
 admin	GET scripts
 admin	POST scripts?create
 admin	POST scripts?validate

@@ -27,7 +27,26 @@ type JourneySummary struct {
 	Size   int `json:"size"`
 	Errors int `json:"errors"`
 	// Nodes, Scripts and InnerJourneys are the sorted IDs of what the journey refers to, which may not exist.
-	Nodes         []string `json:"nodes,omitempty"`
-	Scripts       []string `json:"scripts,omitempty"`
-	InnerJourneys []string `json:"innerJourneys,omitempty"`
+	Nodes         []string      `json:"nodes,omitempty"`
+	Scripts       []string      `json:"scripts,omitempty"`
+	InnerJourneys []string      `json:"innerJourneys,omitempty"`
+	Webhooks      []WebhookCall `json:"webhooks,omitempty"`
+	// UsesProviders is true if a node signs users in at an identity provider.
+	UsesProviders bool `json:"usesProviders,omitempty"`
 }
+
+// WebhookCall names a webhook that a journey calls, which may not exist.
+type WebhookCall struct {
+	Webhook string       `json:"webhook"`
+	Event   WebhookEvent `json:"event"`
+}
+
+// WebhookEvent is the occasion on which a journey calls a webhook.
+type WebhookEvent string
+
+// The events: the end of a session, and the sending of a one-time code or a push notification.
+const (
+	WebhookLogout WebhookEvent = "logout"
+	WebhookCode   WebhookEvent = "code"
+	WebhookPush   WebhookEvent = "push"
+)

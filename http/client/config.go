@@ -46,18 +46,6 @@ func (c *Client) Trees(ctx context.Context, realm string) ([]json.RawMessage, er
 	return listAll[json.RawMessage](ctx, c, realmPath(realm)+treesPath+"trees")
 }
 
-// TreeNames lists the names of a realm's journeys.
-func (c *Client) TreeNames(ctx context.Context, realm string) ([]string, error) {
-	trees, err := listAll[struct {
-		Name string `json:"_id"`
-	}](ctx, c, realmPath(realm)+treesPath+"trees")
-	names := make([]string, len(trees))
-	for i, tree := range trees {
-		names[i] = tree.Name
-	}
-	return names, err
-}
-
 // Tree returns one journey definition (authentication tree) in PingAM's JSON format.
 func (c *Client) Tree(ctx context.Context, realm, name string) (json.RawMessage, error) {
 	return c.getDocument(ctx, treePath(realm, name))
@@ -195,6 +183,19 @@ func (c *Client) PutWebhookIfMatch(ctx context.Context, realm, name, rev string,
 // DeleteWebhook deletes a webhook.
 func (c *Client) DeleteWebhook(ctx context.Context, realm, name string) error {
 	return c.deleteDocument(ctx, webhookPath(realm, name))
+}
+
+// DeleteWebhookIfMatch is like DeleteWebhook if the webhook has the revision rev. Otherwise it returns an *Error with
+// status 412.
+func (c *Client) DeleteWebhookIfMatch(ctx context.Context, realm, name, rev string) error {
+	return c.writeIfMatch(ctx, http.MethodDelete, webhookPath(realm, name), rev, nil)
+}
+
+// TestWebhook makes the server call a webhook with sample values and the recipient to. If that fails, the *Error has
+// status 502. It requires release 0.5.0.
+func (c *Client) TestWebhook(ctx context.Context, realm, name, to string) error {
+	_, err := c.doChecked(ctx, request{method: http.MethodPost, path: webhookPath(realm, name), query: url.Values{"_action": {"test"}, "to": {to}}, admin: true})
+	return err
 }
 
 const realmsPath = "/json/global-config/realms"

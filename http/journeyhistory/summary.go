@@ -3,6 +3,7 @@ package journeyhistory
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"sojourn/actors/catalog"
@@ -108,7 +109,8 @@ func (h *History) summarizeJourney(t *tree.Tree, parts map[partKey]*decodedPart)
 			set.Nodes[part.config.ID] = part.config
 		}
 	}
-	for id := range t.Nodes {
+	for id, vertex := range t.Nodes {
+		s.UsesProviders = s.UsesProviders || strings.HasPrefix(vertex.Type, "SocialProviderHandlerNode")
 		add(realm.KindNode, string(id))
 		children, _ := tree.Children(set.Nodes[id]) // validation reports a malformed page
 		for _, child := range children {
@@ -128,6 +130,7 @@ func (h *History) summarizeJourney(t *tree.Tree, parts map[partKey]*decodedPart)
 	slices.Sort(s.InnerJourneys)
 	slices.Sort(s.Nodes)
 	s.Scripts = tree.Journey{Tree: t, Nodes: set.Nodes}.ScriptIDs()
+	s.Webhooks = listWebhookCalls(set.Nodes)
 	for _, p := range tree.Validate(set, t.Name, h.types) {
 		if p.Severity == tree.Error {
 			s.Errors++

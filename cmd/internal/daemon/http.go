@@ -263,6 +263,7 @@ func (d *Daemon) newAPIHandler(
 			ProbeURL:           d.probePublicURL,
 			Directories:        directoryTester{defaultTLS: d.clientTLSConfig(), timeout: c.Limits.RequestTime * 3 / 4},
 			CheckProvider:      d.providers.Check,
+			CallWebhook:        d.webhooks.Call,
 			ProviderTrials:     admin.ProviderTrials{Runner: trialRunner{d.dryRunner, d.clock.Now}, Key: c.Secret.Original().Derive(secret.AnswerDigest)},
 			Emails:             emails,
 			CheckScript:        scriptcheck.Checker{Engine: d.scripts}.Check,

@@ -64,6 +64,8 @@ type Config struct {
 	// CheckProvider reads an identity provider's discovery document. invalid is true if the error
 	// proves the provider's settings wrong. The client receives the error's message.
 	CheckProvider func(context.Context, *realm.IdentityProvider) (invalid bool, err error)
+	// CallWebhook makes one attempt to call a stored webhook. The client receives the error's message.
+	CallWebhook func(ctx context.Context, r realm.Name, name string, values map[string]string) error
 	// ProviderTrials runs test logins at identity providers.
 	ProviderTrials ProviderTrials
 	Emails         Emails
@@ -123,6 +125,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 	realmOps = append(realmOps, c.resourceOperations()...)
 	realmOps = append(realmOps, c.configurationOperations()...)
 	realmOps = append(realmOps, c.emailOperations()...)
+	realmOps = append(realmOps, c.webhookTestOperation())
 	realmOps = append(realmOps, c.clientOperations()...)
 	realmOps = append(realmOps, c.logoutOperations()...)
 	realmOps = append(realmOps, c.jobOperations()...)

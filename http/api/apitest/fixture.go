@@ -147,6 +147,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 			DefaultRedirectURI: func() string { return "https://login.example.com/am/XUI/return" },
 			ProbeURL:           func(context.Context, string) error { return nil },
 			CheckProvider:      func(context.Context, *realm.IdentityProvider) (bool, error) { return false, nil },
+			CallWebhook:        func(context.Context, realm.Name, string, map[string]string) error { return realm.ErrNoDocument },
 			CheckScript:        acceptAllScripts, CheckDraft: acceptAllScripts,
 			ProviderTrials: admin.ProviderTrials{Runner: echoTrials{}, Key: []byte("test")},
 			Emails:         admin.Emails{BuiltIn: builtInEmails{}, Host: "login.example.com", LoginPage: loginPage, Delivery: func() wire.EmailDelivery { return wire.DeliveryNone }, User: r.Users.Identity},

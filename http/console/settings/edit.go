@@ -169,7 +169,7 @@ func (e editor) view() editView {
 		if control.Disabled = !e.r.CanConfigure(); !control.Disabled {
 			view.Save.Submit = "Save"
 			if e.setting.AllowedValues == settings.JourneyName {
-				journeys, _ := e.r.Client.TreeNames(e.r.Context(), e.r.RealmPath()) // the suggestions are optional
+				journeys, _ := listLoginJourneys(e.r, control.Value) // the suggestions are optional
 				control.Options = toOptions(journeys)
 			}
 		}

@@ -101,15 +101,27 @@ func readDuration(r *ui.Request, name string, own time.Duration) (json.RawMessag
 	return amjson.Marshal(n)
 }
 
+// listLoginJourneys returns the names of the selected realm's stored journeys with which a login can start. Of those that
+// the sign-in methods provide, most of which sign nobody in, it includes only the current one.
+func listLoginJourneys(r *ui.Request, current string) (names []string, err error) {
+	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath())
+	for _, journey := range index.Journeys {
+		if journey.Enabled && !journey.InnerOnly && (!journey.Provided || journey.Name == current) {
+			names = append(names, journey.Name)
+		}
+	}
+	return names, err
+}
+
 // offerJourneys turns a field into a choice of the realm's journeys.
 func offerJourneys(r *ui.Request, field *ui.Field, isOptional bool) error {
-	names, err := r.Client.TreeNames(r.Context(), r.RealmPath())
+	names, err := listLoginJourneys(r, field.Value)
 	field.Type = ui.Select
 	if isOptional {
 		field.Options = []ui.Option{{Label: "Any journey"}}
 	}
 	if field.Value != "" && !slices.Contains(names, field.Value) {
-		field.Options = append(field.Options, ui.Option{Value: field.Value, Label: field.Value + " (does not exist)"})
+		field.Options = append(field.Options, ui.Option{Value: field.Value, Label: field.Value + " (missing or disabled)"})
 	}
 	field.Options = append(field.Options, toOptions(names)...)
 	return err

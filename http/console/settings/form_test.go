@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/http/api/apitest"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
+	"sojourn/internal/testenv"
 )
 
 const sessions = "/settings/topic?name=sessions"
@@ -30,6 +32,7 @@ func TestIndex(t *testing.T) {
 
 // Each form covers one document, and stores nothing unless a field is changed.
 func TestUntouchedFormsStoreNothing(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "renders many pages")
 	s, chief := newServer(t)
 	s.store(realm.KindSettings, "/", realm.DocumentProvider, `{}`)
 	s.store(realm.KindGlobal, "/", "sojourn", `{"defaults":{"roles":{"readers":["b","a"]}}}`)
@@ -41,8 +44,11 @@ func TestUntouchedFormsStoreNothing(t *testing.T) {
 		documents[setting.Form] = setting.Document
 	}
 	for _, form := range settings.Forms() {
-		for _, path := range []string{"/settings/topic", "/settings/global/topic"} {
-			chief.Get(path+"?name="+string(form.ID)).Submit("Save", nil).Expect(http.StatusOK, "already have these values")
+		chief.Get("/settings/global/topic?name="+string(form.ID)).Submit("Save", nil).Expect(http.StatusOK, "already have these values")
+		if page := chief.Get("/settings/topic?name=" + string(form.ID)); form.ID == "webhook-hosts" {
+			page.Expect(http.StatusNotFound)
+		} else {
+			page.Submit("Save", nil).Expect(http.StatusOK, "already have these values")
 		}
 	}
 }
@@ -69,7 +75,8 @@ func TestFormStoresOnlyChanges(t *testing.T) {
 func TestDefaultJourneyIsAChoice(t *testing.T) {
 	s, chief := newServer(t)
 	s.store(realm.KindSettings, "/", "authentication", `{"core":{"orgConfig":"Gone"}}`)
-	form := chief.Get("/settings/topic?name=default-journey").Expect(http.StatusOK, "Gone (does not exist)")
+	s.store(realm.KindTree, "/", "Staff", apitest.Tree)
+	form := chief.Get("/settings/topic?name=default-journey").Expect(http.StatusOK, "Gone (missing or disabled) Staff")
 	warning := form.Submit("Save", url.Values{"core.orgConfig": {"Other"}}).Expect(http.StatusUnprocessableEntity, `has no journey "Other"`)
 	warning.Submit("Save", url.Values{"core.orgConfig": {"Other"}, "confirm": {"true"}, "postauthprocess.loginFailureUrl": {"https://example.com/"}}).Expect(http.StatusOK)
 	s.wantStored("authentication", `{"core":{"orgConfig":"Other"},"postauthprocess":{"loginFailureUrl":["https://example.com/"]}}`)

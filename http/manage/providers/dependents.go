@@ -2,10 +2,8 @@ package providers
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"sojourn/http/client"
 	"sojourn/http/wire"
@@ -69,25 +67,13 @@ func isLinked(user wire.User, all []Provider, name string) bool {
 
 // FindJourneys returns the names of the realm's journeys that sign users in at an identity provider.
 func FindJourneys(ctx context.Context, c *client.Client, realmPath string) (names []string, err error) {
-	trees, err := c.Trees(ctx, realmPath)
+	index, err := c.JourneyIndex(ctx, realmPath)
 	if err != nil {
 		return nil, fmt.Errorf("list the journeys of realm %s: %w", realmPath, err)
 	}
-	for _, raw := range trees {
-		var journey struct {
-			Name  string `json:"_id"`
-			Nodes map[string]struct {
-				Type string `json:"nodeType"`
-			} `json:"nodes"`
-		}
-		if err := json.Unmarshal(raw, &journey); err != nil {
-			return nil, fmt.Errorf("read a journey of realm %s: %w", realmPath, err)
-		}
-		for _, node := range journey.Nodes {
-			if strings.HasPrefix(node.Type, "SocialProviderHandlerNode") {
-				names = append(names, journey.Name)
-				break
-			}
+	for _, journey := range index.Journeys {
+		if journey.UsesProviders {
+			names = append(names, journey.Name)
 		}
 	}
 	return names, nil
