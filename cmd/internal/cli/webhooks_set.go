@@ -3,19 +3,17 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/net/http/httpguts"
 
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/http/client"
+	"sojourn/http/manage/webhooks"
 	"sojourn/internal/realm"
 )
 
@@ -50,16 +48,8 @@ list and your shell's history.`,
 // webhookChange holds the flags of "webhooks set". A nil field leaves its part unchanged.
 type webhookChange struct {
 	url, method, body *string
-	headers           []webhookHeader
+	headers           []webhooks.Header
 	removeHeaders     []string
-}
-
-type webhookHeader struct{ name, value string }
-
-// parseWebhookHeader parses "NAME: VALUE", and reports whether line has that form.
-func parseWebhookHeader(line string) (webhookHeader, bool) {
-	name, value, found := strings.Cut(strings.TrimSpace(line), ":")
-	return webhookHeader{name: name, value: strings.TrimSpace(value)}, found && httpguts.ValidHeaderFieldName(name)
 }
 
 // addWebhookFlags registers the flags of "webhooks set". The function that it returns reads them and their files.
@@ -96,7 +86,7 @@ func addWebhookFlags(env Env, cmd *cobra.Command) func() (webhookChange, error) 
 			}
 		}
 		for _, line := range *headers {
-			header, ok := parseWebhookHeader(line)
+			header, ok := webhooks.ParseHeader(line)
 			if !ok {
 				return change, command.UsageErrorf("--header: pass a header as 'NAME: VALUE'")
 			}
@@ -107,13 +97,13 @@ func addWebhookFlags(env Env, cmd *cobra.Command) func() (webhookChange, error) 
 }
 
 // readWebhookHeaders reads a file with one header on each line. Its errors do not quote the lines, which are secret.
-func readWebhookHeaders(env Env, file string) (headers []webhookHeader, _ error) {
+func readWebhookHeaders(env Env, file string) (headers []webhooks.Header, _ error) {
 	text, err := readNonEmptyText(env, file)
 	if err != nil {
 		return nil, err
 	}
 	for i, line := range strings.Split(text, "\n") {
-		if header, ok := parseWebhookHeader(line); ok {
+		if header, ok := webhooks.ParseHeader(line); ok {
 			headers = append(headers, header)
 		} else if strings.TrimSpace(line) != "" {
 			return nil, fmt.Errorf(`%s: line %d is not a header such as "Authorization: Bearer TOKEN"`, command.InputName(file), i+1)
@@ -124,51 +114,34 @@ func readWebhookHeaders(env Env, file string) (headers []webhookHeader, _ error)
 
 // store applies the change to the named webhook, or creates it.
 func (change webhookChange) store(ctx context.Context, env Env, c *client.Client, realmPath, name string) error {
-	stored, err := findWebhook(ctx, c, realmPath, name)
-	switch isNew := errors.Is(err, errNoWebhook); {
+	stored, err := webhooks.Find(ctx, c, realmPath, name)
+	switch isNew := errors.Is(err, webhooks.ErrNotFound); {
 	case isNew && change.url == nil:
 		return fmt.Errorf("realm %s has no webhook %q: to create it, pass --url", realmPath, name)
 	case !isNew && err != nil:
 		return err
 	}
-	w := webhook{
-		Name:    name,
-		Method:  *cmp.Or(change.method, &stored.Method),
-		URL:     *cmp.Or(change.url, &stored.URL),
-		Headers: map[string]string{},
-		Body:    *cmp.Or(change.body, &stored.Body),
+	w := webhooks.Webhook{
+		Revision: stored.Revision,
+		Name:     name,
+		Method:   *cmp.Or(change.method, &stored.Method),
+		URL:      *cmp.Or(change.url, &stored.URL),
+		Headers:  map[string]string{},
+		Body:     *cmp.Or(change.body, &stored.Body),
 	}
 	maps.Copy(w.Headers, stored.Headers)
 	for _, header := range change.removeHeaders {
-		if !deleteHeader(w.Headers, header) {
+		if !w.DeleteHeader(header) {
 			return fmt.Errorf("webhook %s has no header %q; \"sojourn webhooks show\" lists its headers", name, header)
 		}
 	}
-	added := map[string]string{}
-	for _, header := range change.headers {
-		deleteHeader(w.Headers, header.name)
-		deleteHeader(added, header.name)
-		added[header.name] = header.value
-	}
-	retained := slices.Sorted(maps.Keys(w.Headers))
-	maps.Copy(w.Headers, added)
-	body, err := json.Marshal(w)
-	if err == nil {
-		err = c.PutWebhookIfMatch(ctx, realmPath, name, stored.Revision, body)
-	}
-	if err != nil {
-		return fmt.Errorf("store webhook %s in realm %s: %w", name, realmPath, err)
+	retained := w.SetHeaders(change.headers)
+	if err := webhooks.Store(ctx, c, realmPath, w); err != nil {
+		return err
 	}
 	reportStored(env, "webhook", name, realmPath, stored.Revision)
-	if w.host() != stored.host() && len(retained) > 0 {
+	if w.Host() != stored.Host() && len(retained) > 0 {
 		fmt.Fprintf(env.Stderr, "warning: the new host also gets these stored headers: %s; to stop that, pass --remove-header\n", command.Printable(strings.Join(retained, ", ")))
 	}
 	return nil
-}
-
-// deleteHeader deletes a header in any letter case, and reports whether there was one.
-func deleteHeader(headers map[string]string, name string) bool {
-	count := len(headers)
-	maps.DeleteFunc(headers, func(other, _ string) bool { return strings.EqualFold(other, name) })
-	return len(headers) < count
 }
