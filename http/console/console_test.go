@@ -23,7 +23,7 @@ import (
 
 // newServer returns the whole console, with an hour of logins and the users anna and annabel.
 func newServer(t *testing.T) *consoletest.Server {
-	s := consoletest.New(t, consoletest.Config{Screens: console.Screens(rand.Reader, consoletest.NoJourneys, consoletest.NewSandbox())})
+	s := consoletest.New(t, consoletest.Config{Screens: console.Screens(rand.Reader, consoletest.NewSandbox())})
 	s.AddLockedUser("anna")
 	s.AddUser("/", "annabel", "")
 	s.AddSampleData("")
@@ -156,7 +156,7 @@ func TestUnavailableHistoryIsNotShownAsEmpty(t *testing.T) {
 
 func TestSearchFindsLoginsWhileUsersAreUnavailable(t *testing.T) {
 	s := consoletest.New(t, consoletest.Config{
-		Screens: console.Screens(rand.Reader, consoletest.NoJourneys, consoletest.NewSandbox()),
+		Screens: console.Screens(rand.Reader, consoletest.NewSandbox()),
 		API: func(c *apitest.Config) { // the viewer's own account stays readable
 			c.API.User = func(_ context.Context, r realm.Name, name string) (identity.Identity, error) {
 				return identity.Identity{Realm: r, Name: name}, nil

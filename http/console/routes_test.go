@@ -37,7 +37,7 @@ type endpoint struct {
 }
 
 func allEndpoints() (endpoints []endpoint) {
-	for _, screen := range console.Screens(rand.Reader, consoletest.NoJourneys, consoletest.NewSandbox()) {
+	for _, screen := range console.Screens(rand.Reader, consoletest.NewSandbox()) {
 		for _, route := range screen.Routes {
 			if route.Get != nil {
 				endpoints = append(endpoints, endpoint{route, http.MethodGet})

@@ -25,12 +25,44 @@ export default async ({ page, open, press, check, api, expect }) => {
 
   await open('/settings?realm=/customers&find=nothing+like+it');
   await check('settings without results');
-  await press('Show all settings');
+  await press('Show all topics');
+  await check('index');
+  await press('Session lifetimes and limits');
+  await page.getByLabel('Maximum session lifetime', { exact: true }).fill('1');
+  await page.getByLabel('Unit of Maximum session lifetime').selectOption('days');
+  await page.getByLabel('Enforce the maximum').check();
+  await press('Save');
+  await shows('session dynamic.maxSessionTime=1440 quotas.iplanet-am-session-enable-session-constraint=ON\n');
+  await check('sessions');
+
+  await open('/groups/add?realm=/customers');
+  await page.getByLabel('Name', { exact: true }).fill('help desk');
+  await press('Add group');
+  await press('Change role and MFA');
+  await page.getByLabel('Support').check();
+  await page.getByLabel('Require multi-factor').check();
+  await check('role and MFA of a group');
+  await press('Save');
+  await shows('Required');
+  await check('group');
+
+  for (const topic of ['Roles by group', 'Default journey', 'Account lockout']) {
+    await open('/settings?realm=/customers');
+    await press(topic);
+    await press('Save');
+    await shows('already have these values');
+    await check(topic);
+  }
+
+  await open('/settings?realm=/customers&find=passkey');
+  await check('search');
+  await open('/settings/all?realm=/customers');
   await press('dynamic.maxIdleTime');
   await page.getByLabel('Value in minutes').fill('15');
   await press('Save');
   await shows('dynamic.maxIdleTime was saved.');
-  await check('settings');
+  await press('All settings');
+  await check('all settings');
   await press('dynamic.maxIdleTime');
   await check('setting');
 

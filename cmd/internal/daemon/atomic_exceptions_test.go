@@ -7,8 +7,6 @@ type exception struct {
 	remains string
 	// wholes match the records of a bulk action. Each may remain too, but only completely.
 	wholes []string
-	// wholeJourneys requires that each new journey among the remains is complete.
-	wholeJourneys bool
 	// duplicates matches what a race may cause twice.
 	duplicates string
 	// varies matches records that a race must change too, but may give another value than a sequence does.
@@ -24,10 +22,9 @@ func (e exception) allowsRemains() bool { return e.remains != "" || len(e.wholes
 // exceptions lists the routes whose change takes several writes and is not finished by a job, or whose races
 // differ from a sequence. The invariants hold for them too. A key can also be one exchange's method and path.
 var exceptions = map[string]exception{
-	// Bulk actions are atomic for each user or journey.
+	// Bulk actions are atomic for each user.
 	"POST /json/realms/{}/users?_action=import": {wholes: []string{`\bida\b|^created token`, `\bigor\b`, `\bines\b`}},
 	"POST /operate/users/import/preview":        {wholes: []string{`\bigor\b`, `\bines\b`}},
-	"POST /operate/providers/add-journeys":      {remains: `^created (tree|node|script|journeyHistory|change) `, wholeJourneys: true},
 
 	// A consent is the user's own decision, and counts even if the application never gets its code. Of two
 	// equal consents, users see and revoke one.
@@ -51,6 +48,8 @@ var exceptions = map[string]exception{
 	},
 	// Both requests may activate the same generation, of all keys or of some.
 	"POST /json/global-config/sojourn/keys?_action=rotate": {merges: true, varies: `^created keys `},
+	"POST /operate/keys/rotate":                            {merges: true, varies: `^created keys `},
+	"POST /operate/keys/revoke":                            {merges: true, varies: `^created keys `},
 	// In a sequence, the second request has a revoked client-side token. In a race it gets further: it queues
 	// another cleanup, or its old password counts as a wrong one.
 	"POST /json/realms/root/users/cleo?_action=logoutOthers":   {duplicates: `^created token 24 `},
@@ -99,6 +98,9 @@ var routesWithoutSuccess = []string{
 	"POST /operate/directory/edit",
 	// This needs a network, and stores nothing.
 	"POST /json/realms/{}/realm-config/publicUrls/{}?_action=test",
+	// These need the receiver of a webhook, and store nothing.
+	"POST /json/realms/{}/realm-config/webhooks/{}?_action=test",
+	"POST /operate/webhooks/test",
 	// These need an identity provider. The first continues a login, and the second stores nothing.
 	"POST /XUI/return",
 	"POST /operate/providers/test",

@@ -23,7 +23,7 @@ func listForms() map[route]bool {
 	for _, path := range page.Paths() {
 		forms[route{method: http.MethodPost, path: path}] = true
 	}
-	for _, screen := range console.Screens(nil, nil, nil) {
+	for _, screen := range console.Screens(nil, nil) {
 		for _, r := range screen.Routes {
 			if r.Post != nil {
 				forms[route{method: http.MethodPost, path: ui.Path + r.Path}] = true

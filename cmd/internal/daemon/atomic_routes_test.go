@@ -241,11 +241,7 @@ func (x *experiment) inspect(circumstance string) storeState {
 		return x.before
 	}
 	state := readState(x.t, x.m)
-	violations := state.findViolations()
-	if x.allowed.wholeJourneys {
-		violations = append(violations, state.findPartialJourneys(x.before)...)
-	}
-	for _, violation := range violations {
+	for _, violation := range state.findViolations() {
 		x.errorf("%s: %s", circumstance, violation)
 	}
 	return state

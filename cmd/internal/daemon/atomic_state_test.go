@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/tree"
 	"sojourn/cts/session"
 	"sojourn/cts/token"
 	"sojourn/http/changelog"
@@ -230,29 +229,4 @@ func (s storeState) findViolations() (violations []string) {
 		}
 	}
 	return violations
-}
-
-// findPartialJourneys describes the new journeys that lack a node or their version, and the new nodes and
-// scripts that nothing uses.
-func (s storeState) findPartialJourneys(before storeState) (problems []string) {
-	has := func(state storeState, kind realm.DocumentKind, r realm.Name, id string) bool {
-		return state.records[fmt.Sprintf("%s %s %s", kind, r, id)] != ""
-	}
-	for _, d := range s.documents {
-		usesIt := func(other realm.Document) bool {
-			return journeyhistory.IsPart(other.Kind) && other.ID != d.ID && bytes.Contains(other.Body, []byte(d.ID))
-		}
-		switch {
-		case has(before, d.Kind, d.Realm, d.ID):
-		case d.Kind == realm.KindTree:
-			for id := range must(tree.DecodeTree(d.ID, d.Body)).Nodes {
-				if !has(s, realm.KindNode, d.Realm, string(id)) || !has(s, journeyhistory.Kind, d.Realm, d.ID+"/1") {
-					problems = append(problems, fmt.Sprintf("the journey %s lacks the node %s or its version", d.ID, id))
-				}
-			}
-		case journeyhistory.IsPart(d.Kind) && !slices.ContainsFunc(s.documents, usesIt):
-			problems = append(problems, fmt.Sprintf("no journey uses the %s %s", d.Kind, d.ID))
-		}
-	}
-	return problems
 }

@@ -18,7 +18,6 @@ import (
 	"sojourn/actors/node"
 	"sojourn/actors/nodes"
 	"sojourn/actors/script/scriptcheck"
-	"sojourn/cmd/internal/builtin"
 	"sojourn/cmd/internal/config"
 	"sojourn/cmd/internal/daemon/logins"
 	"sojourn/cmd/internal/secret"
@@ -70,7 +69,7 @@ func (d *Daemon) serverConfig(
 	}
 	forward := handler.MountPage(api.AllRealms, guard.Serve)
 	sandbox := journeytest.NewRunner(d.scripts.Run, c.Limits.RequestTime/2) // the rest of the time is for API calls
-	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), LoginPreview: pages.RenderPreview}, rand.Reader, builtin.LoadJourneys, sandbox)
+	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), LoginPreview: pages.RenderPreview}, rand.Reader, sandbox)
 	if err != nil {
 		return server.Config{}, err
 	}

@@ -25,6 +25,7 @@ func Files() fs.FS { return files }
 func Screen() ui.Screen {
 	return ui.Screen{Tab: "Cluster", Files: []fs.FS{files}, Routes: []ui.Route{
 		{Path: "/cluster", Get: showCluster, Role: realm.Reader, Global: true},
+		{Path: "/cluster/backup", Get: showBackup, Role: realm.Administrator, Global: true},
 		{Path: "/cluster/remove", Get: removeMember, Post: removeMember, Role: realm.Administrator, Global: true},
 	}}
 }

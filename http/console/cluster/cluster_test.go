@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"sojourn/http/console/cluster"
 	"sojourn/http/console/consoletest"
@@ -47,4 +48,11 @@ func TestRemoveMember(t *testing.T) {
 	chief.Get("/cluster/remove?id=unknown").Expect(http.StatusNotFound)
 	chief.Get("/cluster/remove?id=id-m3").Expect(http.StatusOK, "Remove m3 from the cluster?", "left with 2 members. Of its 2 voters, 2 must be reachable.").
 		Submit("Remove member", nil).Expect(http.StatusOK, "m3 was removed from the cluster.", "sojourn members remove id-m3", "Members 2 ")
+}
+
+func TestBackupNeedsARecentLogin(t *testing.T) {
+	s := newServer(t, "")
+	s.SignIn("/", "chief").Get("/cluster/backup").Expect(http.StatusOK, "Download a backup")
+	s.Realms["/"].Administrators.MaxAuthAge = time.Nanosecond
+	s.SignIn("/", "chief").Get("/cluster/backup").Expect(http.StatusForbidden, "Sign in again")
 }

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"sojourn/actors/script/machine"
-	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/api/apitest"
 	"sojourn/http/console/ui"
@@ -154,6 +153,3 @@ func NewSandbox() *journeytest.Runner {
 	limits.Time = time.Minute // the CPU time of the whole process counts, including that of parallel tests
 	return journeytest.NewRunner(limits.Run, time.Hour)
 }
-
-// NoJourneys implements journeys.LoadBuiltIn, and returns no journeys.
-func NoJourneys(...string) (tree.Export, error) { return tree.Export{}, nil }

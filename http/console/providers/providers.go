@@ -12,7 +12,6 @@ import (
 	"slices"
 
 	"sojourn/http/console/ui"
-	"sojourn/http/manage/journeys"
 	"sojourn/http/manage/providers"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -22,7 +21,7 @@ import (
 var files embed.FS
 
 // Screen returns the screen for identity providers.
-func Screen(loadJourneys journeys.LoadBuiltIn) ui.Screen {
+func Screen() ui.Screen {
 	const role = realm.Administrator
 	return ui.Screen{
 		Tab: "Providers", Files: []fs.FS{files},
@@ -31,7 +30,6 @@ func Screen(loadJourneys journeys.LoadBuiltIn) ui.Screen {
 			{Path: "/providers", Get: showList, Role: role},
 			{Path: "/providers/add", Get: choosePreset, Role: role},
 			{Path: "/providers/add", Params: []string{"type"}, Get: add, Post: add, Role: role},
-			{Path: "/providers/add-journeys", Post: addJourneys(loadJourneys), Role: role},
 			{Path: "/providers/show", Get: withProvider(show), Role: role},
 			{Path: "/providers/edit", Get: withProvider(edit), Post: withProvider(edit), Role: role},
 			{Path: "/providers/check", Post: withProvider(check), Role: role},
@@ -82,20 +80,25 @@ func listAllowed(p providers.Provider) []string {
 
 // usage describes how a realm uses its identity providers, for the list page and the details page.
 type usage struct {
-	RedirectURI string // the server's, which applies unless a provider has its own
-	Journeys    []string
-	// AddJourney is the command that adds the built-in journeys for identity providers.
-	AddJourney string
+	RedirectURI  string // the server's, which applies unless a provider has its own
+	Journeys     []string
+	isSwitchedOn bool // the sign-in method for identity providers
 }
 
 // IsOffered reports whether a journey lets users sign in with an identity provider. The built-in inner
 // journey ConfirmIdentity only confirms who a linked user is.
 func (u usage) IsOffered() bool {
-	return slices.ContainsFunc(u.Journeys, func(name string) bool { return name != "ConfirmIdentity" })
+	return u.isSwitchedOn || slices.ContainsFunc(u.Journeys, func(name string) bool { return name != "ConfirmIdentity" })
 }
 
 func loadUsage(r *ui.Request) (u usage, err error) {
-	u.AddJourney = addJourneysCommand(r)
+	methods, err := r.Client.SignInMethods(r.Context(), r.RealmPath())
+	if err != nil {
+		return u, err
+	}
+	u.isSwitchedOn = slices.ContainsFunc(methods, func(m wire.SignInMethod) bool {
+		return m.Enabled && m.Name == realm.SignInMethods()[realm.MethodProviders].Name
+	})
 	if u.RedirectURI, err = r.Client.ProviderRedirect(r.Context(), r.RealmPath()); err != nil {
 		return u, err
 	}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"sojourn/actors/tree"
 	"sojourn/http/api/apitest"
 	"sojourn/http/console/consoletest"
 	"sojourn/http/console/providers"
@@ -26,7 +25,7 @@ const (
 )
 
 func newServer(t testing.TB) (*consoletest.Server, *consoletest.Browser) {
-	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{providers.Screen(loadProviderJourney)}, API: func(c *apitest.Config) {
+	s := consoletest.New(t, consoletest.Config{Screens: []ui.Screen{providers.Screen()}, API: func(c *apitest.Config) {
 		c.Admin.CheckProvider = func(_ context.Context, p *realm.IdentityProvider) (bool, error) {
 			if issuer, found := strings.CutSuffix(p.Issuer, "/"); found {
 				return true, fmt.Errorf("the discovery document has the issuer %q", issuer)
@@ -55,7 +54,7 @@ func stored(t *testing.T, s *consoletest.Server, name string) *realm.IdentityPro
 func TestAddAndEdit(t *testing.T) {
 	s, b := newServer(t)
 	b.Get("/providers").Expect(http.StatusOK, "No identity providers yet")
-	added := addOffice(b, "office").Expect(http.StatusOK, "https://login.example.com/am/XUI/return", "sojourn journeys add providers",
+	added := addOffice(b, "office").Expect(http.StatusOK, "https://login.example.com/am/XUI/return",
 		"sojourn providers add office --type oidc --issuer https://idp.example.com --client-id shop --client-secret-file -")
 	addOffice(b, "office").Expect(http.StatusBadRequest, "already has an identity provider with this name")
 
@@ -172,25 +171,12 @@ func BenchmarkList(b *testing.B) {
 	}
 }
 
-func TestAddBuiltInJourneys(t *testing.T) {
-	const notOffered, button = "does not offer identity providers yet", "Add the built-in journeys"
+func TestWarnsUntilTheSignInMethodIsOn(t *testing.T) {
+	const notOffered = "does not offer identity providers yet"
 	s, b := newServer(t)
-	page := addOffice(b, "office").Expect(http.StatusOK, notOffered)
-	s.Service.RealmsDir = "realms"
-	if text := b.Get("/providers").Expect(http.StatusOK, notOffered, "realms directory").Text(); strings.Contains(text, button) {
-		t.Errorf("a realm that is managed from files offers the form: %s", text)
-	}
-	s.Service.RealmsDir = ""
-	if text := page.Submit(button, nil).Expect(http.StatusOK, "Added 1 journey: Provider.").Text(); strings.Contains(text, notOffered) {
+	addOffice(b, "office").Expect(http.StatusOK, notOffered, "Sign-in methods")
+	s.Realms["/"].SignIn[realm.MethodProviders] = realm.Enabled
+	if text := b.Get("/providers").Expect(http.StatusOK).Text(); strings.Contains(text, notOffered) {
 		t.Errorf("the warning remains: %s", text)
 	}
-	page.Submit(button, nil).Expect(http.StatusOK, "nothing was changed")
-}
-
-// loadProviderJourney implements journeys.LoadBuiltIn with one journey that uses identity providers.
-func loadProviderJourney(...string) (tree.Export, error) {
-	const nodeType = "SocialProviderHandlerNodeV2"
-	graph := strings.NewReplacer(`{"entryNodeId"`, `{"_id":"Provider","entryNodeId"`, "DataStoreDecisionNode", nodeType,
-		`"true"`, `"ACCOUNT_EXISTS"`, `"false"`, `"NO_ACCOUNT"`).Replace(apitest.Tree)
-	return tree.DecodeExport(fmt.Appendf(nil, `{"tree":%s,"nodes":{%q:{"_id":%[2]q,"_type":{"_id":%q}}}}`, graph, apitest.NodeID, nodeType))
 }

@@ -1,4 +1,4 @@
-// Package search is the console's search for users and logins.
+// Package search is the console's search for users, logins, applications, groups, journeys and settings.
 package search
 
 import (
@@ -37,6 +37,7 @@ type searchResults struct {
 	Hidden     map[string]string // other search parameters, which the time range form keeps as hidden fields
 	Since      string            // start of the time range, formatted for a datetime-local input
 	Until      string
+	Objects    []section
 	Users      []users.Summary
 	Logins     logins.Table
 }
@@ -62,8 +63,8 @@ const (
 // maxSearchLogins limits the number of logins in a search result.
 const maxSearchLogins = 200
 
-// showSearch shows the logins and users that match the query. If the query is only a term that is
-// exactly one user's name, it redirects to that user's page. Logins are shown even if users cannot
+// showSearch shows the logins, users and objects that match the query. If the query is only a term that is
+// the name of one user and of nothing else, it redirects to that user's page. Logins are shown even if users cannot
 // be searched, and the redirect works even if logins cannot be searched.
 func showSearch(r *ui.Request) (err error) {
 	query, term := r.Raw.HTTP.URL.Query(), strings.TrimSpace(r.Query(paramText))
@@ -86,12 +87,23 @@ func showSearch(r *ui.Request) (err error) {
 			page.Alert = "Users could not be searched. " + r.Explain(err).Message
 		}
 		unfiltered := q.Since.IsZero() && q.Until.IsZero() && q.Tree == "" && !q.Failed
-		if exactMatches == 1 && unfiltered && !query.Has(paramAll) {
+		if unfiltered {
+			var problems []string
+			results.Objects, problems = findObjects(r, term)
+			page.Alert = strings.TrimSpace(page.Alert + " " + strings.Join(problems, " "))
+		}
+		if len(results.Objects) > 0 {
+			page.Title = "Results for “" + term + "”"
+		}
+		if exactMatches == 1 && unfiltered && !query.Has(paramAll) && !hasTitle(results.Objects, term) {
 			return r.Redirect(r.URL("", "user", results.Users[0].Name, "realm", results.Users[0].Realm), ui.Notice{})
 		}
 	}
-	if loginsErr != nil {
+	if loginsErr != nil && len(results.Objects) == 0 {
 		return loginsErr
+	}
+	if loginsErr != nil {
+		page.Alert = strings.TrimSpace(page.Alert + " Logins could not be searched. " + r.Explain(loginsErr).Message)
 	}
 	results.fillTimeRanges(query, q, r.Now())
 	return r.Render(page)

@@ -8,9 +8,6 @@ import (
 	"sojourn/internal/realm/settings"
 )
 
-// Topic is an entry of the index: a form, another screen or a single setting.
-type Topic struct{ Title, Summary, URL string }
-
 // otherScreen is a screen that the index lists after the forms.
 type otherScreen struct {
 	title, summary, path string
@@ -23,6 +20,9 @@ func otherScreens() []otherScreen {
 	return []otherScreen{
 		{path: "/sign-in", title: "Sign-in methods and MFA", summary: "Passkeys, authenticator apps (TOTP, 2FA), emailed codes, registration and password reset."},
 		{path: "/branding/emails/server", title: "SMTP server", summary: "The mail server that sends all emails.", isGlobal: true},
+		{path: "/webhooks", title: "Webhooks", summary: "HTTP requests that report logouts, or send SMS text messages and push notifications."},
+		{path: "/keys", title: "Key rotation", summary: "Rotate or revoke the signing and encryption keys of sessions and tokens (JWKS).", isGlobal: true},
+		{path: "/cluster/backup", title: "Backup", summary: "Download a backup of all users and configuration.", isGlobal: true},
 	}
 }
 
@@ -31,7 +31,7 @@ type indexView struct {
 	Global   bool
 	Sections []ui.Link
 	Search   string
-	Topics   []Topic
+	Topics   []ui.Entry
 	// Matches has the settings that the search finds. It is nil if there are none.
 	Matches     *group
 	Ineffective []ineffective
@@ -63,8 +63,8 @@ func (s scope) index(r *ui.Request) error {
 }
 
 // findTopics returns the forms and screens that match a search. A form also matches by the titles of its settings.
-func (s scope) findTopics(r *ui.Request, search string) (topics []Topic) {
-	add := func(topic Topic, titles ...string) {
+func (s scope) findTopics(r *ui.Request, search string) (topics []ui.Entry) {
+	add := func(topic ui.Entry, titles ...string) {
 		if containsWords(search, append(titles, topic.Title, topic.Summary)...) {
 			topics = append(topics, topic)
 		}
@@ -75,16 +75,28 @@ func (s scope) findTopics(r *ui.Request, search string) (topics []Topic) {
 	}
 	for _, form := range settings.Forms() {
 		if titles[form.ID] != nil {
-			add(Topic{Title: form.Title, Summary: form.Summary, URL: r.URL(s.formPath(), "name", string(form.ID))}, titles[form.ID]...)
+			add(ui.Entry{Title: form.Title, Summary: form.Summary, URL: r.URL(s.formPath(), "name", string(form.ID))}, titles[form.ID]...)
 		}
 	}
 	for _, screen := range otherScreens() {
 		if screen.isGlobal && r.SeesCluster() || !screen.isGlobal && !s.global {
-			add(Topic{Title: screen.title, Summary: screen.summary, URL: r.URL(screen.path)})
+			add(ui.Entry{Title: screen.title, Summary: screen.summary, URL: r.URL(screen.path)})
 		}
 	}
-	add(Topic{Title: "All settings", Summary: "Each one under its key, starting with those that differ from the default.", URL: r.URL(s.listPath())})
+	add(ui.Entry{Title: "All settings", Summary: "Each one under its key, starting with those that differ from the default.", URL: r.URL(s.listPath())})
 	return topics
+}
+
+// Find returns the selected realm's topics that match a search, and then its settings whose key does.
+func Find(r *ui.Request, search string) []ui.Entry {
+	var s scope
+	entries := s.findTopics(r, search)
+	for _, d := range s.definitions() {
+		if !d.Ignored && containsWords(search, d.Path) {
+			entries = append(entries, ui.Entry{Title: d.Path, Summary: d.Title, URL: s.settingURL(r, d)})
+		}
+	}
+	return entries
 }
 
 // containsWords reports whether each word of search is in one of the texts, ignoring case.

@@ -35,6 +35,8 @@
 //     and calls Form.Merge. A confirmation has only the revision, so that any change refuses it.
 //   - An expired session. The console holds the input of any form while the viewer signs in (unsent.go).
 //
+// A form that changes settings calls Form.SaveSettings, which asks for confirmation before a lockout.
+//
 // In a screen's template, dot is a View. The shared templates are in parts.html, and console.css
 // describes the shared classes.
 package ui

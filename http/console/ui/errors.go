@@ -51,14 +51,12 @@ func (r *Request) Explain(err error) *Error {
 	var status int
 	var message string
 	var cause wire.Cause
+	var needsNewLogin bool
 	if response, ok := errors.AsType[*client.Error](err); ok {
 		status = response.Status
 		message = response.Message
 		cause = response.Cause()
-		if response.NeedsNewLogin() {
-			r.needsNewLogin = true
-			return &Error{Status: status, Title: "Confirm that it is you", Message: "This action requires a recent sign-in."}
-		}
+		needsNewLogin = response.NeedsNewLogin()
 	} else if errors.Is(err, context.DeadlineExceeded) {
 		status = http.StatusServiceUnavailable
 	} else {
@@ -66,6 +64,11 @@ func (r *Request) Explain(err error) *Error {
 		status = apiErr.Status
 		message = apiErr.Message
 		cause = apiErr.Cause
+		needsNewLogin = wire.AsksForNewLogin(apiErr.Detail)
+	}
+	if needsNewLogin {
+		r.needsNewLogin = true
+		return &Error{Status: status, Title: "Confirm that it is you", Message: "This action requires a recent sign-in."}
 	}
 	return &Error{Status: status, Title: errorTitle(status), Message: r.errorMessage(status, message), Cause: cause}
 }

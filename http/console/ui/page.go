@@ -69,6 +69,9 @@ type Link struct {
 	Current   bool
 }
 
+// Entry is a link with a description, in an index or among search results.
+type Entry struct{ Title, Summary, URL string }
+
 var errRender = errors.New("render a console page")
 
 // Render responds with page. If its status is 401, it asks the viewer to sign in instead.

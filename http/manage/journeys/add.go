@@ -10,10 +10,6 @@ import (
 	"sojourn/http/client"
 )
 
-// LoadBuiltIn returns the journeys in the named built-in files, such as "login", and the inner journeys
-// that they call, in the order in which to store them.
-type LoadBuiltIn func(names ...string) (tree.Export, error)
-
 // Addition reports what AddMissing did with one journey.
 type Addition struct {
 	Name string
