@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"sojourn/internal/realm"
 	"sojourn/internal/users/argon2"
 )
 
