@@ -19,6 +19,8 @@ const (
 	FeatureSignInMethods Feature = 10
 	// FeatureStoredHosts applies the public URL and the LDAP directories that are stored in the cluster.
 	FeatureStoredHosts Feature = 10
+	// FeatureForwardAuthApps applies the access rules of stored forward auth applications.
+	FeatureForwardAuthApps Feature = 10
 )
 
 // The releases that introduced OldestProtocol and Protocol.

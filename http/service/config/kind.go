@@ -153,7 +153,7 @@ func Kinds() Table {
 			Secrets: fixedSecrets("advancedOAuth2ClientConfig.customProperties", "signEncOAuth2ClientConfig.jwkSet"),
 		},
 		{
-			Name: realm.KindForwardAuthApp, Noun: "forward auth application", InFiles: true, GrantsLogin: true, Form: forwardAuthForm(),
+			Name: realm.KindForwardAuthApp, Noun: "forward auth application", InFiles: true, GrantsLogin: true, Feature: placement.FeatureForwardAuthApps, Form: forwardAuthForm(),
 			Resource: Resource{Path: "forwardAuthApps", Title: "Forward Auth Applications"},
 			Prepare:  prepareForwardAuthApp, Groups: forwardAuthGroups,
 		},

@@ -26,8 +26,8 @@ func (tx *Tx) checkWritable() error {
 func (tx *Tx) check(ctx context.Context) (refusals Refusals, err error) {
 	for _, w := range tx.writes {
 		if kind := tx.service.Kinds.Of(w.Kind); w.After != nil && kind.Feature != 0 && !tx.service.Supports(kind.Feature) {
-			refusals.add(w, &service.ConflictError{Reason: fmt.Sprintf("The %s cannot be stored yet, because members of release %s would ignore it: "+
-				"finish the upgrade, or use the configuration file", kind.Noun, placement.PreviousRelease)})
+			const reason = "The %s cannot be stored yet, because members of release %s would ignore it: finish the upgrade first"
+			refusals.add(w, &service.ConflictError{Reason: fmt.Sprintf(reason, kind.Noun, placement.PreviousRelease)})
 		}
 	}
 	if tx.isRestore {
