@@ -150,10 +150,7 @@ func (c Cookies) Reach(host, loginHost string) bool {
 	if len(c.Domains) == 0 {
 		return host == loginHost
 	}
-	return slices.ContainsFunc(c.Domains, func(domain string) bool {
-		domain = strings.ToLower(strings.TrimPrefix(domain, "."))
-		return host == domain || strings.HasSuffix(host, "."+domain)
-	})
+	return CookieDomainsCover(c.Domains, host)
 }
 
 // CookieRequirements lists the attributes that a cookie must have because of its name prefix.

@@ -1,6 +1,7 @@
 package applications
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"net/url"
@@ -69,6 +70,22 @@ func showList(r *ui.Request) error {
 		command = append(command, "--search", view.Search)
 	}
 	return r.Render(ui.Page{Title: "Applications", Template: "list", Data: view, Commands: []string{r.Command(command...)}})
+}
+
+// Find returns up to limit OAuth clients that match a search, and then the forward auth applications that do.
+func Find(r *ui.Request, search string, limit int) (results []ui.Entry, err error) {
+	page, err := r.Client.OAuthClientStatuses(r.Context(), r.RealmPath(), client.ClientQuery{Search: search, Limit: limit})
+	if err != nil {
+		return nil, err
+	}
+	for _, app := range page.Clients {
+		results = append(results, ui.Entry{Title: app.Name, Summary: app.URL, URL: r.URL(viewPath, "name", app.ID)})
+	}
+	proxied, _, err := listProxied(r, search)
+	for _, app := range proxied {
+		results = append(results, ui.Entry{Title: cmp.Or(app.Name, app.ID), Summary: app.URL, URL: r.URL(proxiedPath, "name", app.ID)})
+	}
+	return results, err
 }
 
 func newRow(r *ui.Request, status clientstatus.Status) row {

@@ -17,9 +17,9 @@ import (
 //go:embed *.html *.css *.js
 var files embed.FS
 
-// PublicURLScreen returns the screen for the public URL and the cookie domains. It has no tab.
+// PublicURLScreen returns the screen for the public URL and the cookie domains.
 func PublicURLScreen() ui.Screen {
-	return ui.Screen{Files: []fs.FS{files}, Routes: []ui.Route{
+	return ui.Screen{ParentTab: "Settings", Files: []fs.FS{files}, Routes: []ui.Route{
 		{Path: publicURLPath, Get: editPublicURL, Post: editPublicURL, Role: realm.Administrator, Global: true},
 	}}
 }
@@ -27,7 +27,7 @@ func PublicURLScreen() ui.Screen {
 // DirectoryScreen returns the screen for a realm's LDAP directory.
 func DirectoryScreen() ui.Screen {
 	const role = realm.Administrator
-	return ui.Screen{Tab: "Directory", Files: []fs.FS{files}, Routes: []ui.Route{
+	return ui.Screen{ParentTab: "Users", Files: []fs.FS{files}, Routes: []ui.Route{
 		{Path: directoryPath, Get: showDirectory, Role: role, Global: true},
 		{Path: directoryPath + "/edit", Get: editDirectory, Post: editDirectory, Role: role, Global: true},
 		{Path: directoryPath + "/remove", Get: removeDirectory, Post: removeDirectory, Role: role, Global: true},

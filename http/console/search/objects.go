@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"sojourn/http/client"
+	"sojourn/http/console/applications"
 	"sojourn/http/console/settings"
 	"sojourn/http/console/ui"
 	"sojourn/internal/realm"
@@ -28,7 +29,7 @@ func findObjects(r *ui.Request, term string) (sections []section, problems []str
 		role    realm.Role
 		find    func(*ui.Request, string) ([]ui.Entry, error)
 	}{
-		{heading: "Applications", role: realm.Administrator, find: findApplications},
+		{heading: "Applications", role: realm.Administrator, find: func(r *ui.Request, term string) ([]ui.Entry, error) { return applications.Find(r, term, maxObjects+1) }},
 		{heading: "Groups", role: realm.Reader, find: findGroups},
 		{heading: "Journeys", role: realm.Administrator, find: findJourneys},
 		{heading: "Settings", role: realm.Administrator, find: func(r *ui.Request, term string) ([]ui.Entry, error) { return settings.Find(r, term), nil }},
@@ -53,14 +54,6 @@ func hasTitle(sections []section, title string) bool {
 	return slices.ContainsFunc(sections, func(s section) bool {
 		return slices.ContainsFunc(s.Results, func(e ui.Entry) bool { return strings.EqualFold(e.Title, title) })
 	})
-}
-
-func findApplications(r *ui.Request, term string) (results []ui.Entry, err error) {
-	page, err := r.Client.OAuthClientStatuses(r.Context(), r.RealmPath(), client.ClientQuery{Search: term, Limit: maxObjects + 1})
-	for _, app := range page.Clients {
-		results = append(results, ui.Entry{Title: app.Name, Summary: app.URL, URL: r.URL("/applications/view", "name", app.ID)})
-	}
-	return results, err
 }
 
 func findGroups(r *ui.Request, term string) (results []ui.Entry, err error) {

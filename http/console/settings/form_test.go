@@ -20,7 +20,7 @@ func TestIndex(t *testing.T) {
 	if text := chief.Get("/settings").Expect(http.StatusOK, "Password policy", "All settings").Text(); strings.Contains(text, "core.orgConfig") {
 		t.Errorf("the index lists keys: %s", text)
 	}
-	for search, want := range map[string]string{"passkey": "Sign-in methods and MFA", "SMTP": "SMTP server", "ldap": "Roles by group", "idle+timeout": "Session lifetimes"} {
+	for search, want := range map[string]string{"passkey": "Sign-in methods and MFA", "SMTP": "SMTP server", "ldap": "LDAP directory", "idle+timeout": "Session lifetimes"} {
 		if text := chief.Get("/settings?find="+search).Expect(http.StatusOK, want).Text(); strings.Contains(text, "Password policy") {
 			t.Errorf("the search for %s finds too much: %s", search, text)
 		}

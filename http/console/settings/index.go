@@ -20,6 +20,8 @@ func otherScreens() []otherScreen {
 	return []otherScreen{
 		{path: "/sign-in", title: "Sign-in methods and MFA", summary: "Passkeys, authenticator apps (TOTP, 2FA), emailed codes, registration and password reset."},
 		{path: "/branding/emails/server", title: "SMTP server", summary: "The mail server that sends all emails.", isGlobal: true},
+		{path: "/public-url", title: "Public URL", summary: "The URL at which users reach this server, and the cookie domains.", isGlobal: true},
+		{path: "/directory", title: "LDAP directory", summary: "Sign in the users of Active Directory or another LDAP server.", isGlobal: true},
 		{path: "/webhooks", title: "Webhooks", summary: "HTTP requests that report logouts, or send SMS text messages and push notifications."},
 		{path: "/keys", title: "Key rotation", summary: "Rotate or revoke the signing and encryption keys of sessions and tokens (JWKS).", isGlobal: true},
 		{path: "/cluster/backup", title: "Backup", summary: "Download a backup of all users and configuration.", isGlobal: true},

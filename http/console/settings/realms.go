@@ -155,6 +155,7 @@ func countContents(contents wire.RealmContents) (phrases []string) {
 	}{
 		{realm.KindGroup, "group"},
 		{realm.KindClient, "application"},
+		{realm.KindForwardAuthApp, "forward auth application"},
 		{realm.KindIdentityProvider, "identity provider"},
 		{realm.KindTree, "journey"},
 		{realm.KindScript, "script"},
