@@ -58,9 +58,7 @@ func usedCPU(b *testing.B) time.Duration {
 // storeManyClients adds OAuth clients with logos, and one forward auth application for every hundred of them.
 func storeManyClients(b *testing.B, m *member, total int) {
 	c := m.operatorClient(b)
-	if _, err := clients.EnsureOpenIDProvider(b.Context(), c, "/", true); err != nil {
-		b.Fatal(err)
-	}
+	m.request(b, http.MethodPut, "/json/realm-config/services/"+realm.DocumentProvider, strings.NewReader("{}"), m.operatorHeader()...)
 	logo := "data:image/png;base64," + strings.Repeat("AAAA", 1000)
 	for i := range total {
 		body := fmt.Sprintf(`{"_id":"app%d","coreOAuth2ClientConfig":{"clientName":["Application %[1]d"],"redirectionUris":["https://app%[1]d.example.com/"],
