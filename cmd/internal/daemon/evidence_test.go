@@ -84,8 +84,11 @@ func TestSessionOfAnotherUserIsNoRecentLogin(t *testing.T) {
 	t.Parallel()
 	s, _ := newPrintingServer(t, nil)
 	_, cookie := s.loginWithCookie("ann")
-	step := s.begin("Remember&requireMfa=true", "Cookie", cookie+"; iPlanetDirectoryPro="+s.token())
-	wantResponse(t, "enrollment with a cookie", step, http.StatusOK, `"PasswordCallback"`)
+	cookies := []string{"Cookie", cookie + "; iPlanetDirectoryPro=" + s.token()}
+	for kind, option := range map[string]string{"a passkey": "0", "an app": "1"} {
+		step := s.fill(s.begin("Remember&requireMfa=true", cookies...), []string{option}, cookies...)
+		wantResponse(t, "enrollment of "+kind+" with a cookie", step, http.StatusOK, `"PasswordCallback"`)
+	}
 }
 
 func TestRemovedAuthenticatorNoLongerCounts(t *testing.T) {
