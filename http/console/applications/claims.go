@@ -75,9 +75,14 @@ func defaultPreviewUser(r *ui.Request) string {
 
 func newClaimForm() ui.Form {
 	sources := []ui.Option{
-		{Value: realm.SourceUsername, Label: "User name"}, {Value: realm.SourceID, Label: "User ID"}, {Value: realm.SourceGroups, Label: "Groups"},
-		{Value: "mail", Label: "Verified email address"}, {Value: "cn", Label: "Full name"}, {Value: "givenName", Label: "First name"},
-		{Value: "sn", Label: "Last name"}, {Value: "telephoneNumber", Label: "Phone number"},
+		{Value: realm.SourceUsername, Label: "User name"},
+		{Value: realm.SourceID, Label: "User ID"},
+		{Value: realm.SourceGroups, Label: "Groups"},
+		{Value: "mail", Label: "Verified email address"},
+		{Value: "cn", Label: "Full name"},
+		{Value: "givenName", Label: "First name"},
+		{Value: "sn", Label: "Last name"},
+		{Value: "telephoneNumber", Label: "Phone number"},
 	}
 	return ui.Form{Submit: "Add claim", Fields: []ui.Field{
 		{Name: "claim", Label: "Claim", Required: true, Code: true, Placeholder: "department", Help: "The name that the application reads. It replaces a claim of the same name."},
