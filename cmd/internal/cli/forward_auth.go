@@ -105,14 +105,18 @@ func newForwardAuthConfigCommand(env Env, member *command.Member) *cobra.Command
 	cmd := &cobra.Command{Use: "config ID", Short: "Print the proxy's configuration for an application", Args: command.RequireArgs("ID")}
 	fs := cmd.Flags()
 	proxyName := fs.String("proxy", "nginx", "`name` of the reverse proxy: nginx, caddy or traefik")
-	sojourn := fs.String("sojourn", "http://127.0.0.1:8080/am", "`URL` at which the proxy reaches a member or a balancer")
+	sojourn := fs.String("sojourn", "http://127.0.0.1:8080/am", "`URL` at which the proxy reaches a member or a TCP balancer")
 	backend := fs.String("backend", proxyconfig.DefaultBackend, "`URL` at which the proxy reaches the application")
-	cmd.RunE = runOnFound(member, findForwardAuthApp, func(_ context.Context, _ *client.Client, realmPath string, app wire.ForwardAuthApp) error {
+	cmd.RunE = runOnFound(member, findForwardAuthApp, func(ctx context.Context, c *client.Client, realmPath string, app wire.ForwardAuthApp) error {
 		proxy, err := proxyconfig.Find(*proxyName)
 		if err != nil {
 			return command.UsageErrorf("%w", err)
 		}
-		text, err := proxy.Render(proxyconfig.Site{App: app, Realm: realmPath, Sojourn: *sojourn, Backend: *backend})
+		headers, err := proxyconfig.FetchHeaders(ctx, c, realmPath)
+		if err != nil {
+			return err
+		}
+		text, err := proxy.Render(proxyconfig.Site{App: app, Realm: realmPath, Headers: headers, Sojourn: *sojourn, Backend: *backend})
 		if err != nil {
 			return command.UsageErrorf("%w", err)
 		}

@@ -2,12 +2,15 @@ package e2e
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"sojourn/http/manage/proxyconfig"
+	"sojourn/http/wire"
 	"sojourn/internal/testenv"
 )
 
@@ -20,22 +23,17 @@ func TestPrintedProxyConfiguration(t *testing.T) {
 		stdout, _ := members[0].env.run(t, 0, "", append(args, "--server", members[0].base(), "--secret", members[0].env.secretFile)...)
 		return stdout
 	}
+	run("groups", "add", "desk")
+	run("users", "set", "jürgen", "--group", "desk")
+	run("realms", "set", "/", "sojourn", "forwardAuth.headers=groups|Remote-Groups")
 	cookie, _, err := startProxy(t, "nginx", members, backend).signIn(loginSite, "", "jürgen")
 	must(t, err)
 	for _, name := range []string{"nginx", "caddy"} {
 		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir()
 			address, port := freeAddress(t)
 			site := "http://wiki.example.com:" + port
 			run("forward-auth", "set", name, "--url", site)
-			printed := run("forward-auth", "config", name, "--proxy", name, "--sojourn", members[0].base(), "--backend", "http://"+backend)
-			for file, text := range map[string]string{
-				"main.conf": mains(dir)["nginx"], "nginx.conf": "server { listen " + address + ";\n" + printed + "}\n",
-				"Caddyfile": "{\n\tadmin off\n\tauto_https off\n\tdefault_bind 127.0.0.1\n\tstorage file_system " + dir + "\n}\n" + printed,
-			} {
-				must(t, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600))
-			}
-			p := runProxy(t, dir, address, proxies()[name](dir)...)
+			p := runPrinted(t, name, address, run("forward-auth", "config", name, "--proxy", name, "--sojourn", members[0].base(), "--backend", "http://"+backend))
 			get := func(status int, headers ...string) browserResponse {
 				t.Helper()
 				a, err := p.do(http.MethodGet, site+"/page?a=1", "", headers...)
@@ -48,8 +46,8 @@ func TestPrintedProxyConfiguration(t *testing.T) {
 			if to := get(http.StatusFound, "Accept", "text/html").header.Get("Location"); !strings.Contains(to, url.QueryEscape(site+"/page?a=1")) {
 				t.Errorf("a browser is sent to %s", to)
 			}
-			seen := get(http.StatusOK, append(aliases(), "Cookie", cookie+"; own=1", "Remote-User", "admin")...).seen
-			if said := identity(seen); said["REMOTE_USER"] != "j%C3%BCrgen" || len(said) != 2 || seen.Get("Cookie") != "own=1" {
+			seen := get(http.StatusOK, append(aliases(), "Cookie", cookie+"; own=1", "Remote-User", "admin", "Remote-Groups", "admins")...).seen
+			if said := identity(seen); said["REMOTE_USER"] != "j%C3%BCrgen" || said["REMOTE_GROUPS"] != "desk" || len(said) != 3 || seen.Get("Cookie") != "own=1" {
 				t.Errorf("the application sees %v", seen)
 			}
 			run("forward-auth", "set", name, "--group", "staff")
@@ -58,4 +56,32 @@ func TestPrintedProxyConfiguration(t *testing.T) {
 			get(http.StatusForbidden, "Cookie", cookie)
 		})
 	}
+}
+
+// Caddy responds with an empty 200 for a host name that it does not serve, so another Caddy in front of Sojourn could
+// seem to admit everyone.
+func TestPrintedCaddyConfigurationTrustsOnlySojourn(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts a reverse proxy")
+	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer other.Close()
+	address, port := freeAddress(t)
+	app := wire.ForwardAuthApp{ID: "wiki", URL: "http://wiki.example.com:" + port}
+	printed, err := proxyconfig.Proxy{Name: "caddy"}.Render(proxyconfig.Site{App: app, Realm: "/", Sojourn: other.URL, Backend: "http://" + newApplication(t)})
+	must(t, err)
+	if a, err := runPrinted(t, "caddy", address, printed).do(http.MethodGet, app.URL, ""); err != nil || a.status != http.StatusBadGateway {
+		t.Errorf("got %d, %v, want 502", a.status, err)
+	}
+}
+
+// runPrinted starts nginx or Caddy with the configuration that Sojourn has printed.
+func runPrinted(t *testing.T, name, address, printed string) *proxy {
+	t.Helper()
+	dir := t.TempDir()
+	for file, text := range map[string]string{
+		"main.conf": mains(dir)["nginx"], "nginx.conf": "server { listen " + address + ";\n" + printed + "}\n",
+		"Caddyfile": "{\n\tadmin off\n\tauto_https off\n\tdefault_bind 127.0.0.1\n\tstorage file_system " + dir + "\n}\n" + printed,
+	} {
+		must(t, os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600))
+	}
+	return runProxy(t, dir, address, proxies()[name](dir)...)
 }

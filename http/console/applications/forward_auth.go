@@ -65,6 +65,9 @@ func showProxied(r *ui.Request) error {
 		App: app, Realm: r.RealmPath(), Backend: cmp.Or(strings.TrimSpace(r.Query("backend")), proxyconfig.DefaultBackend),
 		Sojourn: cmp.Or(strings.TrimSpace(r.Query("sojourn")), guessMemberURL(r)),
 	}}
+	if view.Headers, err = proxyconfig.FetchHeaders(r.Context(), r.Client, r.RealmPath()); err != nil {
+		return err
+	}
 	if view.Proxy, err = proxyconfig.Find(r.Query("proxy")); err != nil {
 		view.Proxy = proxyconfig.Proxies()[0]
 	}

@@ -3,6 +3,7 @@
 package proxyconfig
 
 import (
+	"context"
 	"embed"
 	"errors"
 	"fmt"
@@ -11,7 +12,9 @@ import (
 	"strings"
 	"text/template"
 
+	"sojourn/http/client"
 	"sojourn/http/wire"
+	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
 
@@ -20,6 +23,8 @@ var files embed.FS
 
 // DefaultBackend is a common address of an application behind its proxy.
 const DefaultBackend = "http://127.0.0.1:3000"
+
+const alphanumeric = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 
 // Proxy is a reverse proxy for which there is a template.
 type Proxy struct {
@@ -50,9 +55,26 @@ func Find(name string) (Proxy, error) {
 type Site struct {
 	App   wire.ForwardAuthApp
 	Realm string
-	// Sojourn is the URL of a member or a balancer, up to the context path, such as "http://10.0.0.1:8080/am".
+	// Headers names the realm's own identity headers: see FetchHeaders.
+	Headers []string
+	// Sojourn is the URL of a member or a TCP balancer, up to the context path, such as "http://10.0.0.1:8080/am".
 	// Backend is the application's own address.
 	Sojourn, Backend string
+}
+
+// FetchHeaders returns the names of the headers in a realm's setting forwardAuth.headers.
+func FetchHeaders(ctx context.Context, c *client.Client, realmPath string) (names []string, err error) {
+	all, err := c.SettingsInForce(ctx, realmPath)
+	i := slices.IndexFunc(all, func(s wire.SettingInForce) bool { return s.Setting == "forwardAuth.headers" })
+	if err != nil || i < 0 {
+		return nil, err
+	}
+	entries, err := amjson.Strings(all[i].Value)
+	for _, entry := range entries {
+		_, name, _ := strings.Cut(entry, "|")
+		names = append(names, name)
+	}
+	return names, err
 }
 
 // Query returns the parameters of the forward auth URL.
@@ -71,22 +93,28 @@ func (p Proxy) Render(s Site) (string, error) {
 	if backend.Path != "" {
 		return "", fmt.Errorf("the application's address %q must not have a path", s.Backend)
 	}
-	t, err := template.ParseFS(files, p.Name+".tmpl")
+	for _, name := range s.Headers {
+		if strings.Trim(name, alphanumeric+"-_") != "" {
+			return "", fmt.Errorf("rename the header %.80q in the setting forwardAuth.headers: proxies need a name of letters, digits and dashes", name)
+		}
+	}
+	variable := func(header string) string { return strings.ToLower(strings.ReplaceAll(header, "-", "_")) }
+	t, err := template.New(p.Name+".tmpl").Funcs(template.FuncMap{"variable": variable}).ParseFS(files, p.Name+".tmpl")
 	if err != nil {
 		return "", err
 	}
 	var text strings.Builder
 	err = t.Execute(&text, struct {
 		ID, Query             string
+		Headers               []string
 		App, Sojourn, Backend *url.URL
-	}{ID: strings.ReplaceAll(s.App.ID, ".", "-"), Query: s.Query(), App: app, Sojourn: sojourn, Backend: backend})
+	}{ID: strings.ReplaceAll(s.App.ID, ".", "-"), Query: s.Query(), Headers: s.Headers, App: app, Sojourn: sojourn, Backend: backend})
 	return text.String(), err
 }
 
 // parseURL accepts only URLs that no proxy's syntax needs to quote.
 func parseURL(text string) (*url.URL, error) {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:/[]"
-	if realm.WebOrigin(text) == "" || strings.ContainsFunc(text, func(r rune) bool { return !strings.ContainsRune(plain, r) }) {
+	if realm.WebOrigin(text) == "" || strings.Trim(text, alphanumeric+".-_:/[]") != "" {
 		return nil, fmt.Errorf("%.80q is not an address such as %s", text, DefaultBackend)
 	}
 	return url.Parse(strings.TrimSuffix(text, "/"))
