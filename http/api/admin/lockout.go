@@ -1,24 +1,27 @@
 package admin
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
+	"sojourn/actors/tree"
 	"sojourn/http/api"
+	"sojourn/http/journeyhistory"
+	"sojourn/http/service/config"
+	"sojourn/http/service/journeys"
 	"sojourn/internal/realm"
 )
 
-// checkLockout returns a 422 error that explains how changing a realm's settings from before to after could
+// checkLockout returns a 422 error that explains how the change that tx makes in a realm's settings could
 // lock administrators out. It checks only requests with the parameter keepAccess=true.
-func (c Config) checkLockout(r *api.Request, realmName realm.Name, before, after *realm.Settings) error {
+func (c Config) checkLockout(r *api.Request, tx *config.Tx, change *config.SettingsChange) error {
 	if r.Query.Get("keepAccess") != "true" {
 		return nil
 	}
-	check := lockoutCheck{Config: c, r: r, realm: realmName, before: before, after: after}
+	check := lockoutCheck{Config: c, r: r, tx: tx, realm: change.Realm, before: &change.Before, after: &change.After}
 	for _, find := range []func() (string, error){
 		check.findPublicURLRisk, check.findCookieRisk, check.findJourneyRisk, check.findSecondFactorRisk, check.findDisabledJourneyRisk, check.findFirstFactorRisk,
 		check.findCallerRisk, check.findOthersRisk,
@@ -39,6 +42,7 @@ type lockoutCheck struct {
 	Config
 
 	r             *api.Request
+	tx            *config.Tx
 	realm         realm.Name
 	before, after *realm.Settings
 }
@@ -71,14 +75,36 @@ func (c lockoutCheck) findJourneyRisk() (string, error) {
 		if len(allowed) > 0 && !slices.Contains(allowed, journey.after) {
 			return fmt.Sprintf("The %s of realm %s, %q, would not be in journeys.allowedForLogin, so users could not sign in with it", journey.purpose, c.realm, journey.after), nil
 		}
-		switch _, err := c.documents.Document(c.r.Context(), realm.KindTree, c.realm, journey.after); {
-		case errors.Is(err, realm.ErrNoDocument) && journey.after != journey.before:
-			return fmt.Sprintf("Realm %s has no journey %q, so users could not sign in with its %s", c.realm, journey.after, journey.purpose), nil
-		case err != nil && !errors.Is(err, realm.ErrNoDocument):
+		if journey.after == journey.before {
+			continue
+		}
+		set, err := c.loadJourneys(journey.after)
+		if err != nil {
 			return "", err
+		}
+		if set.Trees[journey.after] == nil {
+			return fmt.Sprintf("Realm %s has no journey %q, so users could not sign in with its %s", c.realm, journey.after, journey.purpose), nil
+		}
+		if obstacle := (journeys.LockoutRule{Settings: c.after, Types: c.NodeTypes}).FindObstacle(set, journey.after); obstacle != "" {
+			return fmt.Sprintf("Users could not sign in with the %s of realm %s: %s", journey.purpose, c.realm, obstacle), nil
 		}
 	}
 	return "", nil
+}
+
+// loadJourneys returns the named journeys with their inner journeys, as they would be after the change.
+func (c lockoutCheck) loadJourneys(names ...string) (set *tree.Set, err error) {
+	var writes []realm.DocumentWrite
+	for _, w := range c.tx.Writes() {
+		if w.Realm == c.realm && journeyhistory.IsPart(w.Kind) {
+			writes = append(writes, w.DocumentWrite())
+		}
+	}
+	err = c.Service.ReadJourneys(c.r.Context(), c.realm, func(h *journeyhistory.History) error {
+		_, set, _ = h.SimulateWrites(names, writes)
+		return nil
+	})
+	return set, err
 }
 
 // callerBelongsTo reports whether the caller is a user of a realm. The operator is not.

@@ -10,7 +10,6 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/tree"
-	"sojourn/http/journeyhistory"
 	"sojourn/internal/realm"
 )
 
@@ -38,7 +37,7 @@ func (c lockoutCheck) findSecondFactorRisk() (string, error) {
 
 // findDisabledJourneyRisk checks that the default journey and the administrators' journey do not depend on a
 // sign-in method that is being disabled. The login page replaces only the default journey's password form.
-func (c lockoutCheck) findDisabledJourneyRisk() (risk string, err error) {
+func (c lockoutCheck) findDisabledJourneyRisk() (string, error) {
 	names := []string{c.after.DefaultTree, c.after.Administrators.Journey}
 	if c.before.SignIn == c.after.SignIn {
 		return "", nil
@@ -49,20 +48,20 @@ func (c lockoutCheck) findDisabledJourneyRisk() (risk string, err error) {
 			c.disables(realm.MethodEmailedCode) && kind == "OneTimePasswordSmtpSenderNode" ||
 			c.disables(realm.MethodProviders) && strings.HasPrefix(kind, "SocialProviderHandlerNode")
 	}
-	err = c.Service.ReadJourneys(c.r.Context(), c.realm, func(h *journeyhistory.History) error {
-		stored, _, _ := h.SimulateWrites(names, nil)
-		for _, name := range names {
-			if t := stored.Trees[name]; t != nil && !t.BuiltIn() {
-				continue
-			}
-			parts, _ := stored.Dependencies(name)
-			if c.after.SignIn.Blocks(name) && !c.before.SignIn.Blocks(name) || slices.ContainsFunc(parts.Nodes, func(id tree.NodeID) bool { return usesDisabled(name, stored.Nodes[id]) }) {
-				risk = fmt.Sprintf("Administrators of realm %s sign in with the journey %q, which uses a sign-in method that would be disabled", c.realm, name)
-			}
+	set, err := c.loadJourneys(names...)
+	if err != nil {
+		return "", err
+	}
+	for _, name := range names {
+		if t := set.Trees[name]; t != nil && !t.BuiltIn() {
+			continue
 		}
-		return nil
-	})
-	return risk, err
+		parts, _ := set.Dependencies(name)
+		if c.after.SignIn.Blocks(name) && !c.before.SignIn.Blocks(name) || slices.ContainsFunc(parts.Nodes, func(id tree.NodeID) bool { return usesDisabled(name, set.Nodes[id]) }) {
+			return fmt.Sprintf("Administrators of realm %s sign in with the journey %q, which uses a sign-in method that would be disabled", c.realm, name), nil
+		}
+	}
+	return "", nil
 }
 
 // findFirstFactorRisk checks that each administrator would still have a way to sign in.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"sojourn/actors/tree"
 	"sojourn/cts/session"
 	"sojourn/http/api/apitest"
 	"sojourn/internal/realm"
@@ -14,6 +15,7 @@ import (
 func TestSettingsCannotLockOutAdministrators(t *testing.T) {
 	const own, alpha = "/realm-config/services/sojourn", "/realms/root/realms/alpha/realm-config/services/sojourn"
 	const security = "/global-config/servers/server-default/properties/security"
+	const askName = `{"entryNodeId":"` + apitest.NodeID + `","nodes":{"` + apitest.NodeID + `":{"nodeType":"UsernameCollectorNode","connections":{"outcome":"` + tree.Success + `"}}}}`
 	for name, tt := range map[string]struct{ path, stored, patch, risk string }{
 		"harmless":               {own, `{}`, `{"passwords":{"minimumLength":12}}`, ""},
 		"journey of the session": {own, `{}`, `{"administrators":{"journey":"Login"}}`, ""},
@@ -34,8 +36,9 @@ func TestSettingsCannotLockOutAdministrators(t *testing.T) {
 			r := apitest.New(t)
 			r.Users.PutIdentity(t.Context(), identity.Identity{Realm: realm.Root, Name: "chief", Admin: true}, false)
 			for _, journey := range []string{"Login", "Strong"} {
-				r.Docs.PutDocument(t.Context(), realm.Document{Kind: realm.KindTree, Realm: realm.Root, ID: journey, Body: []byte("{}")}, realm.Precondition{})
+				r.Docs.PutDocument(t.Context(), realm.Document{Kind: realm.KindTree, Realm: realm.Root, ID: journey, Body: []byte(askName)}, realm.Precondition{})
 			}
+			r.Docs.PutDocument(t.Context(), realm.Document{Kind: realm.KindNode, Realm: realm.Root, ID: apitest.NodeID, Body: []byte(`{"_type":{"_id":"UsernameCollectorNode"}}`)}, realm.Precondition{})
 			token, _ := r.Login(realm.Root, "chief", apitest.AsAdmin, apitest.WithPassword, func(s *session.Session) { s.Trees = []string{"Login"} })
 			patch := func(query, body string) (int, string) {
 				w := r.Do(apitest.Request{Method: http.MethodPatch, Path: tt.path + query, Body: body, Header: map[string]string{"iPlanetDirectoryPro": string(token)}})

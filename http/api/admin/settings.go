@@ -327,7 +327,7 @@ func (c Config) authorizeSettings(r *api.Request, tx *config.Tx) error {
 			err = c.checkSwitchesSupported(&change.Before, &change.After)
 		}
 		if err == nil {
-			err = c.checkLockout(r, change.Realm, &change.Before, &change.After)
+			err = c.checkLockout(r, tx, &change)
 		}
 	}
 	return err

@@ -35,6 +35,8 @@ func TestListHasProvidedJourneys(t *testing.T) {
 
 func TestMakeDefault(t *testing.T) {
 	p := newPublishFixture(t)
+	p.admin.Get("/journeys/default?name=Factor").Submit("Make default", checkBoxes("acknowledged")).
+		Expect(http.StatusUnprocessableEntity, "no path on which a user reaches Success")
 	dialog := p.admin.Get(findLink(t, p.admin.Get("/journeys/view?name=Password").Expect(http.StatusOK, "/XUI/?realm=/&service=Password"), "Make default"))
 	dialog.Submit("Make default", nil).Expect(http.StatusBadRequest)
 	dialog.Submit("Make default", checkBoxes("acknowledged")).Expect(http.StatusOK, "Password Default")

@@ -54,9 +54,20 @@ func (r LockoutRule) Check(before, after *tree.Set, changed []string) changelog.
 	return lockout
 }
 
+// FindObstacle returns a reason why nobody could sign in with the named journey, or "" if it knows none.
+func (r LockoutRule) FindObstacle(set *tree.Set, name string) string {
+	for _, p := range r.findProblems(set, name) {
+		if !p.concernsLevel {
+			return p.text
+		}
+	}
+	return ""
+}
+
 // problem is a reason why administrators cannot sign in with a journey.
 type problem struct {
 	text           string
+	concernsLevel  bool
 	scriptMayAvoid bool
 }
 
@@ -92,6 +103,7 @@ func (r LockoutRule) findProblems(set *tree.Set, name string) (problems []proble
 		add(true, "would have no path on which a user reaches Success")
 	case succeeds && level < required:
 		add(true, fmt.Sprintf("would not reach authentication level %d, which administrators need", required))
+		problems[len(problems)-1].concernsLevel = true
 		problems[len(problems)-1].scriptMayAvoid = slices.ContainsFunc(dependencies.Nodes, func(id tree.NodeID) bool { return maySetLevel(set.Nodes[id]) })
 	}
 	return problems
