@@ -5989,6 +5989,7 @@ components:
           items: {$ref: '#/components/schemas/LoginIncident'}
         changed: {type: string, description: 'The journey, or the inner journey, that was published last. Present if there were several incidents.'}
         changedAt: {type: string, format: date-time, description: The time of that. The incidents of logins that began earlier are omitted.}
+        isDefault: {type: boolean, description: True for the default journey of the realm. It is set only with enough incidents for a verdict.}
     LoginIncident:
       type: object
       required: [at, began, reason]

@@ -89,6 +89,23 @@ func TestOverviewJudgesTheCurrentVersionOfAJourney(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.SignIn("/", "wall").Get("").Expect(http.StatusOK, "Logins work.")
+	s.History.Stats.Minutes = [logbook.Hour]logbook.Minute{logbook.Hour - 2: {Failed: 12}}
+	s.SignIn("/", "wall").Get("").Expect(http.StatusOK, "logins of the last 5 minutes failed")
+}
+
+func TestOverviewIsRedOnlyIfTheDefaultJourneyDeniesEveryone(t *testing.T) {
+	s := newServer(t)
+	for journey, level := range map[string]string{"Login": "down", "Staff": "warning"} {
+		d := realm.Document{Kind: realm.KindTree, Realm: "/", ID: journey, Body: []byte(apitest.Tree)}
+		if _, _, err := s.Docs.PutDocument(t.Context(), d, realm.Precondition{}); err != nil {
+			t.Fatal(err)
+		}
+		denials := []logbook.Incident{{At: s.Now, User: 1}, {At: s.Now, User: 2}, {At: s.Now, User: 1}}
+		s.History.Stats.Health = []logbook.Health{{Realm: "/", Journey: journey, LatestDenials: denials}}
+		if page := s.SignIn("/", "wall").Get(""); !strings.Contains(page.HTML, `data-level="`+level+`"`) {
+			t.Errorf("%s: want the level %s: %s", journey, level, page.Text())
+		}
+	}
 }
 
 // An idle refresh does not extend the session. Refreshes are audited only if they show users.

@@ -37,6 +37,8 @@ type Health struct {
 	// of that. IgnoreBefore sets them.
 	Changed   string    `json:"changed,omitempty"`
 	ChangedAt time.Time `json:"changedAt,omitzero"`
+	// IsDefault is true for the default journey of the realm.
+	IsDefault bool `json:"isDefault,omitempty"`
 }
 
 // Incident is a login that ended in a server error or a denial.
@@ -67,11 +69,11 @@ func (h *Health) IsFailing() bool {
 	return len(h.LatestErrors) == minIncidents && h.LatestErrors[minIncidents-1].At.After(h.LastSuccess)
 }
 
-// DeniesEveryone reports whether no login has succeeded, and several users with valid credentials were denied. Nobody
-// can cause that by guessing.
+// DeniesEveryone reports whether the default journey has admitted nobody, and has denied several users with valid
+// credentials. Nobody can cause that by guessing. Other journeys are often meant for only a few users.
 func (h *Health) DeniesEveryone() bool {
 	denials, users := h.countDenials()
-	return denials >= minIncidents && users > 1 && h.LastSuccess.IsZero()
+	return h.IsDefault && denials >= minIncidents && users > 1 && h.LastSuccess.IsZero()
 }
 
 // IsDenying reports whether there were several denials since the last successful login. A journey that has admitted

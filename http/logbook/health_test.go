@@ -66,6 +66,7 @@ func TestUnhealthyJourneys(t *testing.T) {
 		all := members[0].Figures(now, "/a")
 		all.Add(members[1].Figures(now, "/a"))
 		for i := range all.Health {
+			all.Health[i].IsDefault = true
 			all.Health[i].IgnoreBefore(published, "Login")
 		}
 		got := ""

@@ -17,7 +17,7 @@ import (
 const healthLookupTime = time.Second
 
 // ignoreReplacedVersions removes from the health of each journey the logins that ran an earlier version, or a journey
-// that has been deleted. If the versions cannot be read, the logins stay.
+// that has been deleted, and marks the default journeys. If the versions cannot be read, the logins stay.
 func (c Cluster) ignoreReplacedVersions(r *api.Request, all []logbook.Health) {
 	ctx, cancel := context.WithTimeout(r.Context(), healthLookupTime)
 	defer cancel()
@@ -29,6 +29,7 @@ func (c Cluster) ignoreReplacedVersions(r *api.Request, all []logbook.Health) {
 		if err != nil {
 			continue
 		}
+		health.IsDefault = health.Journey == settings.DefaultTree
 		err = c.ReadJourneys(ctx, realm.Name(health.Realm), func(h *journeyhistory.History) error {
 			changed, at, exists := h.FindLastChange(cmp.Or(health.Journey, settings.DefaultTree))
 			isGenerated := health.Journey == "" || strings.Contains(health.Journey, "/")
@@ -36,7 +37,7 @@ func (c Cluster) ignoreReplacedVersions(r *api.Request, all []logbook.Health) {
 			case exists:
 				health.IgnoreBefore(at, changed)
 			case !isGenerated && !slices.Contains(settings.SignIn.ProvidedJourneys(true), health.Journey):
-				health.IgnoreBefore(r.Now, "")
+				health = logbook.Health{Realm: health.Realm, Journey: health.Journey, Succeeded: health.Succeeded, LastSuccess: health.LastSuccess}
 			}
 			return nil
 		})

@@ -32,7 +32,7 @@ func TestAssessHealth(t *testing.T) {
 	erratic := unhealthyJourney{logbook.Health{Realm: "/shop", Journey: "Buy", Errors: 3, Succeeded: 9}}
 	broken := unhealthyJourney{logbook.Health{Realm: "/", Journey: "Login", LatestErrors: slices.Repeat([]logbook.Incident{{At: now}}, 3)}}
 	denying := func(users ...uint32) unhealthyJourney {
-		h := logbook.Health{Realm: "/", Journey: "Login"}
+		h := logbook.Health{Realm: "/", Journey: "Login", IsDefault: true}
 		for _, user := range users {
 			h.LatestDenials = append(h.LatestDenials, logbook.Incident{At: now, User: user})
 		}

@@ -21,7 +21,7 @@ func listUnhealthyJourneys(figures *logbook.Figures) (journeys []unhealthyJourne
 	return journeys
 }
 
-// IsDown reports whether it is certain that nobody can sign in with the journey.
+// IsDown reports whether the journey appears to sign nobody in.
 func (j unhealthyJourney) IsDown() bool { return j.IsFailing() || j.DeniesEveryone() }
 
 // hasErrorVerdict reports whether the journey is listed for its server errors, and not for its denials.
