@@ -55,14 +55,14 @@ func (d *Daemon) syncDirectories(ctx context.Context, isLeader func() bool) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	running := map[*ldap.Repository]context.CancelFunc{}
-	for {
+	for firstPause := sessionCheckInterval; ; firstPause = 0 { // a changed directory may have other users
 		stale := maps.Clone(running)
 		for _, directory := range d.directories.all() {
 			if delete(stale, directory.Repository); running[directory.Repository] == nil {
 				ctx, cancel := context.WithCancel(ctx)
 				running[directory.Repository] = cancel
 				s := directorySync{realm: directory.Realm, users: directory.Overlay, lookup: directory.Overlay.Lookup, records: d.store, sessions: d.sessions, log: d.config.Log}
-				wg.Go(func() { s.run(ctx, isLeader) })
+				wg.Go(func() { s.run(ctx, isLeader, firstPause) })
 			}
 		}
 		for repository, cancel := range stale {
@@ -122,20 +122,21 @@ func (d *Daemon) endSessionsOfFormerUsers(ctx context.Context, j job.Job) error 
 	}
 }
 
-// run checks the realm periodically while this member is the leader, until ctx is canceled.
-func (s directorySync) run(ctx context.Context, isLeader func() bool) {
+// run checks the realm after a pause and then periodically, while this member is the leader, until ctx is canceled.
+func (s directorySync) run(ctx context.Context, isLeader func() bool, pause time.Duration) {
 	var pruned time.Time
-	for checked := 0; ; {
+	for {
 		select {
-		case <-time.After(max(sessionCheckInterval, time.Duration(checked)*pausePerSessionUser)):
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return
 		}
-		if checked = 0; !isLeader() {
+		if pause = sessionCheckInterval; !isLeader() {
 			continue
 		}
-		var err error
-		if checked, err = s.endRevokedSessions(ctx); err == nil && time.Since(pruned) > pruneInterval {
+		checked, err := s.endRevokedSessions(ctx)
+		pause = max(pause, time.Duration(checked)*pausePerSessionUser)
+		if err == nil && time.Since(pruned) > pruneInterval {
 			pruned, err = time.Now(), s.pruneRecords(ctx)
 		}
 		if err != nil && ctx.Err() == nil {

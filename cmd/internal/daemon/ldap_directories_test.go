@@ -55,6 +55,7 @@ func TestStoredDirectoryReplacesTheUsersWithoutARestart(t *testing.T) {
 		_, err := first.Lookup(t.Context(), alphaRealm, "ann")
 		return errors.Is(err, identity.ErrUnavailable)
 	})
+	eventually(t, "the session of the excluded user ends", func() bool { return !s.valid(inLDAP[1]) })
 	s.requireOK(s.loginAs("", "ann", secondPassword))
 	s.expect(s.loginAs("", "bob", secondPassword), http.StatusUnauthorized)
 
