@@ -64,12 +64,17 @@ func parseClaimMapping(entry string) (m ClaimMapping, _ error) {
 	switch {
 	case m.Claim == "" || m.Source == "" || len(entry) > maxClaimMappingBytes || strings.ContainsFunc(m.Claim+m.Source, isInvalid):
 		return m, fmt.Errorf("%.80q is not a claim and an attribute without spaces, such as department=departmentNumber", entry)
-	case IsProtocolClaim(m.Claim) || strings.EqualFold(m.Claim, ClaimEmailVerified):
+	case IsProtocolClaim(m.Claim) || isAssurance(m.Claim):
 		return m, fmt.Errorf("only Sojourn can set the claim %q", m.Claim)
 	case IsCredentialAttribute(m.Source):
 		return m, fmt.Errorf("the attribute %q holds credentials, which no application may receive", m.Source)
 	}
 	return m, nil
+}
+
+// isAssurance reports whether applications read a claim as a statement of the server, and not as data about the user.
+func isAssurance(claim string) bool {
+	return slices.Contains([]string{ClaimEmailVerified, "phone_number_verified", "act", "may_act", "s_hash", "_claim_names", "_claim_sources"}, strings.ToLower(claim))
 }
 
 // String returns the entry that ParseClaimMappings reads.

@@ -19,6 +19,7 @@ func TestParseClaimMappings(t *testing.T) {
 		"a b=ou":                   "is not a claim and an attribute",
 		"a=[]":                     "is not a claim and an attribute",
 		"SUB=mail":                 "only Sojourn can set",
+		"act=ou":                   "only Sojourn can set",
 		"email_verified=ou":        "only Sojourn can set",
 		"a=OATHDeviceProfiles[]":   "holds credentials",
 	} {
