@@ -1,5 +1,8 @@
 package changelog
 
+// MaxDrafts is the number of drafts that a realm can have.
+const MaxDrafts = 200
+
 // JourneyIndex lists the journeys and scripts of a realm.
 type JourneyIndex struct {
 	// Journeys has the stored journeys by name, followed by the provided ones.

@@ -40,7 +40,7 @@ type attachmentHandler struct {
 // attachmentOperations returns the operations on the drafts and stored tests of journeys.
 func (c Config) attachmentOperations() []api.Operation {
 	drafts := attachmentHandler{
-		store: c.Attachments, kind: journeyhistory.KindDraft, noun: "draft", contentType: "object", contentStart: '{', maxBytes: 1_000_000, maxCount: 200,
+		store: c.Attachments, kind: journeyhistory.KindDraft, noun: "draft", contentType: "object", contentStart: '{', maxBytes: 1_000_000, maxCount: changelog.MaxDrafts,
 	}
 	tests := attachmentHandler{
 		store: c.Attachments, kind: journeyhistory.KindTests, noun: "test file", contentType: "string", contentStart: '"', maxBytes: 250_000, maxCount: 200,

@@ -33,7 +33,7 @@ func (editorView) SuccessID() tree.NodeID { return tree.Success }
 func (editorView) FailureID() tree.NodeID { return tree.Failure }
 
 // Attachments names what an import has added to the draft in addition to its journey.
-func (e editorView) Attachments() []string { return listAttachments(e.Draft.Draft) }
+func (v *view) Attachments() []string { return listAttachments(v.Draft.Draft) }
 
 // showEditor shows the diagram of a draft. If failure is not nil, the request is an edit that was refused for that
 // reason, and the side panel shows what the viewer has entered.

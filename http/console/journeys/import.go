@@ -10,16 +10,13 @@ import (
 
 	"sojourn/actors/draft"
 	"sojourn/actors/tree"
+	"sojourn/http/changelog"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
 )
 
-const (
-	importPath = "/journeys/import"
-	// maxImportedJourneys is the number of drafts that a realm can have.
-	maxImportedJourneys = 200
-)
+const importPath = "/journeys/import"
 
 // importReport is the data of the page that shows what has become of a file.
 type importReport struct {
@@ -105,8 +102,8 @@ func readUpload(r *ui.Request) (name string, export tree.Export, err error) {
 		err = ui.Invalid("file", fmt.Sprintf("Nothing was imported, because the file cannot be read: %.2000v", err))
 	case count == 0:
 		err = ui.Invalid("file", "Nothing was imported, because the file has no journeys.")
-	case count > maxImportedJourneys:
-		err = ui.Invalid("file", fmt.Sprintf("Nothing was imported, because the file has %d journeys, and a realm can have %d drafts. Split the file.", count, maxImportedJourneys))
+	case count > changelog.MaxDrafts:
+		err = ui.Invalid("file", fmt.Sprintf("Nothing was imported, because the file has %d journeys, and a realm can have %d drafts. Split the file.", count, changelog.MaxDrafts))
 	}
 	return name, export, err
 }

@@ -76,7 +76,8 @@ func TestImportOfOnlyAChangedTemplateIsPublished(t *testing.T) {
 	p.review("Inner").Submit("Publish", nil)
 	p.upload(newExport()).Expect(http.StatusOK, "Inner Unchanged")
 	p.upload(strings.Replace(newExport(), "Hello", "Welcome", 1))
-	p.review("Inner").Expect(http.StatusOK, "also replaces the email template").Submit("Publish", nil).Expect(http.StatusOK, "was published")
+	p.review("Inner").Expect(http.StatusOK, "also replaces the email template", "What the draft changes Email template hello").
+		Submit("Publish", nil).Expect(http.StatusOK, "was published. The journey's nodes")
 	if d, _ := p.Docs.Document(t.Context(), realm.KindEmailTemplate, realm.Root, "hello"); !bytes.Contains(d.Body, []byte("Welcome")) {
 		t.Errorf("the template is %s", d.Body)
 	}

@@ -60,7 +60,7 @@ func (s screen) publishDraft(r *ui.Request) error {
 func (p *reviewPage) describePublication(result changelog.Publication) ui.Notice {
 	notice := ui.Notice{Text: fmt.Sprintf("Version %d was published. New logins use it.", result.Version)}
 	if result.Version == 0 {
-		notice.Text = "The draft was published. It changed only secrets or positions, so there is no new version."
+		notice.Text = "The draft was published. The journey's nodes and scripts changed at most in secrets or positions, so there is no new version."
 	} else if len(p.Guard.Journeys) > 0 {
 		notice.Warnings = []string{"Test a login in another browser before you sign out. If it fails, undo the change with the cluster secret: " + p.Guard.UndoCommand}
 	}
