@@ -25,15 +25,15 @@ import (
 // every policy.
 type Access int
 
-// The access policies.
+// The access policies. Those that identify a caller come before TokenHolder.
 const (
 	Admin       Access = iota // an administrator of the realm, or of the top-level realm for global resources
+	TopLevel                  // an administrator of the top-level realm, whichever realm the request is about
 	Support                   // a user with the support or administrator role in the realm
 	Reader                    // a user with any administrative role in the realm
 	AnySession                // any valid session, sent in a header or a cookie
 	TokenHolder               // the session token that the request is about serves as the credential
 	Anyone                    // no credential is required
-	TopLevel                  // an administrator of the top-level realm, whichever realm the request is about
 )
 
 // requiredRole returns the lowest role in a realm that satisfies the access policy.

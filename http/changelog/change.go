@@ -83,7 +83,7 @@ const (
 func Kinds() []string {
 	return []string{
 		"realm", "settings", "global", "client", "forwardAuthApp", "identityProvider", "tree", "node", "script", "emailTemplate", "webhook", "mailServer",
-		"publicUrl", "ldapDirectory", "group", KindRole, KindBackup,
+		"publicUrl", "ldapDirectory", "keys", "group", KindRole, KindBackup,
 	}
 }
 

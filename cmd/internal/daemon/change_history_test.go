@@ -266,3 +266,15 @@ func BenchmarkRecordedWrites(b *testing.B) {
 		})
 	}
 }
+
+func TestHistoryNamesWhoChangedHostsAndKeys(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t, withoutPublicURL)
+	s.requireOK(s.asOperator(http.MethodPut, publicURLPath, storedURL))
+	s.requireOK(s.asOperator(http.MethodPost, "/global-config/sojourn/keys?_action=rotate", `{"purposes":["authid"]}`))
+	for kind, want := range map[string]string{"publicUrl": "operator rest created publicUrl default", "keys": "operator rest modified keys authid"} {
+		if got := s.listChanges("", "kind="+kind); len(got) != 1 || !strings.HasPrefix(got[0], want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

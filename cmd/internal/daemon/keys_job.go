@@ -6,8 +6,12 @@ import (
 	"errors"
 	"time"
 
+	"sojourn/actors/account"
 	"sojourn/cts/job"
+	"sojourn/cts/record"
+	"sojourn/cts/token"
 	"sojourn/http/api"
+	"sojourn/http/changelog"
 	"sojourn/internal/realm"
 )
 
@@ -23,9 +27,18 @@ func (d *Daemon) queueKeyRotation(ctx context.Context, planned []rotation) error
 	if err != nil {
 		return err
 	}
-	return d.jobs.Enqueue(ctx, job.Job{
+	put, err := d.jobs.Prepare(job.Job{
 		ID: d.jobs.IDOf(payload), Kind: keyRotationKind, Realm: realm.Root, Payload: payload, NextAttempt: d.clock.Now().Add(keyRotationDelay).UTC(),
 	})
+	if err != nil {
+		return err
+	}
+	var objects []changelog.Object
+	for _, r := range planned {
+		objects = append(objects, describeValue(string(realm.KindKeys), string(r.Purpose), changelog.Modified, "oldKeyValidFor", "", r.AcceptFor.String()))
+	}
+	_, err = d.store.Commit(ctx, record.Transaction{Jobs: []token.Put{put}, Attached: d.changes.NewEntries(actorOrigin(ctx, account.Actor{}), realm.Root, objects)})
+	return err
 }
 
 func (d *Daemon) finishKeyRotation(ctx context.Context, j job.Job) error {

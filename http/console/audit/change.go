@@ -121,7 +121,7 @@ func kindLabel(kind string) string {
 		realm.KindIdentityProvider: "Identity provider", realm.KindTree: "Journey", realm.KindNode: "Node", realm.KindScript: "Script",
 		realm.KindEmailTemplate: "Email template", realm.KindWebhook: "Webhook", realm.KindMailServer: "SMTP server", realm.KindGroup: "Group",
 		realm.KindPublicURL: "Public URL", realm.KindLDAPDirectory: "LDAP directory", realm.KindForwardAuthApp: "Forward auth application",
-		changelog.KindRole: "Role of user", changelog.KindBackup: "Backup",
+		realm.KindKeys: "Keys", changelog.KindRole: "Role of user", changelog.KindBackup: "Backup",
 	}[realm.DocumentKind(kind)], kind)
 }
 
