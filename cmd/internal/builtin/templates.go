@@ -1,6 +1,10 @@
 package builtin
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+)
 
 // UpgradeTemplate returns this release's version of a built-in email template if stored is an
 // unedited version that some release shipped. Otherwise it returns stored.
@@ -19,4 +23,15 @@ func (c Catalog) FindTemplate(name string) json.RawMessage {
 		}
 	}
 	return nil
+}
+
+// TemplatesOf returns the email templates of the named built-in journeys.
+func (c Catalog) TemplatesOf(journeys []string) map[string]json.RawMessage {
+	templates := map[string]json.RawMessage{}
+	for _, j := range c.builtIn.Journeys {
+		if slices.Contains(journeys, j.Tree.Name) {
+			maps.Copy(templates, j.EmailTemplates)
+		}
+	}
+	return templates
 }

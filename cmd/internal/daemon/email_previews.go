@@ -2,11 +2,13 @@ package daemon
 
 import (
 	"encoding/json"
+	"maps"
 	"sync"
 
 	"sojourn/actors/notify"
 	"sojourn/cmd/internal/builtin"
 	"sojourn/http/api/admin"
+	"sojourn/internal/realm"
 	"sojourn/internal/users/userstore"
 )
 
@@ -31,7 +33,13 @@ type builtInEmails struct {
 	loadCatalog func() (builtin.Catalog, error)
 }
 
-func (b builtInEmails) Optional() map[string]json.RawMessage { return b.Templates }
+func (b builtInEmails) Optional(signIn realm.SignIn) map[string]json.RawMessage {
+	templates := maps.Clone(b.Templates)
+	if catalog, err := b.loadCatalog(); err == nil { // the files are embedded in the binary
+		maps.Copy(templates, catalog.TemplatesOf(signIn.ProvidedJourneys(true)))
+	}
+	return templates
+}
 
 func (b builtInEmails) ForJourney(name string, stored json.RawMessage) (builtIn, effective json.RawMessage) {
 	catalog, err := b.loadCatalog()

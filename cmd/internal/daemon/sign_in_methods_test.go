@@ -286,3 +286,17 @@ func testSwitchesAndStoredJourneys(_ *testing.T, s signInServer) {
 	s.change(`{"signIn":{"password":"disabled"}}`)
 	s.wantLogin("Own", "ann", "session")
 }
+
+func TestEmailsOfProvidedJourneysAreListed(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	s.requireOK(s.do(http.MethodPost, "/json/global-config/realms?_action=create&"+wire.ParamDefaultJourney+"=true", `{"name":"real"}`, s.operatorHeader()...))
+	const configuration = "/realms/root/realms/real/realm-config"
+	for _, state := range []string{"enabled", "journeys"} {
+		s.changeAs(http.MethodPatch, configuration+"/services/sojourn", `{"signIn":{"passwordReset":"`+state+`"}}`)
+		list := s.requireOK(s.asOperator(http.MethodGet, configuration+"/sojourn/emails", "")).text
+		if strings.Contains(list, `"name":"resetPassword"`) != (state == "enabled") {
+			t.Errorf("%s: %.300s", state, list)
+		}
+	}
+}

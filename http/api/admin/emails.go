@@ -26,8 +26,9 @@ import (
 
 // BuiltInEmails provides the email templates that are part of the binary.
 type BuiltInEmails interface {
-	// Optional returns the templates that apply while a realm stores none, by name.
-	Optional() map[string]json.RawMessage
+	// Optional returns the templates that apply while a realm stores none, by name. They include those of the
+	// journeys that the sign-in methods provide.
+	Optional(realm.SignIn) map[string]json.RawMessage
 	// ForJourney returns the template of a built-in journey, or nil. The argument stored is the realm's
 	// stored template, and the result effective is the template that is actually sent. The two differ
 	// if stored is an unedited template of an earlier release.
@@ -86,13 +87,18 @@ func (h emailHandler) list(r *api.Request) error {
 		return err
 	}
 	byName := map[string]wire.EmailTemplate{}
-	for name, template := range h.BuiltIn.Optional() {
+	for name, template := range h.BuiltIn.Optional(r.Settings.SignIn) {
 		byName[name] = wire.EmailTemplate{Name: name, Template: template, BuiltIn: template, Optional: true}
 	}
 	for _, d := range stored {
 		t := byName[d.ID]
-		if t.Name, t.Revision, t.Template = d.ID, d.Rev, d.Body; !t.Optional {
-			t.BuiltIn, t.Template = h.BuiltIn.ForJourney(d.ID, d.Body)
+		t.Name = d.ID
+		t.Revision = d.Rev
+		t.Template = d.Body
+		if builtIn, effective := h.BuiltIn.ForJourney(d.ID, d.Body); builtIn != nil {
+			t.Optional = false // a stored journey may need it
+			t.BuiltIn = builtIn
+			t.Template = effective
 		}
 		t.Edited = t.BuiltIn != nil && !bytes.Equal(t.Template, t.BuiltIn)
 		byName[d.ID] = t

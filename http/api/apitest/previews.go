@@ -8,6 +8,7 @@ import (
 
 	"sojourn/http/api/admin"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 // BuiltInTemplate is the text of the built-in emails "invitation", which is optional, and
@@ -18,7 +19,7 @@ const BuiltInTemplate = `{"branded":true,"button":{"en":"Open"},"message":{"de":
 // builtInEmails implements admin.BuiltInEmails.
 type builtInEmails struct{}
 
-func (builtInEmails) Optional() map[string]json.RawMessage {
+func (builtInEmails) Optional(realm.SignIn) map[string]json.RawMessage {
 	return map[string]json.RawMessage{"invitation": json.RawMessage(BuiltInTemplate)}
 }
 
