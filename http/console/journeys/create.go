@@ -46,7 +46,7 @@ func newCreateDialog(r *ui.Request, index journeys.Index) ui.Dialog {
 	}
 	return ui.Dialog{
 		Title: "New journey",
-		Intro: "The journey starts as a draft. By default, it asks for a second factor only if it has a node for that.",
+		Intro: "The journey starts as a draft. The realm's MFA policy decides whether it asks for a second factor without a node for that.",
 		Form: ui.Form{Submit: "Create draft", Cancel: r.URL(listPath), Fields: []ui.Field{
 			{Name: "name", Label: "Name", Required: true, Help: "Applications and login URLs refer to the journey by this name. You cannot change it later."},
 			source,

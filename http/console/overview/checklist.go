@@ -53,7 +53,7 @@ func newChecklist(r *ui.Request, setup wire.Setup) *checklist {
 		},
 		{
 			Title: "Require MFA for administrators", IsDone: setup.AdministratorMFA, Setting: "sojourn mfa require --role administrator",
-			Help:   "Administrators then set up a second factor the next time they sign in.",
+			Help:   "Administrators then set up a second factor the next time they sign in. Each sub-realm has a policy of its own.",
 			Action: ui.Link{Text: "Open the MFA policy", URL: r.URL("/sign-in")},
 		},
 		{

@@ -50,7 +50,7 @@ func addRealm(r *ui.Request) error {
 		return err
 	}
 	dialog := ui.Dialog{
-		Title: "Add a realm", Intro: "A realm has its own users, applications, journeys and settings. It starts with the built-in journey Login.",
+		Title: "Add a realm", Intro: "A realm has its own users, applications, journeys and settings. It starts with the built-in journey Login. It inherits no settings from its parent, so give it an MFA policy before you give it administrators.",
 		Form: ui.Form{Submit: "Add realm", Cancel: r.URL(realmsPath), Fields: []ui.Field{
 			{Name: "name", Label: "Name", Placeholder: "staff", Required: true, Help: "The name is part of the realm's URLs, and cannot be changed later."},
 			{Type: ui.Select, Name: "parent", Label: "Parent realm", Value: string(realm.Root), Options: toOptions(parents), Help: "Administrators of the parent realm also administer the new realm."},

@@ -32,6 +32,7 @@ type bulkAction struct {
 	// isDestructive is true if the action takes access away. It then spares the viewer's own account.
 	isDestructive bool
 	needsGroup    bool
+	appliesToLDAP bool
 	apply         func(r *ui.Request, u selectedUser) error
 }
 
@@ -59,18 +60,18 @@ func bulkActions() []bulkAction {
 			},
 		},
 		{
-			Name: "sign-out", Label: "Sign out", done: "signed out", command: "sessions end --user NAME", isDestructive: true,
+			Name: "sign-out", Label: "Sign out", done: "signed out", command: "sessions end --user NAME", appliesToLDAP: true, isDestructive: true,
 			effect: "All their sessions are revoked. They can sign in again.",
 			apply: func(r *ui.Request, u selectedUser) error {
 				return r.Client.LogoutByUser(r.Context(), r.RealmPath(), u.name)
 			},
 		},
 		{
-			Name: "enable", Label: "Enable and unlock", done: "enabled", command: "users enable NAME",
+			Name: "enable", Label: "Enable and unlock", done: "enabled", command: "users enable NAME", appliesToLDAP: true,
 			effect: "They can sign in again.", apply: setStatus(identity.Active),
 		},
 		{
-			Name: "disable", Label: "Disable", done: "disabled", command: "users disable NAME", isDestructive: true,
+			Name: "disable", Label: "Disable", done: "disabled", command: "users disable NAME", appliesToLDAP: true, isDestructive: true,
 			effect: "They are signed out everywhere, and cannot sign in until you enable them again.", apply: setStatus(identity.Inactive),
 		},
 		{

@@ -48,7 +48,9 @@ func (userList) Filters() []ui.Option {
 }
 
 // Actions returns what can be done to the selected users.
-func (userList) Actions() []bulkAction { return bulkActions() }
+func (l userList) Actions() []bulkAction {
+	return slices.DeleteFunc(bulkActions(), func(a bulkAction) bool { return l.IsLDAP && !a.appliesToLDAP })
+}
 
 // listURL returns the URL of a page with the search and the filter of the current one.
 func listURL(r *ui.Request, path string) string {
