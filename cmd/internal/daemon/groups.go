@@ -28,6 +28,7 @@ const groupRemovalDelay = 5 * time.Second
 // newGroups returns the service that manages groups.
 func (d *Daemon) newGroups() *groups.Service {
 	return &groups.Service{
+		Index: groups.NewIndex(),
 		Store: userservice.Normalize(d.store), Rand: rand.Reader, Now: d.clock.Now,
 		Describe: d.changes.groupEntries, PrepareJob: d.prepareGroupRemoval, OnChange: d.auditGroupChange,
 		Config: func(actor account.Actor) *config.Service {

@@ -32,6 +32,7 @@ func (f *Fixture) newServices() (*users.Service, *users.Writer, *groups.Service)
 		f.T.Fatal(err)
 	}
 	groupService := &groups.Service{
+		Index: groups.NewIndex(),
 		Store: store, Rand: rand.Reader, Now: now,
 		CheckRealm: func(realm.Name) error { return nil },
 		Config:     func(account.Actor) *config.Service { return f.Service },

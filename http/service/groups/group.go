@@ -18,6 +18,7 @@ import (
 	"sojourn/cts/token"
 	"sojourn/http/service"
 	"sojourn/http/service/config"
+	"sojourn/internal/docindex"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -58,9 +59,8 @@ type Removal struct {
 
 // Store holds documents and users. Its methods are those of the replicated store.
 type Store interface {
-	Document(ctx context.Context, kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error)
+	docindex.Store
 	Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error)
-	ScanDocuments(ctx context.Context, kind realm.DocumentKind, r realm.Name, from string, visit func(realm.Document) bool) error
 	Identity(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
 	GroupMembers(ctx context.Context, r realm.Name, group, after string, limit int) ([]identity.Identity, error)
 	GroupSizes(ctx context.Context, r realm.Name) (map[string]int, error)
@@ -68,9 +68,27 @@ type Store interface {
 	Commit(ctx context.Context, tx record.Transaction) (record.OperationResult, error)
 }
 
+// Index holds the decoded groups, so that a search need not read them all.
+type Index struct{ decoded *docindex.Index[*indexEntry] }
+
+type indexEntry struct {
+	key   string
+	group Group
+	err   error
+}
+
+// NewIndex returns the index for one store.
+func NewIndex() Index {
+	return Index{decoded: docindex.New(func(d realm.Document) []*indexEntry {
+		g, err := decodeGroup(d)
+		return []*indexEntry{{key: d.ID, group: g, err: err}}
+	})}
+}
+
 // Service reads and changes groups. Every field is required. It is safe for concurrent use.
 type Service struct {
 	Store Store
+	Index Index
 	// Config returns the service through which a rename by an actor changes the rules that name the group.
 	Config func(account.Actor) *config.Service
 	// Describe returns the history entries of a change.
@@ -117,23 +135,19 @@ func (s *Service) List(ctx context.Context, r realm.Name, afterKey string, limit
 	for name, members := range sizes {
 		byKey[realm.GroupKey(name)] = Group{Name: name, Rev: unstoredRev, Members: members}
 	}
-	var decodeErr error
-	found, lastKey := 0, ""
-	err = s.Store.ScanDocuments(ctx, realm.KindGroup, r, afterKey+"\x00", func(d realm.Document) bool {
-		var g Group
-		g, decodeErr = decodeGroup(d)
-		g.Members = byKey[d.ID].Members
-		if byKey[d.ID], lastKey = g, d.ID; matches(g) {
-			found++
-		}
-		return decodeErr == nil && found < limit
-	})
-	if err := errors.Join(err, decodeErr); err != nil {
+	stored, err := s.Index.decoded.Terms(ctx, s.Store, realm.KindGroup, r)
+	if err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(byKey, func(key string, g Group) bool {
-		return key <= afterKey || found == limit && key > lastKey || !matches(g)
-	})
+	for _, entry := range stored {
+		if entry.err != nil {
+			return nil, entry.err
+		}
+		g := entry.group
+		g.Members = byKey[entry.key].Members
+		byKey[entry.key] = g
+	}
+	maps.DeleteFunc(byKey, func(key string, g Group) bool { return key <= afterKey || !matches(g) })
 	var page []Group
 	for _, key := range slices.Sorted(maps.Keys(byKey))[:min(limit, len(byKey))] {
 		page = append(page, byKey[key])

@@ -19,6 +19,7 @@ import (
 	"sojourn/http/journeyhistory"
 	"sojourn/http/service/config"
 	"sojourn/http/service/groups"
+	"sojourn/internal/docindex"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -50,6 +51,11 @@ type documentKey struct {
 	id   string
 }
 
+// ChangedDocuments makes an index read everything again.
+func (*memoryStore) ChangedDocuments(context.Context, uint64) (docindex.Changes, error) {
+	return docindex.Changes{Incomplete: true}, nil
+}
+
 func keyOf(d realm.Document) documentKey { return documentKey{kind: d.Kind, id: d.ID} }
 
 func newService(memberships map[string][]string) (*groups.Service, *memoryStore) {
@@ -64,6 +70,7 @@ func newService(memberships map[string][]string) (*groups.Service, *memoryStore)
 		OnWrite:     func(context.Context, config.Write) {},
 	}
 	return &groups.Service{
+		Index:  groups.NewIndex(),
 		Config: func(account.Actor) *config.Service { return m.config },
 		Store:  m, Rand: rand.Reader, Now: func() time.Time { return time.Time{} },
 		CheckRealm: func(realm.Name) error { return nil },
