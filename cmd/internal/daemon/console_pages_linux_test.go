@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"sojourn/actors/account"
+	"sojourn/actors/draft"
+	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/service/groups"
 	"sojourn/http/wire"
@@ -73,6 +75,22 @@ func storeManyClients(b *testing.B, m *member, total int) {
 	}
 }
 
+// storeDraft stores a draft of the journey J0 with a changed script.
+func storeDraft(b *testing.B, m *member) {
+	c := m.operatorClient(b)
+	published, revision, err := c.ExportJourney(b.Context(), "/", "J0")
+	if err != nil {
+		b.Fatal(err)
+	}
+	d := draft.New("J0", must(tree.DecodeJourney(published)), revision)
+	if err = d.Commit("Edit", must(tree.DecodeJourney([]byte(chainJourney(0, 1))))); err == nil {
+		_, err = c.PutJourneyDraft(b.Context(), "/", "J0", "", must(d.Encode()))
+	}
+	if err != nil {
+		b.Fatal(err)
+	}
+}
+
 // awaitIdle returns when the process has finished its background work, such as compacting the store.
 func awaitIdle(b *testing.B) {
 	runtime.GC()
@@ -112,9 +130,7 @@ func BenchmarkConsolePages(b *testing.B) {
 			m := startWithJourneys(b, 200)
 			storeManyUsers(b, m, total, 5000)
 			storeManyClients(b, m, 5000)
-			if _, err := m.operatorClient(b).PutJourneyDraft(b.Context(), "/", "J0", "", json.RawMessage(chainJourney(0, 1))); err != nil {
-				b.Fatal(err)
-			}
+			storeDraft(b, m)
 			m.request(b, http.MethodPut, "/json/users/"+m.demo.User, strings.NewReader(`{"_admin":true}`), m.operatorHeader()...)
 			var login struct{ TokenID string }
 			if _, body := m.login(b, m.demo.Password); json.Unmarshal([]byte(body), &login) != nil {
@@ -124,7 +140,7 @@ func BenchmarkConsolePages(b *testing.B) {
 				return m.request(b, http.MethodGet, path, nil, "Cookie", "iPlanetDirectoryPro="+login.TokenID)
 			}
 			late := "after=" + api.PageCookie([]byte("user9"))
-			pages := findPages(get, "/operate?user=user1", "/operate/journeys/edit?name=J0", "/operate/journeys/view?name=J1", "/operate/users?"+late,
+			pages := findPages(get, "/operate?user=user1", "/operate/journeys/view?name=J0&draft=1", "/operate/journeys/view?name=J1", "/operate/users?"+late,
 				"/operate/users?search=a", "/operate/users?search=anna+x", "/operate/users?only=role", "/operate/users?only=secondFactor", "/operate/users/invite-all",
 				"/operate?q=lee12", "/operate?q=app49", "/operate?q=nothing", "/operate/groups?search=m4999", "/operate/groups/show?name=everyone&"+late,
 				"/operate/applications?search=app49", "/operate/applications/claims?name=app1&for=user1", "/console", "/console?app=49")
@@ -133,7 +149,7 @@ func BenchmarkConsolePages(b *testing.B) {
 				b.Run(strings.ReplaceAll(strings.TrimPrefix(path, "/"), "/", ":"), func(b *testing.B) {
 					before := usedCPU(b)
 					for b.Loop() {
-						if status, text := get(path); status >= http.StatusBadRequest {
+						if status, text := get(path); status >= http.StatusBadRequest && status != http.StatusUnprocessableEntity { // such as the refusal to delete Login
 							b.Fatalf("status %d: %.300s", status, text[max(0, strings.Index(text, "<main")):])
 						}
 					}
