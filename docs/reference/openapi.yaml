@@ -3034,6 +3034,14 @@ paths:
                 type: object
                 required: [result, scripts]
                 properties:
+                  applications:
+                    type: object
+                    description: The number of OAuth clients whose users sign in with each journey, and the first four by name.
+                    additionalProperties:
+                      type: object
+                      properties:
+                        count: {type: integer}
+                        first: {type: array, items: {type: object, properties: {_id: {type: string}, name: {type: string}}}}
                   scripts:
                     type: array
                     items: {type: object, required: [_id, name], properties: {_id: {type: string}, name: {type: string}, library: {type: boolean}}}

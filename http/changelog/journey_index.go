@@ -8,6 +8,20 @@ type JourneyIndex struct {
 	// Journeys has the stored journeys by name, followed by the provided ones.
 	Journeys []JourneySummary `json:"result"`
 	Scripts  []ScriptSummary  `json:"scripts"`
+	// Applications has the OAuth clients whose users sign in with a journey, by the journey's name.
+	Applications map[string]JourneyApplications `json:"applications,omitempty"`
+}
+
+// JourneyApplications counts the applications that use a journey, and lists the first few by name.
+type JourneyApplications struct {
+	Count int                  `json:"count"`
+	First []JourneyApplication `json:"first"`
+}
+
+// JourneyApplication identifies an OAuth client.
+type JourneyApplication struct {
+	ID   string `json:"_id"`
+	Name string `json:"name"`
 }
 
 // ScriptSummary describes a script without its source code.

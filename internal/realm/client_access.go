@@ -66,3 +66,8 @@ func WebOrigin(rawURL string) string {
 func (a AllowedGroups) Refusal() string {
 	return "the user is in none of the allowed groups: " + strings.Join(a, ", ")
 }
+
+// HasUsers reports whether users sign in to a client that has the given grant types.
+func HasUsers(grantTypes []string) bool {
+	return slices.ContainsFunc(grantTypes, func(grant string) bool { return grant != "client_credentials" && grant != "refresh_token" })
+}

@@ -1,7 +1,6 @@
 package applications
 
 import (
-	"encoding/json"
 	"net/http"
 	"slices"
 	"strconv"
@@ -93,15 +92,10 @@ func newGroupField(r *ui.Request, allowed []string) (ui.Field, error) {
 // newJourneyField returns a choice among the journeys that a login can start with.
 func newJourneyField(r *ui.Request, current string) (ui.Field, error) {
 	field := ui.Field{Type: ui.Select, Name: "journey", Label: "Journey", Value: current, Options: []ui.Option{{Label: "Realm's default journey"}}}
-	trees, err := r.Client.Trees(r.Context(), r.RealmPath())
-	for _, raw := range trees {
-		var tree struct {
-			Name      string `json:"_id"`
-			Enabled   bool   `json:"enabled"`
-			InnerOnly bool   `json:"innerTreeOnly"`
-		}
-		if json.Unmarshal(raw, &tree) == nil && tree.Enabled && !tree.InnerOnly {
-			field.Options = append(field.Options, ui.Option{Value: tree.Name})
+	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath())
+	for _, journey := range index.Journeys {
+		if journey.Enabled && !journey.InnerOnly && !journey.Provided {
+			field.Options = append(field.Options, ui.Option{Value: journey.Name})
 		}
 	}
 	return withOption(field, ui.Option{Value: current, Label: current + " (not available)"}), err

@@ -14,6 +14,7 @@ import (
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/clients"
 	"sojourn/http/wire"
+	"sojourn/internal/realm"
 )
 
 const (
@@ -119,7 +120,7 @@ func approximate(d time.Duration) string {
 }
 
 // HasUsers reports whether users sign in to the application.
-func (a row) HasUsers() bool { return clients.HasUsers(a.GrantTypes) }
+func (a row) HasUsers() bool { return realm.HasUsers(a.GrantTypes) }
 
 // Kind names the type of the OAuth client.
 func (a row) Kind() string {

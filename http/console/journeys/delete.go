@@ -108,10 +108,7 @@ func (v *view) describeUses() (uses []string) {
 	if names := listLinkTexts(v.Callers); len(names) > 0 {
 		uses = append(uses, "It is an inner journey of "+ui.List(names)+", whose logins can no longer complete.")
 	}
-	switch {
-	case v.UncheckedApplications > 0:
-		uses = append(uses, "This page leaves out "+ui.Count(v.UncheckedApplications, "application")+", which may also use it.")
-	case len(uses) == 0:
+	if len(uses) == 0 {
 		uses = append(uses, "No application or other journey is configured to use it. Login URLs that name it stop working.")
 	}
 	return uses

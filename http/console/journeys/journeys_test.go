@@ -107,7 +107,7 @@ func TestList(t *testing.T) {
 	for i := range 200 {
 		s.store(realm.KindClient, fmt.Sprint("zone", i), `{}`)
 	}
-	chief.Get("/journeys").Expect(http.StatusOK, "leaves out 8 applications")
+	chief.Get("/journeys").Expect(http.StatusOK, "app3 and 202 more", "Factor wiki")
 }
 
 func TestMissingJourneyAndOutage(t *testing.T) {

@@ -1,7 +1,6 @@
 package journeys
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,19 +8,9 @@ import (
 
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
-	"sojourn/http/client"
 	"sojourn/http/console/ui"
-	"sojourn/http/manage/clients"
 	"sojourn/http/manage/journeys"
 	"sojourn/internal/cache"
-)
-
-const (
-	// maxCheckedApplications is the number of applications whose journey is looked up. It is the
-	// API's largest page.
-	maxCheckedApplications = 200
-	// maxNamedApplications is the number of applications that are named for one journey.
-	maxNamedApplications = 4
 )
 
 // summary describes a journey and what uses it.
@@ -81,8 +70,6 @@ type overview struct {
 	Journeys []*summary
 	// MissingDefault is the name of the default journey if that journey does not exist.
 	MissingDefault string
-	// UncheckedApplications counts the applications that the summaries leave out.
-	UncheckedApplications int
 
 	byName map[string]*summary
 }
@@ -164,6 +151,10 @@ func loadOverview(r *ui.Request, index journeys.Index) (*overview, error) {
 			Tree: set.Trees[name], Size: index.Stored[name].Size, Errors: index.Stored[name].Errors,
 			URL: r.URL(diagramPath, "name", name), IsDefault: name == defaultName, IsProvided: !index.Has(name),
 		}
+		for _, app := range index.Applications[name].First {
+			journey.Applications = append(journey.Applications, ui.Link{Text: app.Name, URL: r.URL("/applications/view", "name", app.ID)})
+		}
+		journey.MoreApplications = index.Applications[name].Count - len(journey.Applications)
 		all.byName[name] = journey
 		if journey.IsDefault {
 			all.Journeys, all.MissingDefault = slices.Insert(all.Journeys, 0, journey), ""
@@ -172,7 +163,7 @@ func loadOverview(r *ui.Request, index journeys.Index) (*overview, error) {
 		}
 	}
 	all.addCallers(index)
-	return all, all.addApplications(r, defaultName)
+	return all, nil
 }
 
 // addCallers adds each journey to the Callers of its inner journeys.
@@ -184,23 +175,4 @@ func (o *overview) addCallers(index journeys.Index) {
 			}
 		}
 	}
-}
-
-// addApplications adds each application to the summary of the journey that its users sign in with.
-func (o *overview) addApplications(r *ui.Request, defaultName string) error {
-	page, err := r.Client.OAuthClientStatuses(r.Context(), r.RealmPath(), client.ClientQuery{Limit: maxCheckedApplications})
-	if err != nil {
-		return err
-	}
-	o.UncheckedApplications = page.Total - len(page.Clients)
-	for _, app := range page.Clients {
-		switch journey := o.byName[cmp.Or(app.Journey, defaultName)]; {
-		case journey == nil || !clients.HasUsers(app.GrantTypes):
-		case len(journey.Applications) < maxNamedApplications:
-			journey.Applications = append(journey.Applications, ui.Link{Text: app.Name, URL: r.URL("/applications/view", "name", app.ID)})
-		default:
-			journey.MoreApplications++
-		}
-	}
-	return nil
 }

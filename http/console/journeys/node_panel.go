@@ -11,7 +11,6 @@ import (
 	"sojourn/actors/draft"
 	"sojourn/actors/tree"
 	"sojourn/http/console/ui"
-	"sojourn/http/manage/journeys"
 )
 
 const configureNodeAction = "node"
@@ -96,9 +95,8 @@ func (v *view) addSuggestions(c *attributeControl) error {
 	case c.property.Name == scriptAttribute:
 		return v.offerScripts(c)
 	case c.property.Name == "tree":
-		var index journeys.Index
-		index, err = journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
-		c.Options = toOptions(slices.Sorted(maps.Keys(index.Stored)))
+		err = v.loadIndex()
+		c.Options = toOptions(slices.Sorted(maps.Keys(v.index.Stored)))
 		c.isDefault = false
 	case c.property.Name == "emailTemplateName":
 		listed, err = r.Client.EmailTemplates(r.Context(), r.RealmPath())

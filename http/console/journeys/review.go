@@ -51,12 +51,11 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
-	if err != nil {
+	if err := v.loadIndex(); err != nil {
 		return nil, err
 	}
 	reviewed := v.Draft.JourneyToPublish()
-	stored, err := index.FetchAffected(r.Context(), r.Client, reviewed)
+	stored, err := v.index.FetchAffected(r.Context(), r.Client, reviewed)
 	if err != nil {
 		return nil, err
 	}

@@ -25,12 +25,11 @@ const (
 
 // offerScripts turns the control of a script attribute into a choice among the realm's scripts and the draft's.
 func (v *view) offerScripts(c *attributeControl) error {
-	index, err := journeys.FetchIndex(v.request.Context(), v.request.Client, v.request.RealmPath())
-	if err != nil {
+	if err := v.loadIndex(); err != nil {
 		return v.request.Explain(err)
 	}
 	scripts := map[string]string{}
-	for _, s := range index.Scripts {
+	for _, s := range v.index.Scripts {
 		scripts[s.ID] = s.Name
 	}
 	for id, s := range v.journey.Scripts {

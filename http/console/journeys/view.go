@@ -33,8 +33,6 @@ type view struct {
 	// Trail links to the journeys in the parameter "via".
 	Trail []ui.Link
 	Tabs  []ui.Link
-	// UncheckedApplications counts the applications that the summary leaves out.
-	UncheckedApplications int
 	// Login is nil unless a login's path is shown.
 	Login *loginPath
 	// Version is nil unless the request selects a version, or a login that ran one.
@@ -98,7 +96,7 @@ func (s screen) showOutline(r *ui.Request) error {
 // loadView loads the requested journey and what uses it, for the page at path.
 func (s screen) loadView(r *ui.Request, path string) (v *view, err error) {
 	v = &view{request: r}
-	if v.index, err = journeys.FetchIndex(r.Context(), r.Client, r.RealmPath()); err != nil {
+	if err := v.loadIndex(); err != nil {
 		return nil, err
 	}
 	v.set = v.index.EmptyTrees()
@@ -121,10 +119,18 @@ func (s screen) loadView(r *ui.Request, path string) (v *view, err error) {
 	return v, s.addDiagram(v, path)
 }
 
+// loadIndex sets v.index, unless the view already has it.
+func (v *view) loadIndex() (err error) {
+	if r := v.request; v.index.Stored == nil {
+		v.index, err = journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
+	}
+	return err
+}
+
 // loadSummary loads only what the index says about the requested journey, which must be stored, and what uses it.
 func loadSummary(r *ui.Request) (v *view, err error) {
 	v = &view{request: r}
-	if v.index, err = journeys.FetchIndex(r.Context(), r.Client, r.RealmPath()); err != nil {
+	if err := v.loadIndex(); err != nil {
 		return nil, err
 	}
 	if !v.index.Has(r.Query("name")) {
@@ -141,7 +147,6 @@ func (v *view) loadUses(name string) error {
 		return err
 	}
 	v.summary = cmp.Or(all.byName[name], &summary{})
-	v.UncheckedApplications = all.UncheckedApplications
 	return nil
 }
 

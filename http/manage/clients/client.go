@@ -114,7 +114,7 @@ func decode(decoder settings.ClientDecoder, realmPath string, raw json.RawMessag
 	app.Audiences = list(c.Audiences)
 	app.ClaimGroups = list(c.ClaimGroups)
 	app.Claims = realm.FormatClaimMappings(c.ClaimMappings)
-	app.Consent = !c.ImpliedConsent && HasUsers(c.GrantTypes)
+	app.Consent = !c.ImpliedConsent && realm.HasUsers(c.GrantTypes)
 	app.AccessTokenFormat = describeTokenFormat(c)
 	app.BackchannelLogout, app.BackchannelLogoutOnTimeout = c.BackchannelLogout.URI, c.BackchannelLogout.OnTimeout
 	seconds := func(d time.Duration) int64 { return int64(d / time.Second) }
@@ -150,11 +150,6 @@ func describeTokenFormat(c *realm.Client) string {
 		return "opaque"
 	}
 	return ""
-}
-
-// HasUsers reports whether users sign in to a client that has the given grant types.
-func HasUsers(grantTypes []string) bool {
-	return slices.ContainsFunc(grantTypes, func(grant string) bool { return grant != "client_credentials" && grant != "refresh_token" })
 }
 
 // List returns all OAuth clients of a realm.

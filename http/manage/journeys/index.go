@@ -20,6 +20,8 @@ type Index struct {
 	Provided []string
 	// Scripts is sorted by name.
 	Scripts []changelog.ScriptSummary
+	// Applications has the applications of each journey, by its name.
+	Applications map[string]changelog.JourneyApplications
 }
 
 // FetchIndex fetches the index of a realm. It needs release 0.5.0.
@@ -28,7 +30,7 @@ func FetchIndex(ctx context.Context, c *client.Client, realmPath string) (Index,
 	if err != nil {
 		return Index{}, fmt.Errorf("list journeys: %w", err)
 	}
-	x := Index{Realm: realm.Name(realmPath), Stored: make(map[string]changelog.JourneySummary, len(listed.Journeys)), Scripts: listed.Scripts}
+	x := Index{Realm: realm.Name(realmPath), Stored: make(map[string]changelog.JourneySummary, len(listed.Journeys)), Scripts: listed.Scripts, Applications: listed.Applications}
 	for _, summary := range listed.Journeys {
 		if summary.Provided {
 			x.Provided = append(x.Provided, summary.Name)
