@@ -3025,6 +3025,9 @@ paths:
       tags: [Journeys and nodes]
       operationId: getJourneyIndex
       summary: List the journeys with their state and what they refer to
+      parameters:
+        - {name: nodes, in: query, description: 'The IDs of the nodes to look for in each journey, separated by commas.', schema: {type: string}}
+        - {name: applications, in: query, description: Add the applications of each journey., schema: {type: boolean}}
       responses:
         '200':
           description: The stored journeys, followed by those that the sign-in methods provide.

@@ -44,6 +44,7 @@ type JourneySummary struct {
 	Size   int `json:"size"`
 	Errors int `json:"errors"`
 	// Nodes, Scripts and InnerJourneys are the sorted IDs of what the journey refers to, which may not exist.
+	// The REST API returns only the nodes that a request asks for.
 	Nodes         []string      `json:"nodes,omitempty"`
 	Scripts       []string      `json:"scripts,omitempty"`
 	InnerJourneys []string      `json:"innerJourneys,omitempty"`

@@ -38,9 +38,17 @@ func (c *Client) exportJourney(ctx context.Context, realm, name string, query ur
 	return resp.body, strings.Trim(resp.header.Get("Etag"), `"`), nil
 }
 
+// JourneyIndexQuery selects the parts of a changelog.JourneyIndex that are large or costly.
+type JourneyIndexQuery struct {
+	// Nodes has the IDs of the nodes to look for in each journey.
+	Nodes        []string
+	Applications bool
+}
+
 // JourneyIndex lists the journeys and scripts of a realm. It needs release 0.5.0.
-func (c *Client) JourneyIndex(ctx context.Context, realm string) (changelog.JourneyIndex, error) {
-	return doJSON[changelog.JourneyIndex](ctx, c, request{method: http.MethodGet, path: realmPath(realm) + "/realm-config/sojourn/journeys", admin: true})
+func (c *Client) JourneyIndex(ctx context.Context, realm string, q JourneyIndexQuery) (changelog.JourneyIndex, error) {
+	query := url.Values{"nodes": {strings.Join(q.Nodes, ",")}, "applications": {strconv.FormatBool(q.Applications)}}
+	return doJSON[changelog.JourneyIndex](ctx, c, request{method: http.MethodGet, path: realmPath(realm) + "/realm-config/sojourn/journeys", query: query, admin: true})
 }
 
 // JourneyOptions are the options of ImportJourney.

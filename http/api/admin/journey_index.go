@@ -22,11 +22,21 @@ func (c Config) getJourneyIndex(r *api.Request) error {
 			x.Journeys = append(x.Journeys, changelog.JourneySummary{Name: name, Enabled: true, Provided: true})
 		}
 	}
-	clients, err := c.Clients.AllClients(r.Context(), r.Realm)
-	if err != nil {
-		return err
+	wanted := strings.Split(r.Query.Get("nodes"), ",")
+	slices.Sort(wanted)
+	for i, journey := range x.Journeys {
+		x.Journeys[i].Nodes = slices.DeleteFunc(slices.Clone(journey.Nodes), func(id string) bool {
+			_, isWanted := slices.BinarySearch(wanted, id)
+			return !isWanted
+		})
 	}
-	x.Applications = groupByJourney(clients, r.Settings.DefaultTree)
+	if r.Query.Get("applications") == "true" {
+		clients, err := c.Clients.AllClients(r.Context(), r.Realm)
+		if err != nil {
+			return err
+		}
+		x.Applications = groupByJourney(clients, r.Settings.DefaultTree)
+	}
 	return api.WriteJSON(r, x)
 }
 

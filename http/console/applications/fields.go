@@ -92,7 +92,7 @@ func newGroupField(r *ui.Request, allowed []string) (ui.Field, error) {
 // newJourneyField returns a choice among the journeys that a login can start with.
 func newJourneyField(r *ui.Request, current string) (ui.Field, error) {
 	field := ui.Field{Type: ui.Select, Name: "journey", Label: "Journey", Value: current, Options: []ui.Option{{Label: "Realm's default journey"}}}
-	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath())
+	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath(), client.JourneyIndexQuery{})
 	for _, journey := range index.Journeys {
 		if journey.Enabled && !journey.InnerOnly && !journey.Provided {
 			field.Options = append(field.Options, ui.Option{Value: journey.Name})

@@ -7,6 +7,7 @@ import (
 
 	"sojourn/actors/draft"
 	"sojourn/actors/tree"
+	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/journeys"
 )
@@ -14,7 +15,7 @@ import (
 // createJourney asks for the name and the starting point of a new journey. When the form is sent, it stores a
 // draft and opens the editor. The parameter "source" selects the journey to copy.
 func (s screen) createJourney(r *ui.Request) error {
-	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
+	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath(), client.JourneyIndexQuery{})
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"net/http"
 
+	"sojourn/actors/tree"
 	"sojourn/http/client"
 	"sojourn/http/console/ui"
+	"sojourn/http/manage/journeys"
 )
 
 // deletion is a published journey that the viewer is about to delete.
@@ -62,7 +64,11 @@ func (s screen) loadDeletion(r *ui.Request) (d deletion, err error) {
 	if d.view, err = loadSummary(r); err != nil {
 		return d, err
 	}
-	if _, d.revision, err = r.Client.ExportJourney(r.Context(), r.RealmPath(), name); err != nil {
+	var published tree.Journey
+	if published, d.revision, err = fetchPublished(r, name); err == nil {
+		err = d.loadIndex(journeys.QueryNodesOf(published))
+	}
+	if err != nil {
 		return d, err
 	}
 	stored, err := s.loadStoredDraft(r, name)

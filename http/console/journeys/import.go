@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/draft"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
+	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
@@ -111,7 +112,7 @@ func readUpload(r *ui.Request) (name string, export tree.Export, err error) {
 // storeDrafts stores a draft of each journey in export. The failure of one does not affect the others.
 func (s screen) storeDrafts(r *ui.Request, file string, export tree.Export) (importReport, error) {
 	report := importReport{File: file, LeftOut: slices.Concat(export.Ignored, export.Unused)}
-	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
+	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath(), client.JourneyIndexQuery{})
 	if err != nil {
 		return report, err
 	}

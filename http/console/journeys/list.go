@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
+	"sojourn/http/client"
 	"sojourn/http/console/ui"
 	"sojourn/http/manage/journeys"
 	"sojourn/internal/cache"
@@ -76,7 +77,7 @@ type overview struct {
 
 // showList lists the realm's journeys.
 func (s screen) showList(r *ui.Request) error {
-	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
+	index, err := journeys.FetchIndex(r.Context(), r.Client, r.RealmPath(), client.JourneyIndexQuery{Applications: true})
 	if err != nil {
 		return err
 	}

@@ -95,7 +95,7 @@ func (v *view) addSuggestions(c *attributeControl) error {
 	case c.property.Name == scriptAttribute:
 		return v.offerScripts(c)
 	case c.property.Name == "tree":
-		err = v.loadIndex()
+		err = v.ensureIndex()
 		c.Options = toOptions(slices.Sorted(maps.Keys(v.index.Stored)))
 		c.isDefault = false
 	case c.property.Name == "emailTemplateName":

@@ -51,10 +51,10 @@ func (s screen) loadReview(r *ui.Request) (*reviewPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := v.loadIndex(); err != nil {
+	reviewed := v.Draft.JourneyToPublish()
+	if err := v.loadIndex(journeys.QueryNodesOf(reviewed)); err != nil {
 		return nil, err
 	}
-	reviewed := v.Draft.JourneyToPublish()
 	stored, err := v.index.FetchAffected(r.Context(), r.Client, reviewed)
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ const (
 
 // offerScripts turns the control of a script attribute into a choice among the realm's scripts and the draft's.
 func (v *view) offerScripts(c *attributeControl) error {
-	if err := v.loadIndex(); err != nil {
+	if err := v.ensureIndex(); err != nil {
 		return v.request.Explain(err)
 	}
 	scripts := map[string]string{}

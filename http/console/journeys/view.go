@@ -96,7 +96,7 @@ func (s screen) showOutline(r *ui.Request) error {
 // loadView loads the requested journey and what uses it, for the page at path.
 func (s screen) loadView(r *ui.Request, path string) (v *view, err error) {
 	v = &view{request: r}
-	if err := v.loadIndex(); err != nil {
+	if err := v.loadIndex(client.JourneyIndexQuery{Applications: true}); err != nil {
 		return nil, err
 	}
 	v.set = v.index.EmptyTrees()
@@ -119,18 +119,23 @@ func (s screen) loadView(r *ui.Request, path string) (v *view, err error) {
 	return v, s.addDiagram(v, path)
 }
 
-// loadIndex sets v.index, unless the view already has it.
-func (v *view) loadIndex() (err error) {
-	if r := v.request; v.index.Stored == nil {
-		v.index, err = journeys.FetchIndex(r.Context(), r.Client, r.RealmPath())
-	}
+func (v *view) loadIndex(q client.JourneyIndexQuery) (err error) {
+	v.index, err = journeys.FetchIndex(v.request.Context(), v.request.Client, v.request.RealmPath(), q)
 	return err
+}
+
+// ensureIndex loads the index, unless the view already has one.
+func (v *view) ensureIndex() error {
+	if v.index.Stored != nil {
+		return nil
+	}
+	return v.loadIndex(client.JourneyIndexQuery{})
 }
 
 // loadSummary loads only what the index says about the requested journey, which must be stored, and what uses it.
 func loadSummary(r *ui.Request) (v *view, err error) {
 	v = &view{request: r}
-	if err := v.loadIndex(); err != nil {
+	if err := v.loadIndex(client.JourneyIndexQuery{Applications: true}); err != nil {
 		return nil, err
 	}
 	if !v.index.Has(r.Query("name")) {

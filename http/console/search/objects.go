@@ -68,7 +68,7 @@ func findGroups(r *ui.Request, term string) (results []ui.Entry, err error) {
 }
 
 func findJourneys(r *ui.Request, term string) (results []ui.Entry, err error) {
-	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath())
+	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath(), client.JourneyIndexQuery{})
 	for _, journey := range index.Journeys {
 		if !journey.Provided && strings.Contains(strings.ToLower(journey.Name), strings.ToLower(term)) {
 			results = append(results, ui.Entry{Title: journey.Name, Summary: journey.Description, URL: r.URL("/journeys/view", "name", journey.Name)})

@@ -104,7 +104,7 @@ func readDuration(r *ui.Request, name string, own time.Duration) (json.RawMessag
 // listLoginJourneys returns the names of the selected realm's stored journeys with which a login can start. Of those that
 // the sign-in methods provide, most of which sign nobody in, it includes only the current one.
 func listLoginJourneys(r *ui.Request, current string) (names []string, err error) {
-	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath())
+	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath(), client.JourneyIndexQuery{})
 	for _, journey := range index.Journeys {
 		if journey.Enabled && !journey.InnerOnly && (!journey.Provided || journey.Name == current) {
 			names = append(names, journey.Name)

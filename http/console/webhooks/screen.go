@@ -71,7 +71,7 @@ type trigger struct{ Event, Journey string }
 // findTriggers returns the triggers in the realm's published journeys, by the name of the webhook.
 func findTriggers(r *ui.Request) (map[string][]trigger, error) {
 	events := map[changelog.WebhookEvent]string{changelog.WebhookLogout: "Logouts", changelog.WebhookCode: "One-time codes", changelog.WebhookPush: "Push notifications"}
-	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath())
+	index, err := r.Client.JourneyIndex(r.Context(), r.RealmPath(), client.JourneyIndexQuery{})
 	triggers := map[string][]trigger{}
 	for _, journey := range index.Journeys {
 		for _, call := range journey.Webhooks {

@@ -25,8 +25,8 @@ type Index struct {
 }
 
 // FetchIndex fetches the index of a realm. It needs release 0.5.0.
-func FetchIndex(ctx context.Context, c *client.Client, realmPath string) (Index, error) {
-	listed, err := c.JourneyIndex(ctx, realmPath)
+func FetchIndex(ctx context.Context, c *client.Client, realmPath string, q client.JourneyIndexQuery) (Index, error) {
+	listed, err := c.JourneyIndex(ctx, realmPath, q)
 	if err != nil {
 		return Index{}, fmt.Errorf("list journeys: %w", err)
 	}
@@ -39,6 +39,14 @@ func FetchIndex(ctx context.Context, c *client.Client, realmPath string) (Index,
 		}
 	}
 	return x, nil
+}
+
+// QueryNodesOf returns the query for an index that tells which journeys share a node with j.
+func QueryNodesOf(j tree.Journey) (q client.JourneyIndexQuery) {
+	for id := range j.Nodes {
+		q.Nodes = append(q.Nodes, string(id))
+	}
+	return q
 }
 
 // Has reports whether the realm stores the named journey.
@@ -75,13 +83,12 @@ func (x Index) traverse(start []string, next func(name string) []string) []strin
 }
 
 // listAffected returns the stored journeys that publishing j may change: its own, those that share one of its
-// nodes or of changedScripts, and all that call one of these.
+// nodes or of changedScripts, and all that call one of these. It needs QueryNodesOf.
 func (x Index) listAffected(j tree.Journey, changedScripts []string) []string {
 	changed := []string{j.Tree.Name}
 	callers := map[string][]string{}
 	for name, other := range x.Stored {
-		if slices.ContainsFunc(other.Nodes, func(id string) bool { return j.Nodes[tree.NodeID(id)].ID != "" }) ||
-			slices.ContainsFunc(other.Scripts, func(id string) bool { return slices.Contains(changedScripts, id) }) {
+		if len(other.Nodes) > 0 || slices.ContainsFunc(other.Scripts, func(id string) bool { return slices.Contains(changedScripts, id) }) {
 			changed = append(changed, name)
 		}
 		for _, inner := range other.InnerJourneys {
@@ -91,7 +98,7 @@ func (x Index) listAffected(j tree.Journey, changedScripts []string) []string {
 	return x.traverse(changed, func(name string) []string { return callers[name] })
 }
 
-// CountExclusiveNodes returns the number of a journey's nodes that no other journey uses.
+// CountExclusiveNodes returns the number of a journey's nodes that no other journey uses. It needs QueryNodesOf.
 func (x Index) CountExclusiveNodes(name string) int {
 	exclusive := slices.Clone(x.Stored[name].Nodes)
 	for _, other := range x.Stored {

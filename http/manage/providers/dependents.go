@@ -67,7 +67,7 @@ func isLinked(user wire.User, all []Provider, name string) bool {
 
 // FindJourneys returns the names of the realm's journeys that sign users in at an identity provider.
 func FindJourneys(ctx context.Context, c *client.Client, realmPath string) (names []string, err error) {
-	index, err := c.JourneyIndex(ctx, realmPath)
+	index, err := c.JourneyIndex(ctx, realmPath, client.JourneyIndexQuery{})
 	if err != nil {
 		return nil, fmt.Errorf("list the journeys of realm %s: %w", realmPath, err)
 	}
