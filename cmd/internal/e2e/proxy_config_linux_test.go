@@ -25,7 +25,7 @@ func TestPrintedProxyConfiguration(t *testing.T) {
 	}
 	run("groups", "add", "desk")
 	run("users", "set", "jürgen", "--group", "desk")
-	run("realms", "set", "/", "sojourn", "forwardAuth.headers=groups|Remote-Groups")
+	run("realms", "set", "/", "sojourn", "forwardAuth.headers=groups|Remote-GROUPS")
 	cookie, _, err := startProxy(t, "nginx", members, backend).signIn(loginSite, "", "jürgen")
 	must(t, err)
 	for _, name := range []string{"nginx", "caddy"} {
@@ -58,18 +58,20 @@ func TestPrintedProxyConfiguration(t *testing.T) {
 	}
 }
 
-// Caddy responds with an empty 200 for a host name that it does not serve, so another Caddy in front of Sojourn could
+// Caddy responds with an empty 200 for a host name that it does not serve, so a wrong address for Sojourn could
 // seem to admit everyone.
-func TestPrintedCaddyConfigurationTrustsOnlySojourn(t *testing.T) {
-	testenv.SkipUnlessSlow(t, "starts a reverse proxy")
+func TestPrintedConfigurationTrustsOnlySojourn(t *testing.T) {
+	testenv.SkipUnlessSlow(t, "starts two reverse proxies")
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer other.Close()
-	address, port := freeAddress(t)
-	app := wire.ForwardAuthApp{ID: "wiki", URL: "http://wiki.example.com:" + port}
-	printed, err := proxyconfig.Proxy{Name: "caddy"}.Render(proxyconfig.Site{App: app, Realm: "/", Sojourn: other.URL, Backend: "http://" + newApplication(t)})
-	must(t, err)
-	if a, err := runPrinted(t, "caddy", address, printed).do(http.MethodGet, app.URL, ""); err != nil || a.status != http.StatusBadGateway {
-		t.Errorf("got %d, %v, want 502", a.status, err)
+	for _, name := range []string{"nginx", "caddy"} {
+		address, port := freeAddress(t)
+		app := wire.ForwardAuthApp{ID: "wiki", URL: "http://wiki.example.com:" + port}
+		printed, err := proxyconfig.Proxy{Name: name}.Render(proxyconfig.Site{App: app, Realm: "/", Sojourn: other.URL, Backend: "http://" + newApplication(t)})
+		must(t, err)
+		if a, err := runPrinted(t, name, address, printed).do(http.MethodGet, app.URL, ""); err != nil || a.status != http.StatusBadGateway {
+			t.Errorf("%s: got %d, %v, want 502", name, a.status, err)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -72,7 +73,7 @@ func FetchHeaders(ctx context.Context, c *client.Client, realmPath string) (name
 	entries, err := amjson.Strings(all[i].Value)
 	for _, entry := range entries {
 		_, name, _ := strings.Cut(entry, "|")
-		names = append(names, name)
+		names = append(names, http.CanonicalHeaderKey(name)) // Caddy's placeholders know only this spelling
 	}
 	return names, err
 }
