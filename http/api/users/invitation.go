@@ -50,7 +50,14 @@ func (c Config) invite(r *api.Request) error {
 	if err != nil {
 		return err
 	}
+	isConditional, err := preconditionOf(r)(user)
+	if err != nil {
+		return err
+	}
 	return c.issueInvitation(r, user, role, body, func(edit account.Edit) (identity.Identity, error) {
+		if isConditional {
+			edit.Change = edit.Change.IfUnchanged(user, r.Now)
+		}
 		return c.applyEdit(r, user.Name, edit)
 	})
 }

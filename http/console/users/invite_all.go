@@ -50,12 +50,12 @@ func (p *invitationProgress) advance(r *ui.Request) error {
 	}
 	withoutAddress := 0
 	for _, user := range users {
-		switch err := inviteByEmail(r, user.Name); {
+		switch err := inviteByEmail(r, user.Name, user.Rev); {
 		case err == nil:
 			p.Invited++
 		case r.Explain(err).Cause.Field == identity.AttributeEmail:
 			withoutAddress++
-		case !client.IsStatus(err, http.StatusNotFound):
+		case !client.IsStatus(err, http.StatusNotFound) && !client.IsStatus(err, http.StatusPreconditionFailed): // such as an invitation by someone else
 			return err
 		}
 	}
@@ -66,7 +66,7 @@ func (p *invitationProgress) advance(r *ui.Request) error {
 }
 
 // inviteByEmail invites an existing user. It makes no invitation that cannot be emailed, because nobody would see its link.
-func inviteByEmail(r *ui.Request, username string) error {
-	_, err := r.Client.InviteUser(r.Context(), r.RealmPath(), username, wire.InvitationRequest{RequireEmail: true})
+func inviteByEmail(r *ui.Request, username, rev string) error {
+	_, err := r.Client.InviteUserIfMatch(r.Context(), r.RealmPath(), username, rev, wire.InvitationRequest{RequireEmail: true})
 	return err
 }
