@@ -46,10 +46,10 @@ var exceptions = map[string]exception{
 	"POST /json/realms/root/authenticate?authIndexType=service&authIndexValue=NewPassword": {
 		remains: `^(changed|deleted) session / cleo own\b`, wholes: []string{`^(changed user|created token) |^deleted session / cleo \*`},
 	},
-	// Both requests may activate the same generation, of all keys or of some.
-	"POST /json/global-config/sojourn/keys?_action=rotate": {merges: true, varies: `^created keys `},
-	"POST /operate/keys/rotate":                            {merges: true, varies: `^created keys `},
-	"POST /operate/keys/revoke":                            {merges: true, varies: `^created keys `},
+	// Both requests may activate the same generation, of all keys or of some. The history records each request.
+	"POST /json/global-config/sojourn/keys?_action=rotate": {merges: true, varies: `^created keys `, duplicates: `^created change `},
+	"POST /operate/keys/rotate":                            {merges: true, varies: `^created keys `, duplicates: `^created change `},
+	"POST /operate/keys/revoke":                            {merges: true, varies: `^created keys `, duplicates: `^created change `},
 	// In a sequence, the second request has a revoked client-side token. In a race it gets further: it queues
 	// another cleanup, or its old password counts as a wrong one.
 	"POST /json/realms/root/users/cleo?_action=logoutOthers":   {duplicates: `^created token 24 `},

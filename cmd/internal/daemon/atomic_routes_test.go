@@ -393,6 +393,9 @@ func (x *experiment) race(kind raceKind, n int32, repeatedStatus int, twice diff
 	if (len(expected) == 1 || x.allowed.merges) && slices.Equal(changes, x.complete) {
 		return
 	}
+	if x.allowed.merges && slices.Equal(changes.without(x.complete.matching(x.allowed.duplicates)), x.complete) {
+		return
+	}
 	missing := twice.without(changes)
 	added := changes.without(twice)
 	added = added.without(x.complete.matching(x.allowed.duplicates))

@@ -33,7 +33,7 @@ func TestAuditOfApplications(t *testing.T) {
 	}
 	var said []string
 	for _, e := range auditEvents(t, folder, "access") {
-		if e.Component != "OAuth" || e.Response == nil {
+		if e.Component != "OAuth" || e.Response == nil || strings.HasSuffix(e.HTTP.Request.Path, "/jwk_uri") { // s.tokens polls that
 			continue
 		}
 		_, path, _ := strings.Cut(e.HTTP.Request.Path, "/oauth2/")
