@@ -590,7 +590,7 @@ paths:
                 goto: {type: string, description: 'For `invite`: the URL to open afterwards.'}
                 locale: {type: string, description: 'For `invite`: the language of the email.'}
                 returnLink: {type: boolean, description: 'For `invite`: returns the link instead of emailing it.'}
-                requireEmail: {type: boolean, description: 'For `invite`: returns 409 instead of the link if no email can be sent.'}
+                requireEmail: {type: boolean, description: 'For `invite`: returns 409 instead of the link if no email can be sent. That action also honors `If-Match`.'}
                 username: {type: string, description: New name. Required for `rename`.}
       responses:
         '200':
@@ -3026,7 +3026,7 @@ paths:
       operationId: getJourneyIndex
       summary: List the journeys with their state and what they refer to
       parameters:
-        - {name: nodes, in: query, description: 'The IDs of the nodes to look for in each journey, separated by commas.', schema: {type: string}}
+        - {name: nodes, in: query, description: 'The IDs of the nodes to look for in each journey, separated by commas, or `*` for all.', schema: {type: string}}
         - {name: applications, in: query, description: Add the applications of each journey., schema: {type: boolean}}
       responses:
         '200':

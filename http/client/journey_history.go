@@ -40,7 +40,7 @@ func (c *Client) exportJourney(ctx context.Context, realm, name string, query ur
 
 // JourneyIndexQuery selects the parts of a changelog.JourneyIndex that are large or costly.
 type JourneyIndexQuery struct {
-	// Nodes has the IDs of the nodes to look for in each journey.
+	// Nodes has the IDs of the nodes to look for in each journey. If there are many, the index lists all nodes.
 	Nodes        []string
 	Applications bool
 }
@@ -48,6 +48,9 @@ type JourneyIndexQuery struct {
 // JourneyIndex lists the journeys and scripts of a realm. It needs release 0.5.0.
 func (c *Client) JourneyIndex(ctx context.Context, realm string, q JourneyIndexQuery) (changelog.JourneyIndex, error) {
 	query := url.Values{"nodes": {strings.Join(q.Nodes, ",")}, "applications": {strconv.FormatBool(q.Applications)}}
+	if len(query.Get("nodes")) > 8000 { // half of the server's limit for a query
+		query.Set("nodes", "*")
+	}
 	return doJSON[changelog.JourneyIndex](ctx, c, request{method: http.MethodGet, path: realmPath(realm) + "/realm-config/sojourn/journeys", query: query, admin: true})
 }
 

@@ -27,7 +27,7 @@ func (c Config) getJourneyIndex(r *api.Request) error {
 	for i, journey := range x.Journeys {
 		x.Journeys[i].Nodes = slices.DeleteFunc(slices.Clone(journey.Nodes), func(id string) bool {
 			_, isWanted := slices.BinarySearch(wanted, id)
-			return !isWanted
+			return !isWanted && wanted[0] != "*"
 		})
 	}
 	if r.Query.Get("applications") == "true" {

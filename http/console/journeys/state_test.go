@@ -41,3 +41,15 @@ func TestMakeDefault(t *testing.T) {
 	dialog.Submit("Make default", nil).Expect(http.StatusBadRequest)
 	dialog.Submit("Make default", checkBoxes("acknowledged")).Expect(http.StatusOK, "Password Default")
 }
+
+func TestDefaultJourneyMustReachTheLevelOfAdministrators(t *testing.T) {
+	p := newPublishFixture(t)
+	p.store(realm.KindSettings, realm.DocumentSojourn, `{"administrators":{"level":5}}`)
+	p.admin.Get("/journeys/default?name=Password").Submit("Make default", checkBoxes("acknowledged")).Expect(http.StatusUnprocessableEntity, "authentication level 5")
+}
+
+func TestNodesOfALargeJourneyFitIntoARequest(t *testing.T) {
+	p := newPublishFixture(t)
+	p.storeJourney("Large", true, newChain("", 500)...)
+	p.admin.Get("/journeys/delete?name=Large").Expect(http.StatusOK, "with 500 nodes")
+}

@@ -88,7 +88,8 @@ func (x Index) listAffected(j tree.Journey, changedScripts []string) []string {
 	changed := []string{j.Tree.Name}
 	callers := map[string][]string{}
 	for name, other := range x.Stored {
-		if len(other.Nodes) > 0 || slices.ContainsFunc(other.Scripts, func(id string) bool { return slices.Contains(changedScripts, id) }) {
+		if slices.ContainsFunc(other.Nodes, func(id string) bool { return j.Nodes[tree.NodeID(id)].ID != "" }) ||
+			slices.ContainsFunc(other.Scripts, func(id string) bool { return slices.Contains(changedScripts, id) }) {
 			changed = append(changed, name)
 		}
 		for _, inner := range other.InnerJourneys {

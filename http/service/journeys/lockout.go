@@ -54,10 +54,10 @@ func (r LockoutRule) Check(before, after *tree.Set, changed []string) changelog.
 	return lockout
 }
 
-// FindObstacle returns a reason why nobody could sign in with the named journey, or "" if it knows none.
+// FindObstacle returns a reason why the named journey would be of no use to those who depend on it, or "".
 func (r LockoutRule) FindObstacle(set *tree.Set, name string) string {
 	for _, p := range r.findProblems(set, name) {
-		if !p.concernsLevel {
+		if !p.concernsLevel || name == r.mainJourney() && !p.scriptMayAvoid {
 			return p.text
 		}
 	}
