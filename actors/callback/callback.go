@@ -120,6 +120,37 @@ func Match(sent []Callback, answers []Answer) error {
 	return nil
 }
 
+// omitted is the value of an answer that RestoreOmitted has added. No client can send it.
+type omitted struct{}
+
+// IsOmitted reports whether RestoreOmitted has added the answer.
+func (a Answer) IsOmitted() bool { return len(a.Values) == 1 && a.Values[0] == omitted{} }
+
+// RestoreOmitted adds an answer for each callback without inputs that the client has left out, as Ping's Android SDK
+// does with scripts. It returns answers unchanged if that does not make their number right.
+func RestoreOmitted(sent []Callback, answers []Answer) []Answer {
+	if len(answers) >= len(sent) {
+		return answers
+	}
+	all := make([]Answer, 0, len(sent))
+	rest := answers
+	for _, c := range sent {
+		switch {
+		case len(rest) > 0 && rest[0].Type == c.Type:
+			all = append(all, rest[0])
+			rest = rest[1:]
+		case c.Interactive():
+			return answers
+		default:
+			all = append(all, Answer{Type: c.Type, Values: []any{omitted{}}})
+		}
+	}
+	if len(rest) > 0 {
+		return answers
+	}
+	return all
+}
+
 // validateOnly is the name of the input with which a client requests validation of a value without
 // submitting it.
 const validateOnly = "validateOnly"

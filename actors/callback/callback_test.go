@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"reflect"
+	"strings"
 	"testing"
 
 	"sojourn/actors/callback"
@@ -119,6 +120,40 @@ func TestMatch(t *testing.T) {
 	}
 	if err := callback.Match(nil, nil); err != nil {
 		t.Errorf("no callbacks and no answers: got %v, want a match", err)
+	}
+}
+
+func TestRestoreOmitted(t *testing.T) {
+	text := callback.Callback{Type: callback.TextOutput}
+	name := callback.Callback{Type: callback.Name, Input: []callback.Entry{{}}}
+	for _, tc := range []struct{ sent, answers, want string }{
+		{sent: "tnt", answers: "n", want: "-n-"},
+		{sent: "ttn", answers: "tn", want: "t-n"},
+		{sent: "t", answers: "", want: "-"},
+		{sent: "tn", answers: "t", want: "t"},
+		{sent: "ntn", answers: "n", want: "n"},
+		{sent: "ttn", answers: "nt", want: "nt"},
+	} {
+		byLetter := map[rune]callback.Callback{'t': text, 'n': name}
+		var sent []callback.Callback
+		for _, letter := range tc.sent {
+			sent = append(sent, byLetter[letter])
+		}
+		var answers []callback.Answer
+		for _, letter := range tc.answers {
+			answers = append(answers, callback.Answer{Type: byLetter[letter].Type})
+		}
+		var got strings.Builder
+		for _, a := range callback.RestoreOmitted(sent, answers) {
+			if a.IsOmitted() {
+				got.WriteString("-")
+			} else {
+				got.WriteString(strings.ToLower(string(a.Type[:1])))
+			}
+		}
+		if got.String() != tc.want {
+			t.Errorf("%+v: got %q", tc, &got)
+		}
 	}
 }
 

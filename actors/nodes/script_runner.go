@@ -62,10 +62,16 @@ func (n scriptRunner) runScript(c *node.Context, customize func(*script.Input)) 
 	w := script.Input{
 		Realm: string(c.Realm), ScriptID: n.scriptID,
 		Shared: n.visibleValues(c.State.Shared), Transient: n.visibleValues(c.State.Transient), Secure: n.visibleValues(c.State.Secure),
-		VisibleKeys: n.inputKeys, SentCallbacks: c.Asked, Answers: c.Answers,
-		Headers: c.Request.Headers, Parameters: c.Request.Parameters, Cookies: c.Request.AllCookies(), Session: c.Request.Session,
+		VisibleKeys: n.inputKeys,
+		Headers:     c.Request.Headers, Parameters: c.Request.Parameters, Cookies: c.Request.AllCookies(), Session: c.Request.Session,
 		Resumed: c.Resumed, Now: c.Now, NodeSettings: n.settings, IsDeviceMatch: n.isDeviceMatch,
 		Locales: c.Request.Locales,
+	}
+	for i, answer := range c.Answers {
+		if !answer.IsOmitted() { // as in PingAM, a script sees only the callbacks that the client has returned
+			w.SentCallbacks = append(w.SentCallbacks, c.Asked[i])
+			w.Answers = append(w.Answers, answer)
+		}
 	}
 	customize(&w)
 	if t := c.Tree; t != nil {
