@@ -151,7 +151,7 @@ const retentionMargin = 5 * time.Minute
 // versionRetention returns how long a replaced journey version must be retained: the maximum
 // duration of a login on it, plus retentionMargin.
 func versionRetention(settings *realm.Settings, p *journey.Plan) time.Duration {
-	return p.LongestTimeout(settings.JourneyMaxDuration) + retentionMargin
+	return p.LongestTimeout(settings) + retentionMargin
 }
 
 // storedVersion is the body of a realm.KindVersion document, which holds the trees and nodes of one

@@ -42,18 +42,22 @@ func compileSuspending(t *testing.T, name string, duration time.Duration) *journ
 }
 
 // The links of built-in journeys outlast the login's timeout even if the stored journey sets no duration,
-// as in release 0.3.0. Other journeys keep PingAM's limit.
+// as in release 0.3.0. Those of other journeys do so only if the realm's setting is longer than that timeout.
 func TestLinkLifetime(t *testing.T) {
 	settings, start := realm.DefaultSettings(), time.Date(2026, 11, 22, 8, 0, 0, 0, time.UTC)
 	for _, tc := range []struct {
-		journey                   string
-		requested, want, toFinish time.Duration
+		journey                            string
+		setting, requested, want, toFinish time.Duration
 	}{
-		{"ResetPassword", 0, time.Hour, 5 * time.Minute},
-		{"ResetPassword", 10 * time.Minute, 10 * time.Minute, 5 * time.Minute},
-		{"ResetPassword", 3 * time.Hour, time.Hour, 5 * time.Minute},
-		{"Custom", time.Hour, 5 * time.Minute, time.Second},
+		{"ResetPassword", 5 * time.Minute, 0, time.Hour, 5 * time.Minute},
+		{"ResetPassword", 5 * time.Minute, 10 * time.Minute, 10 * time.Minute, 5 * time.Minute},
+		{"ResetPassword", 5 * time.Minute, 3 * time.Hour, time.Hour, 5 * time.Minute},
+		{"Custom", 5 * time.Minute, time.Hour, 5 * time.Minute, time.Second},
+		{"Custom", 24 * time.Hour, 0, 24 * time.Hour, 5 * time.Minute},
+		{"Custom", 24 * time.Hour, time.Hour, time.Hour, 5 * time.Minute},
+		{"Custom", 24 * time.Hour, 48 * time.Hour, 24 * time.Hour, 5 * time.Minute},
 	} {
+		settings.SuspendDuration = tc.setting
 		plan := compileSuspending(t, tc.journey, tc.requested)
 		state, step, err := journey.Start(plan, suspendEnv(&settings, start), false, nil)
 		suspended, _ := step.(journey.Suspended)
@@ -66,7 +70,7 @@ func TestLinkLifetime(t *testing.T) {
 		if got := deadline.Sub(lastMoment); err != nil || got != tc.toFinish {
 			t.Errorf("%+v: %v remain after the link: %v", tc, got, err)
 		}
-		if retained := plan.LongestTimeout(settings.JourneyMaxDuration); retained < deadline.Sub(start) {
+		if retained := plan.LongestTimeout(&settings); retained < deadline.Sub(start) {
 			t.Errorf("%+v: the journey's version is retained for only %v", tc, retained)
 		}
 	}

@@ -337,11 +337,11 @@ func (c *compiler) propagateInputs() {
 const maxLoginDuration = 366 * 24 * time.Hour
 
 // LongestTimeout returns how long a login on this journey can last, at most one year. The base is
-// the journey's timeout (by default realmTimeout), or a longer one that a node sets. Each node that
+// the journey's timeout (by default the realm's), or a longer one that a node sets. Each node that
 // extends the timeout adds its time once, so a login that loops through such a node can last
 // longer.
-func (p *Plan) LongestTimeout(realmTimeout time.Duration) time.Duration {
-	longest, added := cmp.Or(p.maxDuration, realmTimeout), time.Duration(0)
+func (p *Plan) LongestTimeout(settings *realm.Settings) time.Duration {
+	longest, added := cmp.Or(p.maxDuration, settings.JourneyMaxDuration), time.Duration(0)
 	sendsLink := false
 	for _, compiled := range p.trees {
 		for _, v := range compiled.vertices {
@@ -357,8 +357,8 @@ func (p *Plan) LongestTimeout(realmTimeout time.Duration) time.Duration {
 			}
 		}
 	}
-	if sendsLink && p.builtIn { // see linkLifetime and resumeLogin
-		added += builtInLinkLifetime + min(maxLoginDuration, longest)
+	if sendsLink && p.hasLongLinks(settings) { // see linkLifetime and resumeLogin
+		added += min(maxLoginDuration, max(builtInLinkLifetime, settings.SuspendDuration)) + min(maxLoginDuration, longest)
 	}
 	return min(maxLoginDuration, min(maxLoginDuration, longest)+added)
 }

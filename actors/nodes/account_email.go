@@ -74,7 +74,7 @@ func describeEmailSuspend() node.Help {
 				"If false, the email goes to the address that the journey has collected, as in a registration.",
 			"identityAttribute": "The attribute used to find the user if `objectLookup` is true.",
 			"suspendDuration": "How long the link is valid, in minutes. 0 uses the realm setting `trees.suspendedAuthenticationTimeout`, or at least 60 in a built-in journey. " +
-				"In other journeys, the link expires at the latest when the login times out. Negative values are rejected.",
+				"In other journeys, the link expires at the latest when the login times out, or after that setting if it exceeds the timeout. Negative values are rejected.",
 		},
 	}
 }

@@ -168,7 +168,7 @@ func (k *keyManager) oldKeyLifetime(ctx context.Context, purpose clientside.Ring
 			longest = max(longest, lifetime)
 		case clientside.GrantSigning:
 		case clientside.AuthID, clientside.JourneySigning, clientside.JourneyEncryption:
-			longest = max(longest, s.JourneyMaxDuration)
+			longest = max(longest, s.JourneyMaxDuration, s.SuspendDuration)
 		default:
 			longest = max(longest, s.MaxSession)
 		}

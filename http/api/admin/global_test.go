@@ -104,10 +104,12 @@ func TestGlobalSettingsAreValidatedForEveryRealm(t *testing.T) {
 		r.Docs.All[apitest.DocumentKey{Kind: kind, Realm: where, ID: id}] = realm.Document{Kind: kind, Realm: where, ID: id, Rev: "1", Body: []byte(body)}
 	}
 	store(realm.KindRealm, realm.Root, "/alpha", `{}`)
-	store(realm.KindSettings, "/alpha", realm.DocumentAuthentication, `{"trees":{"suspendedAuthenticationTimeout":4}}`)
+	store(realm.KindSettings, "/alpha", realm.DocumentSession, `{"stateless":{"statelessEncryptionType":"RSA"}}`)
+	store(realm.KindGlobal, realm.Root, "server-advanced", `{"org.forgerock.openam.session.stateless.signing.allownone":true}`)
+	unsigned := `{"stateless":{"statelessSigningType":"NONE"}}`
+	r.Expect("unsafe for /alpha", apitest.Request{Method: http.MethodPut, Path: "/global-config/services/session", Body: unsigned, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
+		apitest.InvalidAttributeBody("stateless.statelessSigningType", "NONE cannot be combined with RSA encryption, because anyone with the public key could forge a session (settings of realm /alpha)"))
 	const path = "/global-config/authentication"
-	r.Expect("too short for /alpha", apitest.Request{Method: http.MethodPut, Path: path, Body: `{"defaults":{"trees":{"authenticationSessionsMaxDuration":3}}}`, Header: apitest.Bearer(apitest.OperatorToken)}, 400,
-		apitest.InvalidAttributeBody("trees.suspendedAuthenticationTimeout", "it must not exceed the maximum duration of a journey, which is 3m0s (trees.authenticationSessionsMaxDuration) (settings of realm /alpha)"))
 	store(realm.KindSettings, "/alpha", realm.DocumentAuthentication, `{"trees":{"authenticationSessionsStateManagement":"elsewhere"}}`)
 	if w := r.Do(apitest.Request{Method: http.MethodPut, Path: path, Body: `{"defaults":{"core":{"orgConfig":"Main"}}}`, Header: apitest.Bearer(apitest.OperatorToken)}); w.Code != 200 {
 		t.Errorf("%d %s", w.Code, w.Body)

@@ -24,7 +24,7 @@ func authenticationAttributes(b *builder) []attribute {
 			"the browser (`JWT`). A change applies only to new logins. New installations of AM default to `JWT`."),
 		durationAttr(journeys, "suspendedAuthenticationTimeout", &b.SuspendDuration, time.Minute, 1).
 			withDescription("How long a suspended journey, such as one that sent an email link, can be resumed. The suspending " +
-				"node can override it, and built-in journeys use at least 60. It cannot exceed `trees.authenticationSessionsMaxDuration`."),
+				"node can override it, and built-in journeys use at least 60. If it exceeds `trees.authenticationSessionsMaxDuration`, a link can outlast that timeout."),
 		boolAttr(journeys, "authenticationSessionsWhitelist", &b.AllowlistClaims).
 			withDescription("Adds AM's allowlist claims to each step of a journey. Sojourn accepts each step only once even without it, unless the login is stored as a JWT and all members that tracked it have restarted."),
 		boolAttr(journeys, "authenticationTreeCookieHttpOnly", &b.HidesTokenID).

@@ -3,7 +3,6 @@ package settings
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
@@ -211,25 +210,17 @@ func (b *builder) applyLayer(specs []documentSpec, stored map[string]json.RawMes
 		errs = append(errs, doc.checkInMemorySessions()...)
 		errs = append(errs, doc.decode()...)
 	}
-	return append(errs, b.reconcile(&before, specs, stored)...)
+	return append(errs, b.reconcile(&before)...)
 }
 
 // reconcile validates the settings that depend on each other and computes derived settings, after
 // the global or the realm's documents have been applied. It returns an error for each invalid
-// combination, and repairs it by clamping the value or by restoring the earlier values from the
+// combination, and repairs it by restoring the earlier values from the
 // builder named before.
-func (b *builder) reconcile(before *builder, specs []documentSpec, stored map[string]json.RawMessage) []error {
+func (b *builder) reconcile(before *builder) []error {
 	var errs []error
 	addError := func(document, attribute, detail string) {
 		errs = append(errs, &realm.SettingError{Document: document, Attribute: attribute, Detail: detail})
-	}
-	const suspended = "trees.suspendedAuthenticationTimeout"
-	if b.SuspendDuration > b.JourneyMaxDuration {
-		if set, err := specs[0].bind(b, stored).parse(); err == nil && !amjson.IsAbsent(set.groups["trees"]["suspendedAuthenticationTimeout"]) {
-			addError(realm.DocumentAuthentication, suspended, fmt.Sprintf(
-				"it must not exceed the maximum duration of a journey, which is %s (trees.authenticationSessionsMaxDuration)", b.JourneyMaxDuration))
-		}
-		b.SuspendDuration = b.JourneyMaxDuration
 	}
 	const signing = "stateless.statelessSigningType"
 	switch c := b.ClientSide; {

@@ -191,7 +191,6 @@ func simple(value string) string {
 func special(key string) bool {
 	switch key {
 	case "authentication core.orgConfig", "authentication postauthprocess.loginSuccessUrl", // an empty value means the default
-		"authentication trees.suspendedAuthenticationTimeout",                                     // capped at the journey's maximum duration
 		"session sessionPropertyWhitelist", "amSessionPropertyWhitelist sessionPropertyWhitelist": // two names for the same list
 		return true
 	}
@@ -262,7 +261,6 @@ func TestInvalidSettingCombinations(t *testing.T) {
 		name, want string
 		layers     settings.Layers
 	}{
-		{"suspended longer than the journey", "trees.suspendedAuthenticationTimeout: it must not exceed the maximum duration of a journey, which is 3m0s", own("authentication", `{"trees":{"authenticationSessionsMaxDuration":3,"suspendedAuthenticationTimeout":4}}`)},
 		{"neither signed nor encrypted", "cannot both be NONE", own("session", `{"stateless":{"statelessSigningType":"NONE","statelessEncryptionType":"NONE"}}`)},
 		{"encrypted for anybody", "NONE cannot be combined with RSA", own("session", `{"stateless":{"statelessSigningType":"NONE","statelessEncryptionType":"RSA"}}`)},
 		{"unsigned", "NONE requires org.forgerock.openam.session.stateless.signing.allownone", own("session", `{"stateless":{"statelessSigningType":"NONE"}}`)},
@@ -320,7 +318,7 @@ func TestInterdependentSettings(t *testing.T) {
 	want.Quota.Limit = 2
 	want.SessionProperties = []string{"old"}
 	want.ClientSide.Signing = realm.SigningNone
-	want.JourneyMaxDuration, want.SuspendDuration = 2*time.Minute, 2*time.Minute
+	want.JourneyMaxDuration = 2 * time.Minute
 	want.SessionMapping = []realm.AttributeMapping{{Attribute: "mail", Property: "user.mail"}}
 	if !reflect.DeepEqual(s, want) {
 		t.Errorf("got %+v\nwant %+v", s, want)
