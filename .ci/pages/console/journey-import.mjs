@@ -88,7 +88,7 @@ export default async ({ base, password, page, newPage, open, press, check, api, 
   await visitor.fill('#IDToken1', 'anna');
   await visitor.fill('#IDToken2', password);
   await visitor.keyboard.press('Enter');
-  await visitor.getByText('needs two-factor authentication').waitFor();
+  await visitor.getByRole('button', { name: 'Set up an authenticator app' }).waitFor();
   await open('/journeys/view?name=Staff');
   await page.getByRole('link', { name: 'Left at MFA policy' }).click();
   await page.locator('.node.selected', { hasText: '1 left here' }).waitFor();
