@@ -140,7 +140,8 @@ func (s *slapd) start() {
 	s.t.Fatalf("slapd exited: %v", s.cmd.Wait())
 }
 
-// waitFor waits until addr accepts connections.
+// waitFor waits until addr accepts connections. Its connection stays open, so that slapd is not closing it
+// while it accepts the first connection of the test.
 func (s *slapd) waitFor(addr string) {
 	s.t.Helper()
 	again := time.NewTicker(5 * time.Millisecond)
@@ -149,7 +150,7 @@ func (s *slapd) waitFor(addr string) {
 	for range 2000 {
 		var c net.Conn
 		if c, err = net.Dial("tcp", addr); err == nil {
-			_ = c.Close()
+			s.t.Cleanup(func() { _ = c.Close() })
 			return
 		}
 		<-again.C
