@@ -127,7 +127,8 @@ func (c *backupCounter) countDocument(d realm.Document) {
 	case realm.KindClient:
 		c.forRealm(d.Realm).Clients++
 	case realm.KindNode, realm.KindScript, realm.KindSettings, realm.KindGlobal, realm.KindEmailTemplate, realm.KindWebhook, realm.KindMailServer,
-		realm.KindPublicURL, realm.KindLDAPDirectory, realm.KindIdentityProvider, realm.KindForwardAuthApp, realm.KindGroup:
+		realm.KindPublicURL, realm.KindLDAPDirectory, realm.KindIdentityProvider, realm.KindForwardAuthApp, realm.KindGroup,
+		realm.KindAuthModule, realm.KindAuthChain, realm.KindResourceType, realm.KindPolicySet, realm.KindPolicy, realm.KindAgent:
 		c.forRealm(d.Realm).Others++
 	case realm.KindRegistration: // not configuration
 	case realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindACME, realm.KindChange: // cluster-internal documents are not counted

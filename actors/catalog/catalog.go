@@ -136,7 +136,7 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 		if value, ok := c.realms.Load(r); ok {
 			value.(*realmCache).invalidateSettings()
 		}
-	case realm.KindTree, realm.KindNode, realm.KindScript:
+	case realm.KindTree, realm.KindNode, realm.KindScript, realm.KindAuthModule, realm.KindAuthChain:
 		if value, ok := c.realms.Load(r); ok {
 			value.(*realmCache).treesGeneration.Add(1)
 		}
@@ -144,7 +144,8 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 		if value, ok := c.realms.Load(r); ok {
 			value.(*realmCache).clientsGeneration.Add(1)
 		}
-	case realm.KindWebhook, realm.KindLDAPDirectory, realm.KindEmailTemplate, realm.KindGroup, realm.KindRegistration, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindACME, realm.KindChange: // these kinds are not cached
+	case realm.KindResourceType, realm.KindPolicySet, realm.KindPolicy:
+	case realm.KindAgent, realm.KindWebhook, realm.KindLDAPDirectory, realm.KindEmailTemplate, realm.KindGroup, realm.KindRegistration, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindACME, realm.KindChange: // these kinds are not cached
 	}
 }
 

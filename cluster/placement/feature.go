@@ -21,6 +21,12 @@ const (
 	FeatureStoredHosts Feature = 10
 	// FeatureForwardAuthApps applies the access rules of stored forward auth applications.
 	FeatureForwardAuthApps Feature = 10
+	// FeatureChains runs authentication chains and modules.
+	FeatureChains Feature = 10
+	// FeaturePolicies evaluates authorization policies.
+	FeaturePolicies Feature = 10
+	// FeatureAgents logs agents in with their profiles.
+	FeatureAgents Feature = 10
 )
 
 // The releases that introduced OldestProtocol and Protocol.

@@ -83,7 +83,7 @@ const (
 func Kinds() []string {
 	return []string{
 		"realm", "settings", "global", "client", "forwardAuthApp", "identityProvider", "tree", "node", "script", "emailTemplate", "webhook", "mailServer",
-		"publicUrl", "ldapDirectory", "keys", "group", KindRole, KindBackup,
+		"publicUrl", "ldapDirectory", "authModule", "authChain", "resourceType", "policySet", "policy", "agent", "keys", "group", KindRole, KindBackup,
 	}
 }
 

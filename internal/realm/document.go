@@ -31,6 +31,14 @@ const (
 
 	KindForwardAuthApp DocumentKind = "forwardAuthApp" // see ForwardAuthApp
 
+	KindAuthModule DocumentKind = "authModule" // an authentication module; ID is the instance's name; the body keeps _type
+	KindAuthChain  DocumentKind = "authChain"  // an authentication chain; ID is its name
+
+	KindResourceType DocumentKind = "resourceType" // ID is the resource type's UUID
+	KindPolicySet    DocumentKind = "policySet"    // ID is the policy set's name
+	KindPolicy       DocumentKind = "policy"       // an authorization policy; ID is its name
+	KindAgent        DocumentKind = "agent"        // an agent's profile; ID is its name; the body keeps _type
+
 	KindGroup DocumentKind = "group" // ID is the GroupKey of the group's name; package groups defines the body
 )
 

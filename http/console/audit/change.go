@@ -121,6 +121,8 @@ func kindLabel(kind string) string {
 		realm.KindIdentityProvider: "Identity provider", realm.KindTree: "Journey", realm.KindNode: "Node", realm.KindScript: "Script",
 		realm.KindEmailTemplate: "Email template", realm.KindWebhook: "Webhook", realm.KindMailServer: "SMTP server", realm.KindGroup: "Group",
 		realm.KindPublicURL: "Public URL", realm.KindLDAPDirectory: "LDAP directory", realm.KindForwardAuthApp: "Forward auth application",
+		realm.KindAuthModule: "Authentication module", realm.KindAuthChain: "Authentication chain", realm.KindAgent: "Agent",
+		realm.KindResourceType: "Resource type", realm.KindPolicySet: "Policy set", realm.KindPolicy: "Policy",
 		realm.KindKeys: "Keys", changelog.KindRole: "Role of user", changelog.KindBackup: "Backup",
 	}[realm.DocumentKind(kind)], kind)
 }
