@@ -106,6 +106,7 @@ type memorySessions struct {
 	err             atomic.Pointer[unavailable.Error]
 	replaced        atomic.Pointer[session.ID]
 	alreadyRevoked  atomic.Bool // makes Create report that the login's session was already revoked
+	loseReply       atomic.Bool // makes the next Create report an outage after it has stored the session
 	refuse          atomic.Pointer[error]
 	tokensIssued    atomic.Int32 // the number of client-side session tokens created
 	clientSide      atomic.Bool  // whether the test expects client-side sessions
@@ -145,6 +146,17 @@ func (s *memorySessions) EndByHandle(_ context.Context, why session.Cause, handl
 	return make([]bool, len(handles)), nil
 }
 
+func (s *memorySessions) ByHandle(_ context.Context, handle session.Handle) (session.Session, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, x := range s.byJourney {
+		if x.Handle() == handle {
+			return x, nil
+		}
+	}
+	return session.Session{}, session.ErrNotFound
+}
+
 func (s *memorySessions) revokedHandles() []session.Handle {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -182,5 +194,8 @@ func (s *memorySessions) Create(_ context.Context, c session.CreateRequest) (ses
 		return session.CreateResult{Session: first, Token: token, Existed: true}, nil
 	}
 	s.byJourney[x.Journey] = x
+	if s.loseReply.Swap(false) {
+		return session.CreateResult{}, &unavailable.Error{Reason: "the leader did not respond"}
+	}
 	return session.CreateResult{Session: x, Token: token}, nil
 }

@@ -1,13 +1,18 @@
 package actors
 
 import (
+	"errors"
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"sojourn/actors/journey"
+	"sojourn/actors/node"
 	"sojourn/cts/session"
 	"sojourn/internal/realm"
+	"sojourn/internal/unavailable"
 )
 
 func TestAdministratorsSessionIsStored(t *testing.T) {
@@ -66,4 +71,38 @@ func TestFinalReplyStoresOnlyResponseFields(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A login that manages an account needs a session, and its last step replaces that. If the store's reply is lost, the
+// client still has the old token.
+func TestRetryAfterTheCallersSessionWasReplaced(t *testing.T) {
+	forEachStore(t, func(t *testing.T, in storeCase) {
+		m := in.newMember(t, time.Now)
+		m.docs.Put(realm.KindTree, "Account", fmt.Sprintf(`{"entryNodeId":%q,"uiConfig":{"accountLink":"Account"},"nodes":{
+			%q:{"nodeType":"PageNode","connections":{"outcome":%q}},
+			%q:{"nodeType":"DataStoreDecisionNode","connections":{"true":%q,"false":%q}}}}`, pageID, pageID, checkID, checkID, successNodeID, failureNodeID))
+		m.catalog.Invalidate(realm.KindTree, realm.Root)
+		old := &session.Session{ID: session.ID{7}}
+		old.Principal = session.Principal{Realm: realm.Root, Username: "demo", UniversalID: realm.Root.UniversalID("demo", "ou=am-config")}
+		page, err := m.Start(t.Context(), journey.StartRequest{
+			Realm: realm.Root, Tree: "Account", Session: old, ForceAuth: true, Request: node.Request{Session: old.AllProperties()},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		request := resumeWith(page.Ref, "demo", "secret")
+		request.Session = old
+		request.Request.Session = old.AllProperties()
+		m.sessions.loseReply.Store(true)
+		if _, err := m.Resume(t.Context(), request); !errors.As(err, new(*unavailable.Error)) {
+			t.Fatalf("the first attempt: got %v, want unavailable", err)
+		}
+
+		if reply, err := m.answer(t, page.Ref, "demo", "other"); !errors.Is(err, journey.ErrGone) {
+			t.Errorf("other answers: got %+v, %v; want %v", reply.Done, err, journey.ErrGone)
+		}
+		if reply, err := m.answer(t, page.Ref, "demo", "secret"); err != nil || reply.Token == "" {
+			t.Errorf("the retry: got %+v, %v; want a session token", reply.Done, err)
+		}
+	})
 }

@@ -27,6 +27,8 @@ type SessionStore interface {
 	// the sessions any more.
 	End(ctx context.Context, cause session.Cause, sessions ...session.Session) ([]bool, error)
 	EndByHandle(ctx context.Context, cause session.Cause, handles ...session.Handle) ([]bool, error)
+	// ByHandle returns a valid server-side session, or session.ErrNotFound.
+	ByHandle(ctx context.Context, handle session.Handle) (session.Session, error)
 }
 
 // msgSessionTooLarge is shown to a user whose client-side session does not fit into a cookie.
@@ -68,6 +70,30 @@ func (js *Journeys) acceptCutOffSession(ctx context.Context, req *journey.Resume
 		req.Request.Session = sess.AllProperties()
 	}
 	return err
+}
+
+// acceptOwnSession gives a retry of a login's final answers the session that an earlier attempt created, if the login
+// needs a session and the request has none. That attempt has replaced the caller's session, and its reply was lost. The
+// retry gains nothing else by this, because its reply would contain that session anyway.
+func (j *Journey) acceptOwnSession(ctx context.Context) error {
+	if !j.status.AnswersChosen || j.callerSession != nil || !j.state.NeedsSession(j.plan) {
+		return nil
+	}
+	if err := checkMayBlock(ctx); err != nil {
+		return err
+	}
+	created, err := j.journeys.config.Sessions.ByHandle(ctx, j.journeys.config.Keys.SessionID(j.id).Handle())
+	if errors.Is(err, session.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	request := *j.env.Request
+	request.Session = created.AllProperties()
+	j.env.Request = &request
+	j.callerSession = &created
+	return nil
 }
 
 // revocationReader returns an account's ID and its revocation marker, which changes whenever the

@@ -114,10 +114,11 @@ func (s memoryStore) ensureCommitted(ctx context.Context, j *Journey) error {
 // commitAnswers makes a majority of the replicas accept the digest of the final answers before the
 // session is created. Otherwise a deposed leader could create the session from different answers,
 // because the session store knows only the login ID. The write is skipped if this member is the
-// only replica. It is also skipped if the login has no record yet, in which case the first session
-// or final record to be stored wins.
+// only replica, unless acceptOwnSession will need it. It is also skipped if the login has no record
+// yet, in which case the first session or final record to be stored wins.
 func (s memoryStore) commitAnswers(ctx context.Context, j *Journey) error {
-	if j.journeys.replicas.IsSoleReplica(j.leadership) || j.leadership.Record == nil && !j.leadership.Reassigned || j.status.AnswersChosen && j.leadership.OwnRecord && j.leadership.Committed {
+	isAlone := j.journeys.replicas.IsSoleReplica(j.leadership) && !j.state.NeedsSession(j.plan)
+	if isAlone || j.leadership.Record == nil && !j.leadership.Reassigned || j.status.AnswersChosen && j.leadership.OwnRecord && j.leadership.Committed {
 		return nil
 	}
 	status := j.status
