@@ -79,18 +79,23 @@ func enrollmentChoiceType() node.Type {
 	}
 }
 
-// Process takes the outcome "passkey" or "totp". It asks only if the realm's switch enables passkeys, because the
-// clients of other realms may expect the QR code at once.
+// Process takes the outcome "passkey" or "totp". It asks only a browser, and only if the realm's switch enables passkeys.
+// Other clients may expect the QR code at once.
 func (enrollmentChoice) Process(c *node.Context) (node.Action, error) {
 	texts := lookupChoiceTexts(c)
 	options := []credentialOption{{outcome: choosePasskey, label: texts.passkey}, {outcome: chooseTOTP, label: texts.app}}
 	switch {
 	case len(c.Answers) > 0:
 		return takePressedOption(c, options)
-	case c.Settings.SignIn[realm.MethodPasskey] != realm.Enabled, !slices.ContainsFunc(webAuthnConfig{}.relyingParty(c).Origins, allowsPasskeys):
+	case c.Settings.SignIn[realm.MethodPasskey] != realm.Enabled, !isFromBrowser(c.Request), !slices.ContainsFunc(webAuthnConfig{}.relyingParty(c).Origins, allowsPasskeys):
 		return node.Goto(chooseTOTP), nil
 	}
 	return askForOption(texts.factorHeader, texts.factorQuestion, texts, options), nil
+}
+
+// isFromBrowser reports whether a request has a header that browsers add, on a secure page, to a POST or to a navigation.
+func isFromBrowser(r *node.Request) bool {
+	return r.Headers["Origin"] != nil || r.Headers["Sec-Fetch-Dest"] != nil
 }
 
 // allowsPasskeys reports whether browsers create passkeys at an origin, which needs HTTPS and a host name, or localhost.

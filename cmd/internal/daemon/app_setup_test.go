@@ -94,6 +94,10 @@ func TestEnrollmentOffersTheAllowedFactors(t *testing.T) {
 	b := signIn(s).want("Create a passkey", "Set up an authenticator app")
 	b.submit("Create a passkey", "IDToken2", "0").want("pubKeyCredParams")
 	b.submit("webAuthnOutcome", "IDToken3", "unsupported").submit("Set up an authenticator app", "IDToken2", "1").want("otpauth://")
+	s.set(realm.DocumentSojourn, `{"signIn":{"passkey":"enabled"},"mfa":{"mode":"always"}}`)
+	if step := s.loginAs("Login", "ann", firstPassword); !strings.Contains(step.text, "otpauth://") {
+		t.Errorf("a client that is no browser gets %s", step.text)
+	}
 	for _, state := range []string{"disabled", "journeys"} {
 		s.set(realm.DocumentSojourn, `{"signIn":{"passkey":"`+state+`"}}`)
 		signIn(s).want("otpauth://")

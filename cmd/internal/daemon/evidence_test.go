@@ -84,7 +84,7 @@ func TestSessionOfAnotherUserIsNoRecentLogin(t *testing.T) {
 	t.Parallel()
 	s, _ := newPrintingServer(t, nil)
 	_, cookie := s.loginWithCookie("ann")
-	cookies := []string{"Cookie", cookie + "; iPlanetDirectoryPro=" + s.token()}
+	cookies := []string{"Cookie", cookie + "; iPlanetDirectoryPro=" + s.token(), "Sec-Fetch-Dest", "empty"}
 	for kind, option := range map[string]string{"a passkey": "0", "an app": "1"} {
 		step := s.fill(s.begin("Remember&requireMfa=true", cookies...), []string{option}, cookies...)
 		wantResponse(t, "enrollment of "+kind+" with a cookie", step, http.StatusOK, `"PasswordCallback"`)
