@@ -251,7 +251,7 @@ func TestLDAPUserSaysWhatIsReadOnly(t *testing.T) {
 	chief := s.SignIn("/", "chief")
 	html := chief.Get("?user=bob").Expect(http.StatusOK, "read-only here", "Can be changed only in the LDAP directory").HTML
 	html += chief.Get("/users?search=bob").Expect(http.StatusOK, "stored in an LDAP directory").HTML
-	for _, action := range []string{"/users/delete", "/users/rename", "/users/groups", "/users/add", `value="password"`} {
+	for _, action := range []string{"/users/delete", "/users/rename", "/users/groups", "/users/add", "/users/role", `value="password"`, `value="invite"`, `value="join"`} {
 		if strings.Contains(html, action) {
 			t.Errorf("%s is offered", action)
 		}
