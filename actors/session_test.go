@@ -73,36 +73,43 @@ func TestFinalReplyStoresOnlyResponseFields(t *testing.T) {
 	}
 }
 
-// A login that manages an account needs a session, and its last step replaces that. If the store's reply is lost, the
-// client still has the old token.
+// The last step of a session upgrade replaces the caller's session. If the store's reply is lost, the client still has the
+// old token. Neither journey of this test gives a session to a request without one.
 func TestRetryAfterTheCallersSessionWasReplaced(t *testing.T) {
 	forEachStore(t, func(t *testing.T, in storeCase) {
 		m := in.newMember(t, time.Now)
 		m.docs.Put(realm.KindTree, "Account", fmt.Sprintf(`{"entryNodeId":%q,"uiConfig":{"accountLink":"Account"},"nodes":{
 			%q:{"nodeType":"PageNode","connections":{"outcome":%q}},
 			%q:{"nodeType":"DataStoreDecisionNode","connections":{"true":%q,"false":%q}}}}`, pageID, pageID, checkID, checkID, successNodeID, failureNodeID))
-		m.catalog.Invalidate(realm.KindTree, realm.Root)
-		old := &session.Session{ID: session.ID{7}}
-		old.Principal = session.Principal{Realm: realm.Root, Username: "demo", UniversalID: realm.Root.UniversalID("demo", "ou=am-config")}
-		page, err := m.Start(t.Context(), journey.StartRequest{
-			Realm: realm.Root, Tree: "Account", Session: old, ForceAuth: true, Request: node.Request{Session: old.AllProperties()},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		request := resumeWith(page.Ref, "demo", "secret")
-		request.Session = old
-		request.Request.Session = old.AllProperties()
-		m.sessions.loseReply.Store(true)
-		if _, err := m.Resume(t.Context(), request); !errors.As(err, new(*unavailable.Error)) {
-			t.Fatalf("the first attempt: got %v, want unavailable", err)
-		}
-
-		if reply, err := m.answer(t, page.Ref, "demo", "other"); !errors.Is(err, journey.ErrGone) {
-			t.Errorf("other answers: got %+v, %v; want %v", reply.Done, err, journey.ErrGone)
-		}
-		if reply, err := m.answer(t, page.Ref, "demo", "secret"); err != nil || reply.Token == "" {
-			t.Errorf("the retry: got %+v, %v; want a session token", reply.Done, err)
+		m.docs.Put(realm.KindSettings, realm.DocumentSojourn, `{"journeys":{"allowedForLogin":["Steps"]}}`)
+		m.catalog.Invalidate(realm.KindSettings, realm.Root)
+		for _, name := range []string{"Account", "Login"} {
+			t.Run(name, func(t *testing.T) { m.retryUpgrade(t, name) })
 		}
 	})
+}
+
+func (m *testMember) retryUpgrade(t *testing.T, treeName string) {
+	old := &session.Session{ID: session.ID{7}}
+	old.Principal = session.Principal{Realm: realm.Root, Username: "demo", UniversalID: realm.Root.UniversalID("demo", "ou=am-config")}
+	page, err := m.Start(t.Context(), journey.StartRequest{
+		Realm: realm.Root, Tree: treeName, Session: old, ForceAuth: true, Request: node.Request{Session: old.AllProperties()},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	request := resumeWith(page.Ref, "demo", "secret")
+	request.Session = old
+	request.Request.Session = old.AllProperties()
+	m.sessions.loseReply.Store(true)
+	if _, err := m.Resume(t.Context(), request); !errors.As(err, new(*unavailable.Error)) {
+		t.Fatalf("the first attempt: got %v, want unavailable", err)
+	}
+
+	if reply, err := m.answer(t, page.Ref, "demo", "other"); !errors.Is(err, journey.ErrGone) {
+		t.Errorf("other answers: got %+v, %v; want %v", reply.Done, err, journey.ErrGone)
+	}
+	if reply, err := m.answer(t, page.Ref, "demo", "secret"); err != nil || reply.Token == "" {
+		t.Errorf("the retry: got %+v, %v; want a session token", reply.Done, err)
+	}
 }

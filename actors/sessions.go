@@ -72,11 +72,11 @@ func (js *Journeys) acceptCutOffSession(ctx context.Context, req *journey.Resume
 	return err
 }
 
-// acceptOwnSession gives a retry of a login's final answers the session that an earlier attempt created, if the login
-// needs a session and the request has none. That attempt has replaced the caller's session, and its reply was lost. The
-// retry gains nothing else by this, because its reply would contain that session anyway.
+// acceptOwnSession gives a retry of a login's final answers the session that an earlier attempt created, if the
+// request has none. That attempt may have replaced the caller's session, on which the step relies. The retry gains
+// nothing by this, because its reply would contain the new session anyway.
 func (j *Journey) acceptOwnSession(ctx context.Context) error {
-	if !j.status.AnswersChosen || j.callerSession != nil || !j.state.NeedsSession(j.plan) {
+	if !j.status.AnswersChosen || j.callerSession != nil {
 		return nil
 	}
 	if err := checkMayBlock(ctx); err != nil {

@@ -323,9 +323,9 @@ func (j *Journey) classifyAndRestore(ctx context.Context) {
 		if j.state, j.err = j.status.DecodeState(); j.err == nil {
 			j.err = j.loadPlan(ctx)
 		}
-		if j.err == nil {
-			j.err = j.acceptOwnSession(ctx)
-		}
+	}
+	if j.err == nil {
+		j.err = j.acceptOwnSession(ctx)
 	}
 	if j.err != nil {
 		j.verdict = verdictError

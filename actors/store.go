@@ -114,17 +114,28 @@ func (s memoryStore) ensureCommitted(ctx context.Context, j *Journey) error {
 // commitAnswers makes a majority of the replicas accept the digest of the final answers before the
 // session is created. Otherwise a deposed leader could create the session from different answers,
 // because the session store knows only the login ID. The write is skipped if this member is the
-// only replica, unless acceptOwnSession will need it. It is also skipped if the login has no record
-// yet, in which case the first session or final record to be stored wins.
+// only replica. It is also skipped if the login has no record yet, in which case the first session
+// or final record to be stored wins. A session upgrade always needs it, for acceptOwnSession.
 func (s memoryStore) commitAnswers(ctx context.Context, j *Journey) error {
-	isAlone := j.journeys.replicas.IsSoleReplica(j.leadership) && !j.state.NeedsSession(j.plan)
-	if isAlone || j.leadership.Record == nil && !j.leadership.Reassigned || j.status.AnswersChosen && j.leadership.OwnRecord && j.leadership.Committed {
+	isUpgrade := j.answer != nil && j.callerSession != nil
+	maySkip := j.journeys.replicas.IsSoleReplica(j.leadership) || j.leadership.Record == nil && !j.leadership.Reassigned
+	if maySkip && !isUpgrade || j.status.AnswersChosen && j.leadership.OwnRecord && j.leadership.Committed {
 		return nil
 	}
-	status := j.status
-	status.AnswersChosen, status.ChosenDigest = true, j.digest
-	_, err := j.journeys.replicas.CommitNext(ctx, j.leadership, j.newReplicaEntry(&status), "")
+	_, err := j.journeys.replicas.CommitNext(ctx, j.leadership, j.newReplicaEntry(j.statusWithAnswers()), "")
 	return err
+}
+
+// statusWithAnswers returns the status that accepts only the request's answers. A login that has no status yet gets one
+// without a state, which is rebuilt from the first page's trace.
+func (j *Journey) statusWithAnswers() *record.Status {
+	status := j.status
+	if status.Kind == 0 {
+		status = record.Status{Kind: record.Waiting, Step: j.step, Expires: j.ref.Expires, ReplicaCount: j.replicaCount}
+	}
+	status.AnswersChosen = true
+	status.ChosenDigest = j.digest
+	return &status
 }
 
 // commit replicates status as the login's next record. For a forwarded request with no work left

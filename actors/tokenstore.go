@@ -104,12 +104,7 @@ func (s tokenStore) commitAnswers(ctx context.Context, j *Journey) error {
 	if j.start != nil || j.status.AnswersChosen {
 		return nil
 	}
-	status := j.status
-	if j.storedToken.Seq == 0 {
-		status = record.Status{Kind: record.Waiting, Step: j.step, Expires: j.ref.Expires, ReplicaCount: j.replicaCount}
-	}
-	status.AnswersChosen, status.ChosenDigest = true, j.digest
-	return s.put(ctx, j, &status)
+	return s.put(ctx, j, j.statusWithAnswers())
 }
 
 func (s tokenStore) commit(ctx context.Context, j *Journey, status *record.Status) error {

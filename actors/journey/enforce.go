@@ -182,21 +182,18 @@ func (e *executor) leaveStepUp(success bool) {
 	}
 }
 
-// NeedsSession reports whether the login manages an account or is a step-up. A login that was resumed
-// from an emailed link is exempt, because the link may be opened in another browser.
-func (s *State) NeedsSession(p *Plan) bool {
-	return !s.Resumed && (p.managesAccount || s.Login.StepUpOnly)
-}
-
-// checkSession rejects a request without a session if the login needs one.
+// checkSession rejects a request without a session if the login manages an account or is a step-up.
+// A login that was resumed from an emailed link is exempt, because the link may be opened in
+// another browser.
 func (e *executor) checkSession() error {
 	switch {
-	case e.request.Session != nil || !e.state.NeedsSession(e.plan):
-		return nil
+	case e.request.Session != nil || e.state.Resumed:
 	case e.plan.managesAccount:
 		return node.Refusal{Reason: node.LoginRequired, Text: "the journey manages an account, and the request has no session"}
+	case e.state.Login.StepUpOnly:
+		return node.Refusal{Reason: node.LoginRequired, Text: "the login adds a factor to a session, and the request has no session"}
 	}
-	return node.Refusal{Reason: node.LoginRequired, Text: "the login adds a factor to a session, and the request has no session"}
+	return nil
 }
 
 // mayCreateSession reports whether the successful login may create a session for the user.

@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"net/http"
@@ -73,7 +74,7 @@ func (h *handler) start(r *api.Request, answers []callback.Answer) error {
 			return err
 		}
 	}
-	current, token, err := currentSession(r)
+	current, token, err := sessionAtStart(r)
 	if err != nil {
 		return err
 	}
@@ -112,7 +113,7 @@ func (h *handler) start(r *api.Request, answers []callback.Answer) error {
 // resumeSuspended continues a suspended login from an emailed link. The link's authIndex parameters
 // are ignored, because the stored login already identifies the journey.
 func (h *handler) resumeSuspended(r *api.Request, id journey.SuspendedID) error {
-	current, token, err := currentSession(r)
+	current, token, err := sessionAtStart(r)
 	if err != nil {
 		return err
 	}
@@ -189,7 +190,7 @@ func (h *handler) resume(r *api.Request, in wire.Continuation) error {
 	if err != nil {
 		return err
 	}
-	current, token, err := currentSession(r)
+	current, token, err := currentSession(r) // not sessionAtStart: an earlier attempt of this step may have replaced the session
 	if err != nil {
 		return err
 	}
@@ -217,22 +218,29 @@ func (h *handler) resume(r *api.Request, in wire.Continuation) error {
 	return h.writeReply(r, reply, token)
 }
 
+const parameterUpgrade = "sessionUpgradeSSOTokenId"
+
+// sessionAtStart is like currentSession, but a token in the legacy parameterUpgrade must be valid.
+func sessionAtStart(r *api.Request) (*session.Session, session.TokenID, error) {
+	if upgrade := r.Query.Get(parameterUpgrade); upgrade != "" {
+		if _, err := r.Session(session.TokenID(upgrade)); errors.Is(err, session.ErrNotFound) {
+			return nil, "", api.BadRequest("The session to upgrade is not valid: log in again without it")
+		}
+	}
+	return currentSession(r)
+}
+
 // currentSession returns the request's valid session in this realm and its token, or nil if there
 // is none. An expired session or a session of another realm is ignored and does not prevent a
-// login. However, a token in the legacy sessionUpgradeSSOTokenId parameter must be valid.
+// login.
 func currentSession(r *api.Request) (*session.Session, session.TokenID, error) {
 	token, _ := r.Token()
-	upgrade := session.TokenID(r.Query.Get("sessionUpgradeSSOTokenId"))
-	if upgrade != "" {
-		token = upgrade
-	}
+	token = cmp.Or(session.TokenID(r.Query.Get(parameterUpgrade)), token)
 	if token == "" {
 		return nil, "", nil
 	}
 	found, err := r.Session(token)
 	switch {
-	case errors.Is(err, session.ErrNotFound) && upgrade != "":
-		return nil, "", api.BadRequest("The session to upgrade is not valid: log in again without it")
 	case errors.Is(err, session.ErrNotFound):
 		return nil, "", nil
 	case err != nil:

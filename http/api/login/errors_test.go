@@ -260,6 +260,10 @@ func TestErrorCatalogue(t *testing.T) {
 			want: `{"code":400,"reason":"Bad Request","message":"Session Upgrade fails since user is different than original authenticated user"}`,
 		},
 		{
+			name: "retry of an upgrade that has replaced its session", path: start + "?sessionUpgradeSSOTokenId=nope", set: fails(journey.ErrGone), body: fresh, status: 401,
+			want: gone,
+		},
+		{
 			name: "upgrade of a session that is none", path: start + "?sessionUpgradeSSOTokenId=nope", status: 400,
 			want: `{"code":400,"reason":"Bad Request","message":"The session to upgrade is not valid: log in again without it"}`,
 		},
