@@ -591,6 +591,7 @@ paths:
                 locale: {type: string, description: 'For `invite`: the language of the email.'}
                 returnLink: {type: boolean, description: 'For `invite`: returns the link instead of emailing it.'}
                 requireEmail: {type: boolean, description: 'For `invite`: returns 409 instead of the link if no email can be sent. That action also honors `If-Match`.'}
+                keepPending: {type: boolean, description: 'For `invite`: returns 412 if the user has a pending invitation, instead of replacing it.'}
                 username: {type: string, description: New name. Required for `rename`.}
       responses:
         '200':

@@ -22,6 +22,8 @@ type InvitationRequest struct {
 	ReturnLink bool `json:"returnLink,omitempty"`
 	// RequireEmail refuses an invitation that cannot be emailed, instead of returning its link. It requires release 0.5.0.
 	RequireEmail bool `json:"requireEmail,omitempty"`
+	// KeepPending refuses the request with status 412 if the user has a pending invitation. It requires release 0.5.0.
+	KeepPending bool `json:"keepPending,omitempty"`
 }
 
 // Invitation describes a user's pending invitation.

@@ -6,7 +6,9 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"sojourn/cmd/internal/builtin/builtintest"
@@ -230,6 +232,21 @@ func testInvitationRequests(t *testing.T, s *testServer) {
 }
 
 // A realm without a passkey login offers no passkey, with which the user could never sign in again.
+func TestRacingRequestsInviteAUserOnce(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	s.addInvitee("ivy")
+	statuses := make([]int, 4)
+	var group sync.WaitGroup
+	for i := range statuses {
+		group.Go(func() { statuses[i] = s.invite("ivy", `{"returnLink":true,"keepPending":true}`).status })
+	}
+	group.Wait()
+	if slices.Sort(statuses); !slices.Equal(statuses, []int{200, 412, 412, 412}) {
+		t.Errorf("the statuses are %v", statuses)
+	}
+}
+
 func TestInvitationInEmptyRealmWithoutSMTP(t *testing.T) {
 	t.Parallel()
 	s := newTestServer(t, func(c *config.Config) { c.Mail = config.Default().Mail })

@@ -50,12 +50,19 @@ func (c Config) invite(r *api.Request) error {
 	if err != nil {
 		return err
 	}
+	request, err := readInvitationRequest(r, body)
+	if err != nil {
+		return err
+	}
 	isConditional, err := preconditionOf(r)(user)
 	if err != nil {
 		return err
 	}
-	return c.issueInvitation(r, user, role, body, func(edit account.Edit) (identity.Identity, error) {
-		if isConditional {
+	if _, isPending := account.PendingInvitation(user, r.Settings, r.Now); isPending && request.KeepPending {
+		return api.Error{Status: http.StatusPreconditionFailed, Message: "The user has a pending invitation"}
+	}
+	return c.issueInvitation(r, user, role, request, func(edit account.Edit) (identity.Identity, error) {
+		if isConditional || request.KeepPending {
 			edit.Change = edit.Change.IfUnchanged(user, r.Now)
 		}
 		return c.applyEdit(r, user.Name, edit)
@@ -83,7 +90,11 @@ func (c Config) inviteNewUser(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	return c.issueInvitation(r, user, realm.Administrator, request.Invitation, func(edit account.Edit) (identity.Identity, error) {
+	options, err := readInvitationRequest(r, request.Invitation)
+	if err != nil {
+		return err
+	}
+	return c.issueInvitation(r, user, realm.Administrator, options, func(edit account.Edit) (identity.Identity, error) {
 		w, err := account.InvitedCreation(user, edit, r.PlainActor())
 		if err == nil {
 			err = c.commitCreation(r, w, u.Name)
@@ -92,12 +103,9 @@ func (c Config) inviteNewUser(r *api.Request) error {
 	})
 }
 
-// issueInvitation passes the invitation that the JSON in options describes to store, and responds with it.
-func (c Config) issueInvitation(r *api.Request, user identity.Identity, role realm.Role, options []byte, store func(account.Edit) (identity.Identity, error)) error {
-	request, lifetime, err := readInvitationRequest(r, options)
-	if err != nil {
-		return err
-	}
+// issueInvitation passes the invitation that request describes to store, and responds with it.
+func (c Config) issueInvitation(r *api.Request, user identity.Identity, role realm.Role, request wire.InvitationRequest, store func(account.Edit) (identity.Identity, error)) error {
+	lifetime := time.Duration(request.ValidForSeconds) * time.Second
 	suspendedID, secret, err := account.NewInvitationToken(c.Rand, user.Name)
 	if err != nil {
 		return err
@@ -141,23 +149,25 @@ func (c Config) issueInvitation(r *api.Request, user identity.Identity, role rea
 	return api.WriteJSON(r, response)
 }
 
-// readInvitationRequest decodes and validates the body of the invite action, which may be empty.
-func readInvitationRequest(r *api.Request, body []byte) (request wire.InvitationRequest, lifetime time.Duration, err error) {
+// readInvitationRequest decodes and validates the body of the invite action, which may be empty. It fills in the
+// default lifetime.
+func readInvitationRequest(r *api.Request, body []byte) (request wire.InvitationRequest, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	if len(bytes.TrimSpace(body)) > 0 && decoder.Decode(&request) != nil {
-		return request, 0, api.BadRequest("The body must be a JSON object with only validForSeconds, goto, locale and returnLink")
+		return request, api.BadRequest("The body must be a JSON object with only validForSeconds, goto, locale, returnLink, requireEmail and keepPending")
 	}
 	seconds := cmp.Or(request.ValidForSeconds, int64(account.DefaultInvitationLifetime/time.Second))
 	switch {
 	case seconds < int64(account.MinInvitationLifetime/time.Second) || seconds > int64(account.MaxInvitationLifetime/time.Second):
-		return request, 0, api.BadRequest("An invitation must be valid for at least 1 minute and at most 90 days")
+		return request, api.BadRequest("An invitation must be valid for at least 1 minute and at most 90 days")
 	case len(request.Locale) > maxLocaleBytes:
-		return request, 0, api.BadRequest("The locale is too long: use a language tag such as de")
+		return request, api.BadRequest("The locale is too long: use a language tag such as de")
 	case request.Goto != "" && !r.Settings.AllowsGoto(request.Goto):
-		return request, 0, api.BadRequest("The realm does not allow redirects to the goto URL: add it to validGotoDestinations in the realm's validation settings")
+		return request, api.BadRequest("The realm does not allow redirects to the goto URL: add it to validGotoDestinations in the realm's validation settings")
 	}
-	return request, time.Duration(seconds) * time.Second, nil
+	request.ValidForSeconds = seconds
+	return request, nil
 }
 
 // readInvitation responds with the user's pending invitation, without its link.

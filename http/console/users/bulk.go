@@ -43,7 +43,10 @@ func bulkActions() []bulkAction {
 		{
 			Name: "invite", Label: "Invite", done: "invited", command: "users invite NAME",
 			effect: "Each gets an email with a link to set up the account. It replaces an earlier invitation.",
-			apply:  func(r *ui.Request, u selectedUser) error { return inviteByEmail(r, u.name, u.rev) },
+			apply: func(r *ui.Request, u selectedUser) error {
+				_, err := r.Client.InviteUserIfMatch(r.Context(), r.RealmPath(), u.name, u.rev, wire.InvitationRequest{RequireEmail: true})
+				return err
+			},
 		},
 		{
 			Name: "join", Label: "Add to a group", done: "added to the group", command: "groups add-member GROUP NAME", needsGroup: true,

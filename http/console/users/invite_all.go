@@ -42,7 +42,7 @@ func inviteAll(r *ui.Request) error {
 	return r.Render(page)
 }
 
-// advance invites the users of the next page.
+// advance invites the users of the next page. It makes no invitation that cannot be emailed, because nobody would see its link.
 func (p *invitationProgress) advance(r *ui.Request) error {
 	users, next, err := r.Client.UsersPage(r.Context(), r.RealmPath(), client.UserQuery{Only: wire.OnlyNotInvited, Cursor: p.Cursor, PageSize: usersPerPage})
 	if err != nil {
@@ -50,7 +50,8 @@ func (p *invitationProgress) advance(r *ui.Request) error {
 	}
 	withoutAddress := 0
 	for _, user := range users {
-		switch err := inviteByEmail(r, user.Name, user.Rev); {
+		_, err := r.Client.InviteUser(r.Context(), r.RealmPath(), user.Name, wire.InvitationRequest{RequireEmail: true, KeepPending: true})
+		switch {
 		case err == nil:
 			p.Invited++
 		case r.Explain(err).Cause.Field == identity.AttributeEmail:
@@ -63,10 +64,4 @@ func (p *invitationProgress) advance(r *ui.Request) error {
 	p.Cursor = next
 	p.IsFinished = next == ""
 	return nil
-}
-
-// inviteByEmail invites an existing user. It makes no invitation that cannot be emailed, because nobody would see its link.
-func inviteByEmail(r *ui.Request, username, rev string) error {
-	_, err := r.Client.InviteUserIfMatch(r.Context(), r.RealmPath(), username, rev, wire.InvitationRequest{RequireEmail: true})
-	return err
 }
