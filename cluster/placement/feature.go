@@ -17,7 +17,7 @@ const (
 	FeatureACME Feature = 10
 	// FeatureSignInMethods enforces the switches of the sign-in methods, and mfa.requirePasskey.
 	FeatureSignInMethods Feature = 10
-	// FeatureStoredHosts applies the public URL and the LDAP directories that are stored in the cluster.
+	// FeatureStoredHosts applies the public URL, the SMTP server and the LDAP directories that are stored in the cluster.
 	FeatureStoredHosts Feature = 10
 	// FeatureForwardAuthApps applies the access rules of stored forward auth applications.
 	FeatureForwardAuthApps Feature = 10

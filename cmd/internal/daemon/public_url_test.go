@@ -123,5 +123,6 @@ func TestHostsAreNotStoredDuringAnUpgrade(t *testing.T) {
 	s := newTestServer(t, func(c *config.Config) { c.Cluster.CompatibleWith = placement.PreviousRelease })
 	s.expect(s.asOperator(http.MethodPut, publicURLPath, `{"url":"https://id.example.org"}`), http.StatusConflict, "finish the upgrade")
 	s.expect(s.asOperator(http.MethodPut, alphaPath+directoryPath, `{"servers":["ldaps://127.0.0.1:1"],"baseDN":"o=example"}`), http.StatusConflict, "finish the upgrade")
+	s.expect(s.asOperator(http.MethodPut, mailServerPath, `{"host":"127.0.0.1","from":"a@example.com"}`), http.StatusConflict, "finish the upgrade")
 	s.expect(s.asOperator(http.MethodPut, alphaPath+"/realm-config/forwardAuthApps/wiki", `{"url":"https://wiki.example.com"}`), http.StatusConflict, "finish the upgrade")
 }

@@ -167,7 +167,7 @@ func Kinds() Table {
 			Prepare:  prepareWebhook, Check: checkWebhooks, Minimize: minimizeWebhook, Redact: redactWebhook, Secrets: fixedSecrets("url", "headers", "body"), Readable: withHost,
 		},
 		{
-			Name: realm.KindMailServer, Noun: "SMTP server", GrantsLogin: true, NamesHosts: true, Form: mailServerForm(),
+			Name: realm.KindMailServer, Noun: "SMTP server", GrantsLogin: true, NamesHosts: true, Feature: placement.FeatureStoredHosts, Form: mailServerForm(),
 			Resource: Resource{Path: "mailServers", Title: "SMTP Servers"},
 			Prepare:  prepareMailServer, Redact: redactPassword,
 		},
