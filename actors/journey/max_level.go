@@ -10,7 +10,7 @@ import (
 // connection, including inner trees, except those of invalid nodes and the error outcomes of inner
 // trees.
 func (p *Plan) MaxLevel(start int) (level int, ok bool) {
-	g := levelAnalysis{p, make(map[string]treeGains, len(p.trees))}
+	g := levelAnalysis{plan: p, start: start, byTree: make(map[string]treeGains, len(p.trees))}
 	for name := range p.trees {
 		g.byTree[name] = treeGains{unreachableLevel, unreachableLevel}
 	}
@@ -60,6 +60,7 @@ type treeGains struct{ success, failure int }
 
 type levelAnalysis struct {
 	plan   *Plan
+	start  int // the login's initial level
 	byTree map[string]treeGains
 }
 
@@ -92,6 +93,9 @@ func (g levelAnalysis) maxGains(p *compiledTree) treeGains {
 					continue
 				}
 				to := addLevels(gained, adds)
+				if raiser, ok := v.node.(node.LevelRaiser); ok {
+					to = max(to, raiser.MinimumLevel()-g.start)
+				}
 				if previous, known := best[next]; round > len(p.vertices) && known && to > previous {
 					to = UnboundedLevel
 				}

@@ -42,15 +42,20 @@ func (usernameCollector) Process(c *node.Context) (node.Action, error) {
 			return nil, err
 		}
 		if name != "" {
-			c.State.PutShared(node.KeyUsername, name)
-			c.NameEntered = true
-			if c.State.Attribute(attributeUserName) != nil { // overwrite an earlier userName attribute, or lookups would find the previous user
-				c.State.PutSharedAttribute(attributeUserName, name)
-			}
+			enterUsername(c, name)
 			return node.Goto(node.Next), nil
 		}
 	}
 	return node.Ask{Callbacks: []callback.Callback{callback.NewName("User Name", "")}}, nil
+}
+
+// enterUsername stores a username that the client has sent.
+func enterUsername(c *node.Context, name string) {
+	c.State.PutShared(node.KeyUsername, name)
+	c.NameEntered = true
+	if c.State.Attribute(attributeUserName) != nil { // overwrite an earlier userName attribute, or lookups would find the previous user
+		c.State.PutSharedAttribute(attributeUserName, name)
+	}
 }
 
 // validatedUsername is the Platform Username node, which prompts for a username and collects it as

@@ -114,7 +114,7 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 		}
 	}
 	if code == "" {
-		return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("One Time Password")}}, nil
+		return oneTimePasswordPrompt(), nil
 	}
 	valid, err := n.verifyCode(c, code)
 	if valid {
@@ -126,6 +126,10 @@ func (n oneTimePasswordCollector) Process(c *node.Context) (node.Action, error) 
 		c.State.Remove(keyOTPFailures)
 	}
 	return node.BoolOutcome(valid), err
+}
+
+func oneTimePasswordPrompt() node.Ask {
+	return node.Ask{Callbacks: []callback.Callback{callback.NewPassword("One Time Password")}}
 }
 
 // keyOTPFailures is the state key that counts wrong entries of the one-time password.

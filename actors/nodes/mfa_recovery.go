@@ -146,7 +146,7 @@ func (recoveryCollector) Process(c *node.Context) (node.Action, error) {
 	case c.User() == "":
 		return nil, errNoUser
 	case code == "":
-		return node.Ask{Callbacks: []callback.Callback{callback.NewName("Recovery Code", "")}}, nil
+		return recoveryCodePrompt(), nil
 	}
 	result := node.Do(c, node.VerifyProof{
 		User: c.User(), Authenticator: identity.RecoveryAuthenticator, Proof: recoveryCodeProof{identity.Secret(code), c.Now}, Lockout: c.Settings.Lockout,
@@ -156,6 +156,10 @@ func (recoveryCollector) Process(c *node.Context) (node.Action, error) {
 		setIdentifiedUser(c, result.Identity, result.UniversalID)
 	}
 	return node.BoolOutcome(valid), err
+}
+
+func recoveryCodePrompt() node.Ask {
+	return node.Ask{Callbacks: []callback.Callback{callback.NewName("Recovery Code", "")}}
 }
 
 // recoveryCodeProof is a node.Proof that holds a recovery code entered by the user.

@@ -141,6 +141,14 @@ func Builtin() *node.Registry {
 		setSuccessDetailsType(),
 		setSuccessURLType(),
 
+		// Nodes for the journeys of authentication chains.
+		chainFailureType(),
+		decoyCodeType(),
+		keptCredentialsType(),
+		moduleCredentialsType(),
+		moduleResultType(),
+		sessionUserDecisionType(),
+
 		// Nodes that run scripts. The Configuration Provider node wraps another node type, which it
 		// looks up in this registry when it is configured.
 		configProviderType(find),

@@ -15,6 +15,7 @@ import (
 const (
 	PropertyContextID = "AMCtxId"             // the session's audit ID, as in PingAM
 	PropertyNodeType  = "NodeType"            // node types that the journey's nodes added, as "Name|Name|"
+	PropertyModules   = "AuthType"            // the authentication modules that have passed, as "Name|Name"
 	PropertyReference = "XUSRef"              // audit ID that stays the same across session upgrades
 	PropertyHost      = "Host"                // the IP address from which the user logged in
 	PropertyDevice    = "am.protected.device" // the user's browser and OS; see DescribeDevice
@@ -62,7 +63,7 @@ func derivedPropertyNames() []string {
 // PingAM, clients and journey nodes cannot set protected properties.
 func IsProtectedProperty(name string) bool {
 	switch name {
-	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyAuthTime, PropertyMethods, PropertyAccount, PropertyPasswordChange, PropertyAgent, PropertyOIDCSessionID, "amlbcookie", "AuthType", "FullLoginURL", "HostName", "IndexType",
+	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyAuthTime, PropertyMethods, PropertyAccount, PropertyPasswordChange, PropertyAgent, PropertyOIDCSessionID, "amlbcookie", PropertyModules, "FullLoginURL", "HostName", "IndexType",
 		"Locale", "loginURL", "successURL", PropertyReference, PropertyCutoff:
 		return true
 	}
