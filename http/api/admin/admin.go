@@ -121,6 +121,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 			api.Operation{Method: "POST", Path: treesPath + "nodes/{type}/{version}", Action: action, Run: run})
 	}
 	realmOps = append(realmOps, c.journeyOperations()...)
+	realmOps = append(realmOps, c.chainOperations()...)
 	realmOps = append(realmOps, c.attachmentOperations()...)
 	realmOps = append(realmOps, c.resourceOperations()...)
 	realmOps = append(realmOps, c.configurationOperations()...)

@@ -54,6 +54,19 @@ func (h documentHandler) list(r *api.Request) error {
 	return h.writeList(r, docs)
 }
 
+// listAll responds with all of the realm's documents of the handler's kind, as PingAM's action nextdescendents does.
+func (h documentHandler) listAll(r *api.Request) error {
+	all, err := h.documents.Documents(r.Context(), h.kind, r.Realm)
+	bodies := make([][]byte, len(all))
+	for i := 0; err == nil && i < len(all); i++ {
+		bodies[i], err = h.render(r, all[i])
+	}
+	if err != nil {
+		return err
+	}
+	return api.WriteResults(r, bodies)
+}
+
 // writeList renders docs and responds with those that match the request's _queryFilter.
 func (h documentHandler) writeList(r *api.Request, docs []realm.Document) error {
 	bodies := make([][]byte, len(docs))

@@ -18,7 +18,7 @@ func (c Config) providerOperations() []api.Operation {
 	h := documentHandler{Config: c, kind: realm.KindIdentityProvider, render: renderProvider, parse: parseProvider}
 	return []api.Operation{
 		{Method: "GET", Path: service, Run: c.getProviderService},
-		{Method: "POST", Path: service, Action: "nextdescendents", Run: h.listProviders},
+		{Method: "POST", Path: service, Action: "nextdescendents", Run: h.listAll},
 		{Method: "GET", Path: service + "/{type}/{id}", Run: h.get},
 		{Method: "PUT", Path: service + "/{type}/{id}", Run: h.put},
 		{Method: "POST", Path: service + "/{type}/{id}", Action: "check", Run: c.checkProvider},
@@ -44,19 +44,6 @@ func renderProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 		rendered = amjson.MergePatch(rendered, []byte(`{"transform":"`+script.DefaultProfileScriptID+`"}`))
 	}
 	return api.WithMeta(rendered, d.ID, d.Rev, nil)
-}
-
-// listProviders responds with all external identity providers of the realm.
-func (h documentHandler) listProviders(r *api.Request) error {
-	all, err := h.documents.Documents(r.Context(), h.kind, r.Realm)
-	bodies := make([][]byte, len(all))
-	for i := 0; err == nil && i < len(all); i++ {
-		bodies[i], err = renderProvider(r, all[i])
-	}
-	if err != nil {
-		return err
-	}
-	return api.WriteResults(r, bodies)
 }
 
 // readProviderBody returns the identity provider document in the request, with the type from the

@@ -191,6 +191,14 @@ func Kinds() Table {
 			Prepare: prepareScript, Keys: scriptKeys, References: scriptReferences, Minimize: minimizeScript, DisplayName: readName, Readable: withPlainSource,
 		},
 		{
+			Name: realm.KindAuthModule, Noun: "authentication module", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Feature: placement.FeatureChains, Form: moduleForm(),
+			Prepare: prepareModule, Keys: moduleKeys, Minimize: minimizeModule, Redact: redactModule, Secrets: listModuleSecrets,
+		},
+		{
+			Name: realm.KindAuthChain, Noun: "authentication chain", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Feature: placement.FeatureChains, Form: chainForm(),
+			Prepare: prepareChain, Check: checkChains, References: chainReferences, Minimize: minimizeChain,
+		},
+		{
 			Name: realm.KindNode, Noun: "node", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true,
 			Prepare: prepareNode, References: nodeReferences, Minimize: minimizeNode, Redact: redactNode, DisplayName: readNodeType, Secrets: listNodeSecrets,
 		},

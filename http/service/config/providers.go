@@ -51,18 +51,19 @@ func providerShape() *Shape {
 }
 
 func providerForm() Form {
-	return Form{
-		Section: "idp", Suffix: ".idp.json", Key: "identityProviders", Shape: providerShape,
-		Shorten: func(id string, body Object) (string, Object) {
-			typ, _ := body["_type"].(Object)
-			body["type"] = typ["_id"]
-			delete(body, "_type")
-			return id, body
-		},
-		Expand: func(id string, entry Object) (string, Object) {
-			entry["_type"] = Object{"_id": entry["type"], "name": entry["type"], "collection": true}
-			delete(entry, "type")
-			return id, entry
-		},
-	}
+	return Form{Section: "idp", Suffix: ".idp.json", Key: "identityProviders", Shape: providerShape, Shorten: shortenType, Expand: expandType}
+}
+
+// shortenType replaces the object _type with the key type, and expandType is its inverse.
+func shortenType(id string, body Object) (string, Object) {
+	typ, _ := body["_type"].(Object)
+	body["type"] = typ["_id"]
+	delete(body, "_type")
+	return id, body
+}
+
+func expandType(id string, entry Object) (string, Object) {
+	entry["_type"] = Object{"_id": entry["type"], "name": entry["type"], "collection": true}
+	delete(entry, "type")
+	return id, entry
 }
