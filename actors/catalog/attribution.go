@@ -52,7 +52,7 @@ func parseClientID(query string) string {
 // numberPlan sets the version number of a journey that has just been compiled. If the journey changes
 // meanwhile, the number may belong to the change, so it stays unknown. Such a plan is already stale.
 func (c *Catalog) numberPlan(ctx context.Context, t *compiledTree) error {
-	if c.LookupVersionNumber == nil || t.isProvided() {
+	if c.LookupVersionNumber == nil || t.isDerived {
 		return nil
 	}
 	number, err := c.LookupVersionNumber(ctx, t.plan.Realm, t.plan.Name)

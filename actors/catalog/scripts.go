@@ -144,7 +144,7 @@ func (c *Catalog) readNodeScript(ctx context.Context, r realm.Name, id string, c
 		return s, false, nil
 	}
 	var d realm.Document
-	if compiled.isProvided() {
+	if compiled.isDerived { // only a built-in journey can have scripts
 		d, err = c.BuiltIn(realm.KindScript, r, id)
 	} else {
 		d, err = c.documents.Document(ctx, realm.KindScript, r, id)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/chain"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
@@ -28,6 +29,8 @@ type compiledTree struct {
 	// usesLibraries is true if one of the tree's scripts may load libraries.
 	usesLibraries bool
 	switches      switchEffect
+	// isDerived is true if the realm has the journey without storing it.
+	isDerived bool
 }
 
 // dependency identifies a document that was looked up to compile a tree. rev is empty if the
@@ -46,7 +49,7 @@ func (c *Catalog) loadTree(ctx context.Context, cache *realmCache, r realm.Name,
 	if err != nil {
 		return nil, err
 	}
-	if compiled.dependencies[0].rev == "" && !compiled.isProvided() { // cache nothing for unknown trees, whose names clients can invent
+	if compiled.dependencies[0].rev == "" && !compiled.isDerived { // cache nothing for unknown trees, whose names clients can invent
 		cache.removeTreeEntry(name, t)
 	}
 	return compiled, nil
@@ -56,22 +59,29 @@ func (c *Catalog) loadTree(ctx context.Context, cache *realmCache, r realm.Name,
 // of the journey's documents has changed. Otherwise the previous version stays in memory for logins
 // in progress.
 func (c *Catalog) recompileTree(ctx context.Context, cache *realmCache, r realm.Name, name string, old *compiledTree) (*compiledTree, error) {
-	switches, err := c.findSwitchEffect(ctx, r, name)
+	_, realmSettings, err := c.loadRealm(ctx, r)
 	if err != nil {
 		return nil, err
 	}
+	derived := c.Derived(realmSettings.SignIn)
+	switches := findSwitchEffect(derived, realmSettings.SignIn, name)
 	result := &compiledTree{readAt: c.now(), switches: switches}
 	err = c.documents.ViewDocuments(ctx, func(get realm.DocumentGetter) error {
 		if old != nil && !old.usesLibraries && old.switches == switches {
 			if same, err := old.isUpToDate(get, r); same || err != nil {
 				result.dependencies, result.set, result.plan, result.err = old.dependencies, old.set, old.plan, old.err
+				result.isDerived = old.isDerived
 				return err
 			}
 		}
 		if err := c.readTree(get, r, name, result); err != nil {
 			return err
 		}
-		return c.applySwitches(r, name, result)
+		result.blockIfDisabled(name)
+		if result.dependencies[0].rev != "" {
+			return nil
+		}
+		return c.deriveTree(derived, get, r, name, result)
 	})
 	if err == nil && result.plan == nil && result.err == nil {
 		err = c.embedScripts(ctx, r, result)
@@ -197,8 +207,8 @@ func (c *Catalog) readTree(get realm.DocumentGetter, r realm.Name, name string, 
 	return nil
 }
 
-// treeList holds the sorted names of a realm's trees, and the links from the login pages to those
-// trees.
+// treeList holds the sorted names of a realm's stored journeys, chains and allowed module logins, and the links
+// from the login pages to its journeys.
 type treeList struct {
 	names []string
 	links realm.TreeLinks
@@ -221,7 +231,26 @@ func (c *Catalog) loadTreeList(ctx context.Context, cache *realmCache, r realm.N
 		for _, d := range documents {
 			list.names = append(list.names, d.ID)
 		}
-		list.links, err = c.listLinks(r, settings.SignIn, documents)
+		derived, err := c.Derived(settings.SignIn).List(ctx, c.documents, r, list.names)
+		if err != nil {
+			return nil, err
+		}
+		for _, j := range derived {
+			if j.IsChain {
+				list.names = append(list.names, j.Name)
+			}
+		}
+		if settings.AllowsModuleLogin {
+			modules, err := c.documents.Documents(ctx, realm.KindAuthModule, r)
+			if err != nil {
+				return nil, err
+			}
+			for _, d := range modules {
+				list.names = append(list.names, chain.ModuleJourney(d.ID))
+			}
+		}
+		slices.Sort(list.names)
+		list.links, err = c.listLinks(r, settings.SignIn, documents, derived)
 		return list, err
 	})
 }

@@ -23,6 +23,8 @@ type Step struct {
 	// Stage is a label by which a client can recognize this login step, and Header and Description
 	// are texts to show with its form. Each is omitted from the JSON when empty.
 	Stage, Header, Description string
+	// HasTemplate adds the empty field "template", which clients of PingAM's authentication modules expect.
+	HasTemplate bool
 }
 
 // AppendStep appends step to b as JSON: the authId, the callbacks, and then the stage, header and
@@ -38,6 +40,9 @@ func AppendStep(b []byte, step Step) []byte {
 		b = appendCallback(b, c, i+1)
 	}
 	b = append(b, ']')
+	if step.HasTemplate {
+		b = append(b, `,"template":""`...)
+	}
 	b = appendOptionalString(b, `,"stage":`, step.Stage)
 	b = appendOptionalString(b, `,"header":`, step.Header)
 	b = appendOptionalString(b, `,"description":`, step.Description)

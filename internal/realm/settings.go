@@ -114,6 +114,8 @@ type Settings struct {
 	Locale string
 	// ZeroPage controls zero-page login, in which the first request carries the credentials.
 	ZeroPage ZeroPage
+	// AllowsModuleLogin lets a client run one authentication module without its chain.
+	AllowsModuleLogin bool
 
 	Lockout Lockout
 	// SignIn holds the switches of the sign-in methods.

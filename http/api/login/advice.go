@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"sojourn/actors/chain"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
 )
@@ -38,7 +39,7 @@ func parseAdvice(s string) (authIndex, error) {
 	if idx.criteria == nil && idx.realm == "" && idx.transactionID == "" {
 		return authIndex{}, errInvalidAdvice
 	}
-	if w := idx.criteria; w != nil && len(w.Trees) == 1 && !w.ByLevel {
+	if w := idx.criteria; w != nil && len(w.Trees) == 1 && !w.ByLevel && !idx.hasModule {
 		idx.tree, idx.criteria = w.Trees[0], nil
 	}
 	return idx, nil
@@ -56,10 +57,12 @@ func (idx *authIndex) addAdvice(name, value string) error {
 	}
 	switch name {
 	case "AuthenticateToServiceConditionAdvice", "AuthenticateToTreeConditionAdvice":
-		if value == "" {
+		if _, isModule := chain.ModuleOf(value); value == "" || isModule {
 			return errInvalidAdvice
 		}
 		idx.ensureCriteria().Trees = append(idx.ensureCriteria().Trees, value)
+	case "AuthSchemeConditionAdvice":
+		idx.addModule(value)
 	case "AuthenticateToRealmConditionAdvice":
 		realmPath = value
 	case "AuthLevelConditionAdvice":

@@ -105,7 +105,7 @@ func (h *handler) start(r *api.Request, answers []callback.Answer) error {
 		Answers:     answers,
 	})
 	if err != nil {
-		return err
+		return idx.explainStartError(err, r.Settings)
 	}
 	return h.writeReply(r, reply, token)
 }

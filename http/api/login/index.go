@@ -1,10 +1,12 @@
 package login
 
 import (
+	"errors"
 	"net/http"
 	"strconv"
 	"strings"
 
+	"sojourn/actors/chain"
 	"sojourn/actors/journey"
 	"sojourn/http/api"
 	"sojourn/internal/realm"
@@ -23,6 +25,8 @@ type authIndex struct {
 	tree     string
 	criteria *journey.Goal
 	realm    realm.Name
+	// hasModule is true if criteria accepts the login with an authentication module.
+	hasModule bool
 	// transactionID identifies the pending operation that the user approves by completing this
 	// login (PingAM's transactional authorization). It is empty for an ordinary login.
 	transactionID string
@@ -39,6 +43,7 @@ var (
 	errIndexUnknown      = api.BadRequest("Unknown Authentication Index Type")
 	errIndexDenied       = api.BadRequest("Authentication Type Denied")
 	errModuleDenied      = api.Error{Status: http.StatusUnauthorized, Message: "Module Based Authentication is not allowed."}
+	errNoModule          = api.Error{Status: http.StatusNotFound, Message: "Authentication Module Not Found"}
 	errLevelDenied       = api.BadRequest(journey.ErrLevel.Error())
 	errIndexValueTooLong = api.BadRequest("The authIndexValue is too long")
 )
@@ -60,7 +65,9 @@ func parseAuthIndex(r *api.Request) (authIndex, error) {
 		idx.kind, idx.value, idx.force = lower, value, true
 		return idx, err
 	case "module":
-		return authIndex{}, errModuleDenied
+		idx := authIndex{kind: lower, value: value}
+		idx.addModule(value)
+		return idx, nil
 	case "level":
 		level, err := parseLevel(value)
 		if err != nil {
@@ -83,6 +90,23 @@ func parseLevel(s string) (int, error) {
 		return 0, errLevelDenied
 	}
 	return level, nil
+}
+
+// addModule makes the login with the named authentication module acceptable.
+func (idx *authIndex) addModule(name string) {
+	idx.hasModule = true
+	idx.ensureCriteria().Trees = append(idx.ensureCriteria().Trees, chain.ModuleJourney(name))
+}
+
+// explainStartError replaces the error for a missing journey with PingAM's, if the request has asked for a module.
+func (idx *authIndex) explainStartError(err error, settings *realm.Settings) error {
+	switch {
+	case !idx.hasModule || !errors.Is(err, journey.ErrNoTree):
+		return err
+	case !settings.AllowsModuleLogin:
+		return errModuleDenied
+	}
+	return errNoModule
 }
 
 // ensureCriteria returns the criteria for selecting a journey, and allocates them on first use.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"sojourn/actors/callback"
+	"sojourn/actors/chain"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/cts/session"
@@ -58,6 +59,7 @@ func (h *handler) writeCallbacks(r *api.Request, reply journey.Reply) error {
 		Stage:       reply.Ask.Stage,
 		Header:      reply.Ask.Header,
 		Description: reply.Ask.Description,
+		HasTemplate: chain.IsStage(reply.Ask.Stage),
 	}))
 }
 

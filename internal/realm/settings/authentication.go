@@ -64,7 +64,7 @@ func generalAttributes(b *builder) []attribute {
 		stringAttr(general, "locale", &b.Locale, "locale, such as `en_US`", checkLocale).
 			withDescription("The default language of a journey, used when the request specifies none."),
 		ignoredAttr(general, "identityType", []string{"agent", "user"}, "Only users can run a journey."),
-		ignoredAttr(general, "twoFactorRequired", false, "This setting applies to AM's authentication modules. To require MFA, use `mfa.mode` or the nodes of a journey."),
+		ignoredAttr(general, "twoFactorRequired", false, "Users cannot skip the enrollment in an OATH module. To require MFA, use `mfa.mode` or the nodes of a journey."),
 		ignoredAttr(general, "userStatusCallbackPlugins", []string{}, "Sojourn does not run Java classes."),
 
 		journeyNameAttr(core, "orgConfig", &b.DefaultTree).inForm(formJourney, "Default journey").
@@ -104,7 +104,9 @@ func securityAttributes(b *builder) []attribute {
 				"requests are ignored. An empty list allows every referrer. Also reported to login pages."),
 		boolAttr(security, "zeroPageLoginAllowedWithoutReferrer", &b.ZeroPage.WithoutReferrer).
 			withDescription("Accepts the `X-OpenAM-` credential headers from requests that have no `Referer` header. Also reported to login pages."),
-		ignoredAttr(security, "moduleBasedAuthEnabled", false, "Sojourn has journeys only, and no authentication modules."),
+		boolAttr(security, "moduleBasedAuthEnabled", &b.AllowsModuleLogin).
+			withDescription("Lets a client run one authentication module with `authIndexType=module`, and so skip the other modules of its chain. " +
+				"The MFA policy still applies. The module `Application`, with which agents log in, is always allowed."),
 		ignoredAttr(security, "keyAlias", "test", "Sojourn uses the cluster's keys. See `sojourn keys`."),
 	}
 }
