@@ -5,7 +5,7 @@ const MaxDrafts = 200
 
 // JourneyIndex lists the journeys and scripts of a realm.
 type JourneyIndex struct {
-	// Journeys has the stored journeys by name, followed by the provided ones.
+	// Journeys has the stored journeys by name, followed by the derived ones.
 	Journeys []JourneySummary `json:"result"`
 	Scripts  []ScriptSummary  `json:"scripts"`
 	// Applications has the OAuth clients whose users sign in with a journey, by the journey's name.
@@ -40,6 +40,8 @@ type JourneySummary struct {
 	// Provided is true for a built-in journey that is not stored, because a sign-in method provides it. It has only
 	// Name and Enabled.
 	Provided bool `json:"provided,omitempty"`
+	// Chain is true for the journey of an authentication chain, which is not stored either. It also has a Description.
+	Chain bool `json:"chain,omitempty"`
 	// Size counts the nodes in the graph, and Errors the validation errors. Scripts are not compiled.
 	Size   int `json:"size"`
 	Errors int `json:"errors"`
@@ -52,6 +54,9 @@ type JourneySummary struct {
 	// UsesProviders is true if a node signs users in at an identity provider.
 	UsesProviders bool `json:"usesProviders,omitempty"`
 }
+
+// IsDerived reports whether the realm has the journey without storing it.
+func (s JourneySummary) IsDerived() bool { return s.Provided || s.Chain }
 
 // WebhookCall names a webhook that a journey calls, which may not exist.
 type WebhookCall struct {

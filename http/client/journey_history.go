@@ -30,6 +30,13 @@ func (c *Client) ExportJourneyWithSecrets(ctx context.Context, realm, name strin
 	return c.exportJourney(ctx, realm, name, url.Values{"includeSecrets": {"true"}})
 }
 
+// ExportEffectiveJourney is like ExportJourney, and also finds the journey of an authentication chain or of a sign-in
+// method. Those need release 0.5.0.
+func (c *Client) ExportEffectiveJourney(ctx context.Context, realm, name string) (json.RawMessage, error) {
+	export, _, err := c.exportJourney(ctx, realm, name, url.Values{"derived": {"true"}})
+	return export, err
+}
+
 func (c *Client) exportJourney(ctx context.Context, realm, name string, query url.Values) (export json.RawMessage, rev string, err error) {
 	resp, err := c.doChecked(ctx, request{method: http.MethodGet, path: journeyPath(realm, name), query: query, admin: true})
 	if err != nil {

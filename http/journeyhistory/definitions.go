@@ -135,7 +135,7 @@ func (d *partDecoder) assembleJourney(name string, lookup func(partKey) json.Raw
 func (h *History) with(writes []realm.DocumentWrite) (after definitions, changed []partKey) {
 	after = definitions{history: h, written: map[partKey]json.RawMessage{}}
 	for _, w := range writes {
-		if w.Realm != h.realm || !IsPart(w.Kind) {
+		if w.Realm != h.realm || !IsPart(w.Kind) && w.Kind != realm.KindAuthChain && w.Kind != realm.KindAuthModule {
 			continue
 		}
 		key := partKey{w.Kind, w.ID}

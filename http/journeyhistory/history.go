@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"sojourn/actors/catalog"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
@@ -150,9 +151,9 @@ func (h *History) Versions(name string) (list []changelog.JourneyVersion, err er
 
 // FindLastChange returns which of a journey and its inner journeys was published last, and when. The time is zero if
 // it was not recorded. It returns false if there is no such journey.
-func (h *History) FindLastChange(name string) (changed string, at time.Time, exists bool) {
+func (h *History) FindLastChange(derived catalog.Derived, name string) (changed string, at time.Time, exists bool) {
 	set := (&tree.Set{Realm: h.realm}).WithExport(tree.Export{})
-	h.current.addWithInner(set, name)
+	h.current.addWithInner(derived, set, name)
 	changed = name
 	for _, other := range slices.Sorted(maps.Keys(set.Trees)) {
 		if published := lastOf(h.storedVersions(other)).Time; published.After(at) {

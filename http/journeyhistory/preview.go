@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"sojourn/actors/catalog"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
 	"sojourn/internal/realm"
@@ -50,11 +51,12 @@ func (h *History) ListUnusedNodes(name string, writes []realm.DocumentWrite) []t
 
 // SimulateWrites returns the named journeys with their inner journeys, before and after writes. changed names those
 // of them on which logins may run differently, because a tree, node, secret or script differs.
-func (h *History) SimulateWrites(names []string, writes []realm.DocumentWrite) (before, after *tree.Set, changed []string) {
+func (h *History) SimulateWrites(derived catalog.Derived, names []string, writes []realm.DocumentWrite) (before, after *tree.Set, changed []string) {
 	written, _ := h.with(writes)
 	before, after = (&tree.Set{Realm: h.realm}).WithExport(tree.Export{}), (&tree.Set{Realm: h.realm}).WithExport(tree.Export{})
 	for _, name := range names {
-		oldScripts, newScripts := h.current.addWithInner(before, name), written.addWithInner(after, name)
+		oldScripts := h.current.addWithInner(derived, before, name)
+		newScripts := written.addWithInner(derived, after, name)
 		if before.Version(name) != after.Version(name) || !maps.EqualFunc(oldScripts, newScripts, bytes.Equal) {
 			changed = append(changed, name)
 		}
@@ -63,10 +65,11 @@ func (h *History) SimulateWrites(names []string, writes []realm.DocumentWrite) (
 }
 
 // addWithInner adds a journey and its inner journeys to set, and returns their encoded scripts by ID.
-func (d definitions) addWithInner(set *tree.Set, name string) (scripts map[string][]byte) {
+func (d definitions) addWithInner(derived catalog.Derived, set *tree.Set, name string) (scripts map[string][]byte) {
+	read := d.newReader(derived, name)
 	scripts = map[string][]byte{}
 	for names, i := []string{name}, 0; i < len(names); i++ {
-		j, revision := d.readJourney(names[i])
+		j, revision := read(names[i])
 		if revision == "" {
 			continue
 		}

@@ -49,8 +49,10 @@ SVG file follows the viewer's light or dark mode, and contains no script.`,
 			}
 		default:
 			err = member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) (err error) {
-				set, err = journeys.FetchSet(ctx, c, realmPath)
-				return err
+				if set, err = journeys.FetchSet(ctx, c, realmPath); err != nil {
+					return err
+				}
+				return journeys.AddDerived(ctx, c, set, args[0])
 			})
 		}
 		if err != nil {

@@ -18,6 +18,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
+	"sojourn/http/changelog"
 	"sojourn/http/client"
 	"sojourn/http/manage/journeys"
 )
@@ -28,6 +29,9 @@ type journeyRow struct {
 	InnerOnly   bool   `json:"innerOnly"`
 	Nodes       int    `json:"nodes"`
 	Description string `json:"description,omitempty"`
+	// Chain and Provided mark the journeys that are not stored: see changelog.JourneySummary.
+	Chain    bool `json:"chain,omitempty"`
+	Provided bool `json:"provided,omitempty"`
 }
 
 func newJourneysListCommand(env command.Env, member *command.Member) *cobra.Command {
@@ -35,14 +39,9 @@ func newJourneysListCommand(env command.Env, member *command.Member) *cobra.Comm
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, name string) error {
-			set, err := journeys.FetchTrees(ctx, c, name)
+			all, err := listJourneys(ctx, c, name)
 			if err != nil {
 				return err
-			}
-			var all []journeyRow
-			for _, name := range slices.Sorted(maps.Keys(set.Trees)) {
-				t := set.Trees[name]
-				all = append(all, journeyRow{name, t.Enabled, t.InnerOnly, len(t.Nodes), t.Description})
 			}
 			return command.WriteList(env, *asJSON, all, []string{"NAME", "ENABLED", "INNER ONLY", "NODES", "DESCRIPTION"}, func(j journeyRow) []string {
 				return []string{j.Name, formatYesNo(j.Enabled), formatYesNo(j.InnerOnly), strconv.Itoa(j.Nodes), j.Description}
@@ -50,6 +49,32 @@ func newJourneysListCommand(env command.Env, member *command.Member) *cobra.Comm
 		})
 	}
 	return cmd
+}
+
+func listJourneys(ctx context.Context, c *client.Client, realmPath string) (all []journeyRow, err error) {
+	set, err := journeys.FetchTrees(ctx, c, realmPath)
+	if err != nil {
+		return nil, err
+	}
+	derived, err := journeys.ListDerived(ctx, c, realmPath)
+	if err != nil {
+		return nil, err
+	}
+	summaries := map[string]changelog.JourneySummary{}
+	for _, j := range derived {
+		summaries[j.Name] = j
+	}
+	if err := journeys.AddDerived(ctx, c, set, slices.Collect(maps.Keys(summaries))...); err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(set.Trees)) {
+		t := set.Trees[name]
+		all = append(all, journeyRow{
+			Name: name, Enabled: t.Enabled, InnerOnly: t.InnerOnly, Nodes: len(t.Nodes), Description: t.Description,
+			Chain: summaries[name].Chain, Provided: summaries[name].Provided,
+		})
+	}
+	return all, nil
 }
 
 func formatYesNo(b bool) string {
@@ -71,7 +96,9 @@ With --format yaml, you get the format that you write by hand, which does not re
 IDs, node positions, script names or identity providers.
 
 Secrets in journey nodes, such as an LDAP bind password, are exported as null unless you
-pass --include-secrets.`,
+pass --include-secrets.
+
+If you name an authentication chain, you get the journey that runs it, without secrets.`,
 		Args: command.RequireArgs("NAME..."),
 	}
 	file := cmd.Flags().String("file", "-", "output `file`; - for standard output")
@@ -84,6 +111,9 @@ pass --include-secrets.`,
 		}
 		return member.WithRealmClient(cmd.Context(), func(ctx context.Context, c *client.Client, realmPath string) error {
 			stored, err := journeys.FetchContent(ctx, c, realmPath)
+			if err == nil {
+				err = journeys.AddDerived(ctx, c, stored.Set, names...)
+			}
 			if err != nil {
 				return err
 			}

@@ -132,6 +132,9 @@ func (r *testFileRunner) loadStored(ctx context.Context, c *client.Client, realm
 
 func fetchPublishedJourney(ctx context.Context, c *client.Client, realmPath, name string) (tree.Journey, error) {
 	set, err := journeys.FetchSet(ctx, c, realmPath)
+	if err == nil {
+		err = journeys.AddDerived(ctx, c, set, name)
+	}
 	if err != nil {
 		return tree.Journey{}, err
 	}

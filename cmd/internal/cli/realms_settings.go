@@ -221,10 +221,7 @@ func matchSettingPath(path, name string) string {
 // breaks the realm's login page. It prints nothing if the lookup fails.
 func warnIfDefaultJourneyMissing(ctx context.Context, env Env, c *client.Client, realmPath string) {
 	journey, err := journeys.FetchDefaultName(ctx, c, realmPath)
-	if err != nil {
-		return
-	}
-	if _, err := c.Tree(ctx, realmPath, journey); !client.IsStatus(err, http.StatusNotFound) {
+	if err != nil || !journeys.IsMissing(ctx, c, realmPath, journey) {
 		return
 	}
 	remedy := "sojourn journeys import FILE"

@@ -283,6 +283,7 @@ func (d *Daemon) newAPIHandler(
 			RealmCreated: d.changes.RealmCreated,
 			User:         userStore.Lookup,
 			ReadJourneys: d.changes.newService(requestOrigin, c.RealmsDir).ReadJourneys,
+			Derived:      catalog.Derived,
 		},
 	)
 	if err != nil {

@@ -75,7 +75,7 @@ func (l *loader) desired() config.Desired {
 	desired.Realms = []realm.Name{realm.Root}
 	isServed := map[realm.Name]bool{}
 	for _, d := range l.stored {
-		isServed[d.Realm] = isServed[d.Realm] || d.Kind == realm.KindTree
+		isServed[d.Realm] = isServed[d.Realm] || d.Kind == realm.KindTree || d.Kind == realm.KindAuthChain
 		if d.Kind == realm.KindRealm {
 			desired.Realms = append(desired.Realms, realm.Name(d.ID))
 		}

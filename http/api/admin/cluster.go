@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"sojourn/actors/catalog"
 	"sojourn/http/api"
 	"sojourn/http/journeyhistory"
 	"sojourn/http/logbook"
@@ -33,8 +34,9 @@ type Cluster struct {
 	RealmCreated func(context.Context, realm.Name) (time.Time, error)
 	// User looks up the account that a timeline is about. It is required if Logins is set.
 	User func(ctx context.Context, r realm.Name, name string) (identity.Identity, error)
-	// ReadJourneys is config.Service.ReadJourneys. It is required if Logins is set.
+	// ReadJourneys is config.Service.ReadJourneys, and Derived is catalog.Catalog.Derived. They are required if Logins is set.
 	ReadJourneys func(context.Context, realm.Name, func(*journeyhistory.History) error) error
+	Derived      func(realm.SignIn) catalog.Derived
 
 	limiter *callerLimiter // limits each caller to one login history query at a time
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"sojourn/actors/chain"
 	"sojourn/actors/tree"
 	"sojourn/http/api"
 	"sojourn/http/service/config"
@@ -44,7 +45,11 @@ func (a *applyReview) reviewLogins(name realm.Name) error {
 	}
 	effective, _ := layers.Settings() // the service refuses new errors
 	about := config.Address{Kind: realm.KindTree, Realm: name, ID: effective.DefaultTree}
-	if _, err := a.tx.Document(ctx, about.Kind, name, about.ID); errors.Is(err, realm.ErrNoDocument) {
+	get := a.tx.Getter(ctx)
+	if _, err = get(about.Kind, name, about.ID); errors.Is(err, realm.ErrNoDocument) {
+		_, err = a.SignIn.Derived(effective.SignIn).Find(get, name, about.ID)
+	}
+	if errors.Is(err, realm.ErrNoDocument) || errors.Is(err, chain.ErrUnusable) {
 		a.warnf(about, `the realm lacks this default journey, so its login page does not work: add it, for example with "sojourn journeys add login"`)
 	} else if err != nil {
 		return err

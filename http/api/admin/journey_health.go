@@ -3,7 +3,6 @@ package admin
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -31,12 +30,12 @@ func (c Cluster) ignoreReplacedVersions(r *api.Request, all []logbook.Health) {
 		}
 		health.IsDefault = health.Journey == settings.DefaultTree
 		err = c.ReadJourneys(ctx, realm.Name(health.Realm), func(h *journeyhistory.History) error {
-			changed, at, exists := h.FindLastChange(cmp.Or(health.Journey, settings.DefaultTree))
+			changed, at, exists := h.FindLastChange(c.Derived(settings.SignIn), cmp.Or(health.Journey, settings.DefaultTree))
 			isGenerated := health.Journey == "" || strings.Contains(health.Journey, "/")
 			switch {
 			case exists:
 				health.IgnoreBefore(at, changed)
-			case !isGenerated && !slices.Contains(settings.SignIn.ProvidedJourneys(true), health.Journey):
+			case !isGenerated:
 				health = logbook.Health{Realm: health.Realm, Journey: health.Journey, Succeeded: health.Succeeded, LastSuccess: health.LastSuccess}
 			}
 			return nil

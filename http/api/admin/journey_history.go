@@ -48,11 +48,15 @@ func explainVersionError(err error) error {
 }
 
 // getJourney responds with a journey, its nodes and its scripts in the format that putJourney accepts, and
-// with their revision as the ETag.
+// with their revision as the ETag. With derived=true, it also finds a journey that the realm does not store.
 func (c Config) getJourney(r *api.Request) error {
 	var revision string
 	j, err := readHistory(c, r, func(h *journeyhistory.History) (j tree.Journey, _ error) {
-		j, revision = h.Journey(journeyName(r))
+		if r.Query.Get("derived") == "true" {
+			j, revision = h.EffectiveJourney(c.SignIn.Derived(r.Settings.SignIn), journeyName(r))
+		} else {
+			j, revision = h.Journey(journeyName(r))
+		}
 		return j, nil
 	})
 	if err != nil || revision == "" {

@@ -28,7 +28,7 @@ func (c Config) withJourneys(run func(*api.Request, *journeys.Service) error) fu
 
 func (c Config) newJourneysService(r *api.Request, name realm.Name) (*journeys.Service, error) {
 	s := &journeys.Service{
-		Config: c.Service, Realm: name, ReadSettings: r.RealmSettings, Log: r.Logger(), ListUsers: c.Users.Identities,
+		Config: c.Service, Realm: name, ReadSettings: r.RealmSettings, Log: r.Logger(), ListUsers: c.Users.Identities, Derived: c.SignIn.Derived,
 		CallerIsMember: callerBelongsTo(r, name), RequireRecentLogin: r.RequireRecentLogin,
 		SetAuthor: func(s *tree.Script, previous tree.Script) { setAuthorAttributes(r, s, previous) },
 		CheckScripts: func(log *slog.Logger, scripts ...tree.Script) ([]string, error) {

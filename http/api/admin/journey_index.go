@@ -11,16 +11,22 @@ import (
 	"sojourn/internal/realm"
 )
 
-// getJourneyIndex responds with the realm's scripts and journeys, including those that its sign-in methods provide.
+// getJourneyIndex responds with the realm's scripts and journeys, including those that it does not store.
 func (c Config) getJourneyIndex(r *api.Request) error {
 	x, err := readHistory(c, r, func(h *journeyhistory.History) (changelog.JourneyIndex, error) { return h.Summarize(), nil })
 	if err != nil {
 		return err
 	}
-	for _, name := range r.Settings.SignIn.ProvidedJourneys(c.SignIn.CanSendEmail()) {
-		if !slices.ContainsFunc(x.Journeys, func(stored changelog.JourneySummary) bool { return stored.Name == name }) {
-			x.Journeys = append(x.Journeys, changelog.JourneySummary{Name: name, Enabled: true, Provided: true})
-		}
+	stored := make([]string, len(x.Journeys))
+	for i, j := range x.Journeys {
+		stored[i] = j.Name
+	}
+	derived, err := c.SignIn.Derived(r.Settings.SignIn).List(r.Context(), c.documents, r.Realm, stored)
+	if err != nil {
+		return err
+	}
+	for _, j := range derived {
+		x.Journeys = append(x.Journeys, changelog.JourneySummary{Name: j.Name, Description: j.Description, Enabled: true, Chain: j.IsChain, Provided: !j.IsChain})
 	}
 	wanted := strings.Split(r.Query.Get("nodes"), ",")
 	slices.Sort(wanted)

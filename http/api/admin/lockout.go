@@ -96,12 +96,12 @@ func (c lockoutCheck) findJourneyRisk() (string, error) {
 func (c lockoutCheck) loadJourneys(names ...string) (set *tree.Set, err error) {
 	var writes []realm.DocumentWrite
 	for _, w := range c.tx.Writes() {
-		if w.Realm == c.realm && journeyhistory.IsPart(w.Kind) {
+		if w.Realm == c.realm {
 			writes = append(writes, w.DocumentWrite())
 		}
 	}
 	err = c.Service.ReadJourneys(c.r.Context(), c.realm, func(h *journeyhistory.History) error {
-		_, set, _ = h.SimulateWrites(names, writes)
+		_, set, _ = h.SimulateWrites(c.SignIn.Derived(c.after.SignIn), names, writes)
 		return nil
 	})
 	return set, err

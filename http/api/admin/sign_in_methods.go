@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"sojourn/actors/catalog"
 	"sojourn/http/api"
 	"sojourn/http/service/config"
 	"sojourn/http/wire"
@@ -19,6 +20,8 @@ type SignInEnvironment interface {
 	// TreeLinks returns the links on the realm's login and account pages, or nil if they are unknown.
 	TreeLinks(context.Context, realm.Name) *realm.TreeLinks
 	CanSendEmail() bool
+	// Derived returns the journeys that a realm with the given sign-in methods has without storing them.
+	Derived(realm.SignIn) catalog.Derived
 	// SupportsSwitches reports whether all members enforce the sign-in methods.
 	SupportsSwitches() bool
 }

@@ -156,6 +156,7 @@ func New(t testing.TB, edit ...func(*Config)) *Fixture {
 			Prove:        func(challenge string) (string, error) { return challenge, nil },
 			User:         r.Users.Identity,
 			ReadJourneys: r.Service.ReadJourneys,
+			Derived:      plainSignIn{}.Derived,
 			RealmCreated: func(context.Context, realm.Name) (time.Time, error) { return time.Time{}, nil },
 			Health:       r, Members: r.Members, Keys: r.Keyring, Backups: r,
 			Setup: func(context.Context) (wire.Setup, error) { return wire.Setup{}, nil },

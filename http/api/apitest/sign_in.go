@@ -3,6 +3,7 @@ package apitest
 import (
 	"context"
 
+	"sojourn/actors/catalog"
 	"sojourn/internal/realm"
 )
 
@@ -11,4 +12,5 @@ type plainSignIn struct{}
 
 func (plainSignIn) TreeLinks(context.Context, realm.Name) *realm.TreeLinks { return nil }
 func (plainSignIn) CanSendEmail() bool                                     { return false }
+func (plainSignIn) Derived(realm.SignIn) catalog.Derived                   { return catalog.Derived{} }
 func (plainSignIn) SupportsSwitches() bool                                 { return true }

@@ -22,8 +22,9 @@ type summary struct {
 	Size, Errors int
 	URL          string
 	IsDefault    bool
-	// IsProvided is true if the journey is not stored, because a sign-in method provides it.
-	IsProvided bool
+	// IsProvided is true if the journey is not stored, because a sign-in method provides it, and IsChain if it
+	// runs an authentication chain. Neither can be edited.
+	IsProvided, IsChain bool
 	// Applications links to some of the applications that use the journey, and MoreApplications
 	// counts the others.
 	Applications     []ui.Link
@@ -144,13 +145,13 @@ func loadOverview(r *ui.Request, index journeys.Index) (*overview, error) {
 	}
 	all := &overview{byName: map[string]*summary{}, MissingDefault: defaultName}
 	set := index.EmptyTrees()
-	for _, name := range index.Provided {
-		set.Trees[name] = &tree.Tree{Name: name, Enabled: true}
+	for name, derived := range index.Derived {
+		set.Trees[name] = &tree.Tree{Name: name, Description: derived.Description, Enabled: true}
 	}
 	for _, name := range slices.Sorted(maps.Keys(set.Trees)) {
 		journey := &summary{
 			Tree: set.Trees[name], Size: index.Stored[name].Size, Errors: index.Stored[name].Errors,
-			URL: r.URL(diagramPath, "name", name), IsDefault: name == defaultName, IsProvided: !index.Has(name),
+			URL: r.URL(diagramPath, "name", name), IsDefault: name == defaultName, IsProvided: index.Derived[name].Provided, IsChain: index.Derived[name].Chain,
 		}
 		for _, app := range index.Applications[name].First {
 			journey.Applications = append(journey.Applications, ui.Link{Text: app.Name, URL: r.URL("/applications/view", "name", app.ID)})

@@ -54,6 +54,9 @@ func (v *view) addNavigation(path string) {
 	}
 	addTab("Diagram", diagramPath)
 	addTab("List", outlinePath)
+	if v.IsChain {
+		return
+	}
 	addTab("YAML", yamlPath)
 	addTab("Tests", testsPath)
 	if v.IsPublished() {

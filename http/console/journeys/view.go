@@ -192,6 +192,10 @@ func (s screen) loadEditor(r *ui.Request) (*view, error) {
 }
 
 func (s screen) loadPublishedJourney(v *view, name string) (err error) {
+	if r := v.request; v.index.Derived[name].Chain {
+		v.journey, err = journeys.FetchEffective(r.Context(), r.Client, r.RealmPath(), name)
+		return err
+	}
 	if !v.index.Has(name) {
 		return errNoJourney()
 	}
@@ -253,7 +257,7 @@ func (s screen) addDiagram(v *view, path string) (err error) {
 		}
 	}
 	showsCounts := path == diagramPath || path == outlinePath
-	if v.Draft == nil && (showsCounts || path == loginsPath) {
+	if v.Draft == nil && !v.IsChain && (showsCounts || path == loginsPath) {
 		if err := v.selectVersion(); err != nil {
 			return err
 		}
@@ -284,7 +288,7 @@ func (d diagramView) LoginURL() string {
 
 // MakeDefaultURL returns the URL of the form that makes the journey the default, or "" if it is or cannot be.
 func (d diagramView) MakeDefaultURL() string {
-	if d.IsDefault || d.Errors > 0 || !d.request.CanConfigure() {
+	if d.IsDefault || d.IsChain || d.Errors > 0 || !d.request.CanConfigure() {
 		return ""
 	}
 	return d.request.URL(makeDefaultPath, "name", d.Name)

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"sojourn/http/client"
+	"sojourn/http/manage/journeys"
 	"sojourn/internal/realm"
 )
 
@@ -17,7 +18,7 @@ func (o Options) WarnOfMissingReferences(ctx context.Context, c *client.Client, 
 		}
 	}
 	if journey := valueOf(o.Journey); journey != "" && journey != realm.Unset {
-		if _, err := c.Tree(ctx, realmPath, journey); client.IsStatus(err, http.StatusNotFound) {
+		if journeys.IsMissing(ctx, c, realmPath, journey) {
 			warnings = append(warnings, warningf(`realm %s has no journey %q, so every login to this client fails; "sojourn journeys list" shows all`, realmPath, journey))
 		}
 	}

@@ -15,9 +15,8 @@ import (
 // Index tells which journeys a realm has and how they are related, so that a caller can fetch only those that it needs.
 type Index struct {
 	Realm realm.Name
-	// Stored holds the stored journeys by name. Provided names the others, which the sign-in methods provide.
-	Stored   map[string]changelog.JourneySummary
-	Provided []string
+	// Stored holds the stored journeys by name. Derived holds the others: chains, and those of the sign-in methods.
+	Stored, Derived map[string]changelog.JourneySummary
 	// Scripts is sorted by name.
 	Scripts []changelog.ScriptSummary
 	// Applications has the applications of each journey, by its name.
@@ -31,9 +30,10 @@ func FetchIndex(ctx context.Context, c *client.Client, realmPath string, q clien
 		return Index{}, fmt.Errorf("list journeys: %w", err)
 	}
 	x := Index{Realm: realm.Name(realmPath), Stored: make(map[string]changelog.JourneySummary, len(listed.Journeys)), Scripts: listed.Scripts, Applications: listed.Applications}
+	x.Derived = map[string]changelog.JourneySummary{}
 	for _, summary := range listed.Journeys {
-		if summary.Provided {
-			x.Provided = append(x.Provided, summary.Name)
+		if summary.IsDerived() {
+			x.Derived[summary.Name] = summary
 		} else {
 			x.Stored[summary.Name] = summary
 		}

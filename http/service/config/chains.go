@@ -112,9 +112,7 @@ func prepareChain(d Draft) (json.RawMessage, error) {
 
 // checkChains refuses a chain that lacks a module.
 func checkChains(ctx context.Context, tx *Tx, writes []Write) (refusals Refusals, err error) {
-	get := func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
-		return tx.Document(ctx, kind, r, id)
-	}
+	get := tx.Getter(ctx)
 	for _, w := range writes {
 		if w.After == nil {
 			continue

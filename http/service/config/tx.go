@@ -113,6 +113,13 @@ func (tx *Tx) Document(ctx context.Context, kind realm.DocumentKind, r realm.Nam
 	return w.documentWith(w.After), nil
 }
 
+// Getter returns Document with ctx as its context.
+func (tx *Tx) Getter(ctx context.Context) realm.DocumentGetter {
+	return func(kind realm.DocumentKind, r realm.Name, id string) (realm.Document, error) {
+		return tx.Document(ctx, kind, r, id)
+	}
+}
+
 // Documents implements Reader.
 func (tx *Tx) Documents(ctx context.Context, kind realm.DocumentKind, r realm.Name) ([]realm.Document, error) {
 	if err := tx.watch(ctx, r); err != nil {

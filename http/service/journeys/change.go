@@ -56,6 +56,11 @@ func (c *change) publish(ctx context.Context, j tree.Journey) error {
 	if stored, _ := c.history.Journey(c.name); c.settings.MFA.Mode == realm.MFABuiltIn && stored.Tree != nil && stored.Tree.BuiltIn() && !j.Tree.BuiltIn() {
 		c.warnf("the journey stops being a built-in journey, so it asks users for their second factor only if it has a node for that")
 	}
+	if _, err := c.tx.Document(ctx, realm.KindAuthChain, c.Realm, c.name); err == nil {
+		c.warnf("the authentication chain of the same name does not run while this journey exists")
+	} else if !errors.Is(err, realm.ErrNoDocument) {
+		return err
+	}
 	if c.options.Prune {
 		c.deleteUnusedNodes()
 	}
@@ -153,7 +158,7 @@ func (c *change) deleteUnusedNodes() {
 // checkLockout adds to the result how the change affects administrators, and applies Options.KeepAccess.
 func (c *change) checkLockout(ctx context.Context) (err error) {
 	rule := LockoutRule{Settings: c.settings, SessionJourneys: c.SessionJourneys, Types: c.Config.NodeTypes}
-	before, after, changed := c.history.SimulateWrites(rule.SignInJourneys(), c.writes)
+	before, after, changed := c.history.SimulateWrites(c.Derived(c.settings.SignIn), rule.SignInJourneys(), c.writes)
 	if len(changed) == 0 || !c.CallerIsMember && !c.mayHaveAdministrators(ctx) {
 		return nil
 	}

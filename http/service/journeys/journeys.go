@@ -6,6 +6,7 @@ import (
 	"context"
 	"log/slog"
 
+	"sojourn/actors/catalog"
 	"sojourn/actors/tree"
 	"sojourn/http/changelog"
 	"sojourn/http/journeyhistory"
@@ -22,6 +23,8 @@ type Service struct {
 	ReadSettings func(realm.Name) (*realm.Settings, error)
 	// ListUsers returns the first users of a realm whose names follow after.
 	ListUsers func(ctx context.Context, r realm.Name, after string, limit int) ([]identity.Identity, error)
+	// Derived returns the journeys that the realm has without storing them.
+	Derived func(realm.SignIn) catalog.Derived
 	// CheckScripts logs and returns the errors in scripts, which do not prevent storing them.
 	CheckScripts func(log *slog.Logger, scripts ...tree.Script) (warnings []string, err error)
 
