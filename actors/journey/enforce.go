@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"sojourn/actors/account"
+	"sojourn/actors/chain"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 	"sojourn/cts/session"
@@ -202,7 +203,7 @@ func (e *executor) mayCreateSession(username string) bool {
 		return false
 	}
 	allowed := e.env.Settings.LoginJourneys
-	isLogin := !e.plan.managesAccount && (len(allowed) == 0 || slices.Contains(allowed, e.plan.Name))
+	isLogin := !e.plan.managesAccount && (len(allowed) == 0 || slices.Contains(allowed, e.plan.Name) || e.plan.Name == chain.ModuleJourney(chain.ApplicationModule))
 	return !e.state.NoSession && !e.plan.NoSession && (isLogin || hasSession(&e.request, username))
 }
 
