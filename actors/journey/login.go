@@ -163,6 +163,10 @@ func (e *executor) recordVerification() {
 	if e.context.NameEntered {
 		e.state.Login.EmailEntered, e.context.NameEntered = identity.MayBeEmail(e.state.Values.GetString(node.KeyUsername)), false
 	}
+	if e.context.RefusedCode {
+		e.state.Login.Counted = true
+		e.context.RefusedCode = false
+	}
 	if e.context.VerifiedEmail != "" {
 		e.state.Login.VerifiedEmail, e.context.VerifiedEmail = e.context.VerifiedEmail, ""
 	}

@@ -53,10 +53,10 @@ func (r *transcriptRunner) checkCredentialAnalysis() {
 
 // mayLeaveMethodUnrecorded reports whether the node's success outcome records no method in cases
 // that the analysis derives from the rest of the path: the account or authenticator is new, or no
-// earlier node has sent the code or link to the user.
+// earlier node has sent the code or link to the user. The methods of a session are recorded in that session.
 func (r *transcriptRunner) mayLeaveMethodUnrecorded() bool {
 	return slices.Contains([]string{
-		"CreateObjectNode", "IotRegistrationNode", "ProvisionDynamicAccountNode",
+		"CreateObjectNode", "IotRegistrationNode", "ProvisionDynamicAccountNode", "SessionUserDecisionNode",
 		"OathTokenVerifierNode", "OneTimePasswordCollectorDecisionNode", "EmailSuspendNode",
 	}, r.typ.Name)
 }

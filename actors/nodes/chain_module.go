@@ -155,6 +155,9 @@ func moduleResultType() node.Type {
 				store:  c.String("passwordStore", "Password Store"),
 			}
 			c.Inputs(node.KeyUsername, node.KeyAuthLevel, keyChainUser)
+			if n.store != "" {
+				c.Inputs(node.KeyPassword, keyKeptUsername, keyKeptPassword, keyRejectedBy)
+			}
 			c.Outcomes(node.Next, outcomeOtherUser)
 			c.Always()
 			if n.passed {
@@ -173,7 +176,7 @@ func (n moduleResult) Process(c *node.Context) (node.Action, error) {
 	}
 	c.State.Remove(node.KeyPassword)
 	c.State.Remove(node.KeyPendingOATHDevice)
-	user := c.User()
+	user := cmp.Or(c.Ending.User, c.State.GetString(node.KeyUsername))
 	first := c.State.GetString(keyChainUser)
 	switch {
 	case first != "" && !identity.SameName(first, user):
@@ -310,5 +313,6 @@ func (n decoyCode) Process(c *node.Context) (node.Action, error) {
 	case code == "":
 		return n.prompt, nil
 	}
+	c.RefusedCode = true
 	return node.Goto(node.False), nil
 }

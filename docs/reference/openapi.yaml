@@ -33,6 +33,7 @@ tags:
   - name: Settings
     description: Read and change the settings of a realm, and the global settings that realms inherit. These operations require the administrator role.
   - {name: Journeys and nodes, description: Manage journeys and their nodes. These operations require the administrator role.}
+  - {name: Authentication chains, description: Manage authentication chains and their modules. These operations require the administrator role.}
   - {name: Scripts, description: Manage scripts. These operations require the administrator role.}
   - {name: OAuth clients, description: Register applications. These operations require the administrator role.}
   - {name: Forward auth applications, description: Register applications that a reverse proxy protects. These operations require the administrator role.}
@@ -61,9 +62,9 @@ paths:
       parameters:
         - name: authIndexType
           in: query
-          description: 'How to select the journey: `service`, `composite_advice`, `level` or `transaction`. Without it, the default journey of the realm runs.'
+          description: 'How to select the journey: `service`, `module`, `composite_advice`, `level` or `transaction`. Without it, the default journey of the realm runs.'
           schema: {type: string}
-        - {name: authIndexValue, in: query, description: 'For `service`, the journey name.', schema: {type: string}}
+        - {name: authIndexValue, in: query, description: 'For `service`, the name of a journey or chain. For `module`, that of a module.', schema: {type: string}}
         - {name: goto, in: query, description: URL to return as `successUrl`. The realm must allow it., schema: {type: string}}
         - name: gotoOnFail
           in: query
@@ -2615,6 +2616,187 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/authentication/chains:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Authentication chains]
+      operationId: listAuthChains
+      summary: List authentication chains
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The results.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/AuthChain'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Authentication chains]
+      operationId: createAuthChain
+      summary: Create a chain, or list all chains
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create, nextdescendents]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/AuthChain'}}}}
+      responses:
+        '200':
+          description: The result of `nextdescendents`.
+          content: {application/json: {schema: {type: object, properties: {result: {type: array, items: {$ref: '#/components/schemas/AuthChain'}}}}}}
+        '201': {description: The chain was created., content: {application/json: {schema: {$ref: '#/components/schemas/AuthChain'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/chains/{name}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Authentication chains]
+      operationId: getAuthChain
+      summary: Get a chain
+      responses:
+        '200': {description: The chain., content: {application/json: {schema: {$ref: '#/components/schemas/AuthChain'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Authentication chains]
+      operationId: putAuthChain
+      summary: Create or replace a chain
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/AuthChain'}}}}
+      responses:
+        '200': {description: The chain was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/AuthChain'}}}}
+        '201': {description: The chain was created., content: {application/json: {schema: {$ref: '#/components/schemas/AuthChain'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Authentication chains]
+      operationId: deleteAuthChain
+      summary: Delete a chain
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted chain., content: {application/json: {schema: {$ref: '#/components/schemas/AuthChain'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/modules:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Authentication chains]
+      operationId: listAuthModules
+      summary: List the names and types of authentication modules
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The results.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/AuthModuleSummary'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Authentication chains]
+      operationId: listAuthModulesWithSettings
+      summary: List all modules with their settings
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [nextdescendents]}}]
+      responses:
+        '200':
+          description: The result of `nextdescendents`.
+          content: {application/json: {schema: {type: object, properties: {result: {type: array, items: {$ref: '#/components/schemas/AuthModule'}}}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/modules/{type}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: type, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Authentication chains]
+      operationId: listAuthModulesOfType
+      summary: List the modules of one type
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The results.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/AuthModule'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Authentication chains]
+      operationId: createAuthModule
+      summary: Create a module
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/AuthModule'}}}}
+      responses:
+        '201': {description: The module was created., content: {application/json: {schema: {$ref: '#/components/schemas/AuthModule'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/authentication/modules/{type}/{name}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: type, in: path, required: true, schema: {type: string}}, {name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Authentication chains]
+      operationId: getAuthModule
+      summary: Get a module
+      responses:
+        '200': {description: The module., content: {application/json: {schema: {$ref: '#/components/schemas/AuthModule'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Authentication chains]
+      operationId: putAuthModule
+      summary: Create or replace a module
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/AuthModule'}}}}
+      responses:
+        '200': {description: The module was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/AuthModule'}}}}
+        '201': {description: The module was created., content: {application/json: {schema: {$ref: '#/components/schemas/AuthModule'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Authentication chains]
+      operationId: deleteAuthModule
+      summary: Delete a module that no chain uses
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted module., content: {application/json: {schema: {$ref: '#/components/schemas/AuthModule'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/authentication/authenticationtrees/trees:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -2702,7 +2884,9 @@ paths:
       operationId: exportJourney
       summary: Export a journey with its nodes and scripts
       description: The `ETag` header is a revision that changes whenever the journey, one of its nodes or one of its scripts does.
-      parameters: [{$ref: '#/components/parameters/IncludeSecrets'}]
+      parameters:
+        - {$ref: '#/components/parameters/IncludeSecrets'}
+        - {name: derived, in: query, description: Also find the journey of an authentication chain or a sign-in method., schema: {type: boolean}}
       responses:
         '200': {description: The journey., content: {application/json: {schema: {$ref: '#/components/schemas/JourneyExport'}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -3060,6 +3244,7 @@ paths:
                         enabled: {type: boolean}
                         innerTreeOnly: {type: boolean}
                         provided: {type: boolean, description: 'The journey is not stored, because a sign-in method provides it.'}
+                        chain: {type: boolean, description: 'The journey is not stored, because it runs an authentication chain.'}
                         size: {type: integer, description: Number of nodes in the graph.}
                         errors: {type: integer, description: Number of validation errors. Scripts are not compiled.}
                         nodes: {type: array, items: {type: string}}
@@ -5398,6 +5583,40 @@ components:
         x: {type: number}
         y: {type: number}
       additionalProperties: true
+    AuthChain:
+      type: object
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+        authChainConfiguration:
+          type: array
+          maxItems: 16
+          items:
+            type: object
+            required: [module, criteria]
+            properties:
+              module: {type: string}
+              criteria: {type: string, enum: [REQUISITE, REQUIRED, SUFFICIENT, OPTIONAL]}
+              options: {type: object, additionalProperties: {type: string}}
+        loginSuccessUrl: {type: array, items: {type: string}}
+        loginFailureUrl: {type: array, items: {type: string}}
+        loginPostProcessClass: {type: array, items: {type: string}, description: No effect.}
+    AuthModule:
+      type: object
+      description: The settings depend on the type, and have PingAM's names. Secrets are null in responses.
+      additionalProperties: true
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {$ref: '#/components/schemas/ResourceType'}
+    AuthModuleSummary:
+      type: object
+      properties:
+        _id: {type: string}
+        _rev: {type: string}
+        type: {type: string, enum: [datastore, ldap, activedirectory, application, hotp, authenticatoroath, persistentcookie]}
+        typeDescription: {type: string}
     Journey:
       type: object
       description: A journey, which PingAM calls a tree. It refers to its nodes by ID.

@@ -284,6 +284,7 @@ func effects() map[string]func(*testing.T, *testServer) {
 // elsewhere are the settings whose effect needs more than one member, a new realm, a slow store or a
 // simulated clock, with the file and the test that show the effect.
 var elsewhere = map[string][2]string{
+	"authentication security.moduleBasedAuthEnabled":     {"cmd/internal/daemon/chains_test.go", "TestModuleLogin"},
 	"oauth-oidc sojournConfig.dynamicClientIdleLifetime": {"http/oauth2/dynamic_test.go", "TestRegistrationsExpire"},
 	"session search.sessionListRetrievalTimeout":         {"http/api/session/list_test.go", "TestSessionListTimeout"},
 	"sojourn journeys.replicas":                          {"cmd/internal/daemon/settings_cluster_test.go", "TestReplicasOfARealm"},

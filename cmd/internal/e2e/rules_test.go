@@ -13,7 +13,7 @@ func purePackages() []string {
 	return []string{
 		"cmd/internal/chaos/history", "cmd/internal/secret",
 		"http/changelog", "http/logbook", "http/wire",
-		"actors/account", "actors/analysis", "actors/callback", "actors/diagram", "actors/diagram/layout", "actors/draft",
+		"actors/account", "actors/analysis", "actors/callback", "actors/chain", "actors/diagram", "actors/diagram/layout", "actors/draft",
 		"actors/internal/record", "actors/internal/register", "actors/journey", "actors/node", "actors/node/fact", "actors/nodes",
 		"actors/realm", "actors/script", "actors/transaction", "actors/tree",
 		"cts/clientside", "cts/internal/latency", "cts/internal/lease", "cts/internal/roster", "cts/internal/site", "cts/record",

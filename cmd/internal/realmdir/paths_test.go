@@ -108,6 +108,14 @@ func specimens() (all []specimen) {
 		body := `{"name":"s","language":"JAVASCRIPT","script":"` + base64.StdEncoding.EncodeToString([]byte("var a;")) + `"}`
 		return newSpecimen(realm.KindScript, id, "PUT /scripts/"+id, body, "scripts: {s: {id: "+id+", source: var a;}}")
 	}, folderNode, "short")
+	add(func(more string) specimen {
+		settings := `"userSearchStartDN":["o=example"],"primaryLdapServer":["ldap.example.com:636"],` + more + `}`
+		return newSpecimen(realm.KindAuthModule, "LDAP", "PUT /realm-config/authentication/modules/ldap/LDAP", `{"_type":{"_id":"ldap"},`+settings, "authModules: {LDAP: {type: ldap, "+settings+"}")
+	}, `"searchScope":"ONELEVEL"`, `"searchScope":"DEEP"`, `"authenticationLevel":"high"`)
+	add(func(entry string) specimen {
+		body := `{"authChainConfiguration":[` + entry + `]}`
+		return newSpecimen(realm.KindAuthChain, "agents", "PUT /realm-config/authentication/chains/agents", body, "authChains: {agents: {modules: ["+entry+"]}}")
+	}, `{"module":"Application","criteria":"REQUIRED"}`, `{"module":"Missing","criteria":"REQUIRED"}`, `{"module":"Application","criteria":"ALWAYS"}`)
 	id := string(tree.DerivedID("J", "N"))
 	journey := func(s specimen, nodeType, attributes, entry string) specimen {
 		definition := fmt.Sprintf(`{"entryNodeId":%q,"nodes":{%q:{"displayName":"N","nodeType":%q,"connections":{"outcome":%q}}}}`, entry, id, nodeType, folderEnd)

@@ -143,7 +143,7 @@ func TestErrorCatalogue(t *testing.T) {
 			want: `{"code":400,"reason":"Bad Request","message":"Authentication Type Denied"}`,
 		},
 		{
-			name: "module", path: start + "?authIndexType=module&authIndexValue=LDAP", status: 401,
+			name: "module", path: start + "?authIndexType=module&authIndexValue=LDAP", set: fails(journey.ErrNoTree), status: 401,
 			want: `{"code":401,"reason":"Unauthorized","message":"Module Based Authentication is not allowed."}`,
 		},
 		{

@@ -24,6 +24,7 @@ var samples = map[string][]string{
 	"authentication postauthprocess.userAttributeSessionMapping":             {`["mail|user.mail"]`, `[]`},
 	"authentication userprofile.dynamicProfileCreation":                      {`"false"`, `"ignore"`},
 	"authentication security.addClearSiteDataHeader":                         {"true", "false"},
+	"authentication security.moduleBasedAuthEnabled":                         {"true", "false"},
 	"authentication security.zeroPageLoginEnabled":                           {"true", "false"},
 	"authentication security.zeroPageLoginReferrerWhiteList":                 {`["https://a.example/x"]`, `[]`},
 	"authentication security.zeroPageLoginAllowedWithoutReferrer":            {"true", "false"},
