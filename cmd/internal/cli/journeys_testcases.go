@@ -173,6 +173,11 @@ func (r *testFileRunner) load() error {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(r.path), path)
 		}
+		if chains, err := realmdir.ReadChains(path, r.file.Realm); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		} else if len(chains) > 0 {
+			exports = append(exports, tree.Export{Journeys: chains})
+		}
 		export, err := loadJourneyExport(r.env, path, realmdir.JourneyFilter{Realm: r.realm})
 		if err != nil {
 			errs = append(errs, err)
