@@ -107,7 +107,8 @@ func chaosHelp() string {
 clients received.
 
 The test starts a cluster of local processes in a temporary directory, and runs logins and
-multi-step journeys against it. Each request goes to a different member, and is retried on
+multi-step journeys against it. One of these is an authentication chain, unless a member runs
+release 0.4.0. Each request goes to a different member, and is retried on
 another if it fails. The simulated users submit some steps twice with different answers, and
 leave some logins idle. Half of them also log in to an OpenID Connect application, whose
 tokens must be revoked when the session ends.

@@ -35,8 +35,11 @@ func (c *fakeCluster) serveMultiStep(w http.ResponseWriter, tree string, step *w
 	if step == nil {
 		c.created++
 		t := &fakeLogin{tree: tree, steps: 5}
-		if tree == "chaos-kept" {
+		switch tree {
+		case "chaos-kept":
 			t.steps = 4
+		case chainJourney:
+			t.steps = 2
 		}
 		c.logins[c.created] = t
 		fmt.Fprint(w, t.page(c.created, ""))

@@ -103,6 +103,7 @@ type Load struct {
 	app       *App          // nil unless Config.UseApp is set
 
 	passwordHash wire.Password // set by Prepare
+	journeys     []testJourney // the multi-step journeys that the cluster has
 	changeCount  atomic.Int64  // number of administrative changes started
 
 	mu           sync.Mutex
@@ -149,7 +150,7 @@ func New(cfg Config) (*Load, error) {
 	if len(cfg.BaseURLs) == 0 {
 		return nil, errors.New("chaos: the load needs at least one member")
 	}
-	l := &Load{cfg: cfg, startedAt: time.Now(), seed: maphash.MakeSeed(), password: wire.Password(rand.Text())}
+	l := &Load{cfg: cfg, startedAt: time.Now(), seed: maphash.MakeSeed(), password: wire.Password(rand.Text()), journeys: testJourneys()}
 	if cfg.UseApp {
 		l.app = NewApp(cfg.Realm, l.newTransport(), cfg.Timeout)
 	}
@@ -235,14 +236,14 @@ func (l *Load) waitForJourneys(ctx context.Context, baseURL string) error {
 	defer cancel()
 	c := l.newClient(baseURL)
 	defer c.Close()
-	for _, tree := range []string{onePageJourney, testJourneys()[0].tree, testJourneys()[1].tree} {
+	for _, j := range append([]testJourney{{tree: onePageJourney}}, l.journeys...) {
 		for {
-			_, err := c.Start(ctx, client.Journey{Realm: l.cfg.Realm, Tree: tree})
+			_, err := c.Start(ctx, client.Journey{Realm: l.cfg.Realm, Tree: j.tree})
 			if err == nil {
 				break
 			}
 			if ctx.Err() != nil {
-				return fmt.Errorf("chaos: %s cannot start the journey %s: %w", baseURL, tree, err)
+				return fmt.Errorf("chaos: %s cannot start the journey %s: %w", baseURL, j.tree, err)
 			}
 			sleep(ctx, l.cfg.Pause)
 		}

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -24,7 +25,7 @@ import (
 func (w *worker) runMultiStepLogin(ctx context.Context, meanPause time.Duration) {
 	w.load.mu.Lock()
 	w.load.loginCount++
-	login := &multiStepLogin{testJourney: testJourneys()[w.random.IntN(len(testJourneys()))], number: w.load.loginCount, startedAt: w.load.Now()}
+	login := &multiStepLogin{testJourney: w.load.journeys[w.random.IntN(len(w.load.journeys))], number: w.load.loginCount, startedAt: w.load.Now()}
 	w.load.mu.Unlock()
 	for ctx.Err() == nil && !login.done {
 		w.completeStep(ctx, login)
@@ -153,6 +154,7 @@ func (l *Load) sendAndRecordStep(ctx context.Context, tree string, req stepReque
 		resp.reply, err = req.client.Next(ctx, l.cfg.Realm, req.sent.step)
 	}
 	if err == nil {
+		translateChainPage(resp.reply.Step, req.sent)
 		resp.step.Reply, resp.prefilled, err = l.summarizeReply(resp.reply)
 	}
 	resp.step.End, resp.step.Outcome = l.Now(), classifyError(err)
@@ -296,10 +298,12 @@ func (m *multiStepLogin) chooseAnswers(random *rand.Rand, users int, password wi
 
 // newAnswers creates answers for the current step and adds them to m.sent. The last step gets a
 // random user's credentials. Other steps get a unique string that is derived from the previously
-// accepted answer.
+// accepted answer. A chain gets one user's credentials on each page.
 func (m *multiStepLogin) newAnswers(random *rand.Rand, users int, password wire.Password) *answers {
 	name := username(random.IntN(users))
-	if m.stepNumber < m.totalSteps {
+	if m.tree == chainJourney {
+		name = cmp.Or(m.prefilled, name)
+	} else if m.stepNumber < m.totalSteps {
 		sum := sha256.Sum256(binary.BigEndian.AppendUint64([]byte(m.prefilled), random.Uint64()))
 		name = hex.EncodeToString(sum[:8])
 	}

@@ -53,6 +53,9 @@ func (l *Load) createTestData(ctx context.Context, c *client.Client) error {
 			return fmt.Errorf("chaos: store a journey: %w", err)
 		}
 	}
+	if err := l.createChain(ctx, c); err != nil {
+		return err
+	}
 	settings := `{"accountlockout":{"loginFailureLockoutMode":false}` // account lockout would serialize each user's logins
 	if l.cfg.JourneyStore != "" || l.cfg.ClientSideSessions {
 		settings += fmt.Sprintf(`,"trees":{"authenticationSessionsStateManagement":%q},"general":{"statelessSessionsEnabled":%t}`,
