@@ -218,6 +218,20 @@ func TestCheckNamesTheModulesSetting(t *testing.T) {
 	}
 }
 
+func TestSecretIsNotRetainedForAnotherServer(t *testing.T) {
+	for _, tt := range []struct{ kind, secret, server string }{{"ldap", "userBindPassword", "primaryLdapServer"}, {"hotp", "smtpUserPassword", "smtpHostname"}} {
+		body := func(secret, server string) []byte {
+			return fmt.Appendf(nil, `{"_type":{"_id":%q},%q:%s,%q:%q}`, tt.kind, tt.secret, secret, tt.server, server)
+		}
+		for server, want := range map[string]bool{"ours": true, "theirs": false} {
+			got, _, err := chain.Secrets().KeepDocumentSecrets(body("null", server), body(`"hush"`, "ours"))
+			if err != nil || strings.Contains(string(got), "hush") != want {
+				t.Errorf("%s: %s, %v", server, got, err)
+			}
+		}
+	}
+}
+
 func TestWarnings(t *testing.T) {
 	modules := []chain.Module{newModule(t, "A", chain.DataStore, `{"authenticationLevel":1}`), newModule(t, "B", chain.HOTP, `{"authenticationLevel":5}`)}
 	for _, tt := range []struct{ first, second, more, want string }{

@@ -236,6 +236,9 @@ func Secrets() *node.Registry {
 				c.String("openam-auth-ldap-connection-mode", "", node.Default("LDAP"))
 				c.String("userBindPassword", "", node.Secret("primaryLdapServer", "secondaryLdapServer", "openam-auth-ldap-connection-mode"))
 			case HOTP:
+				c.String("smtpHostname", "")
+				c.Int("smtpHostPort", "")
+				c.String("smtpSslEnabled", "", node.Default("SSL"))
 				c.String("smtpUserPassword", "", node.Secret("smtpHostname", "smtpHostPort", "smtpSslEnabled"))
 			case PersistentCookie:
 				c.String("hmacKey", "", node.Secret())

@@ -12,5 +12,11 @@ type plainSignIn struct{}
 
 func (plainSignIn) TreeLinks(context.Context, realm.Name) *realm.TreeLinks { return nil }
 func (plainSignIn) CanSendEmail() bool                                     { return false }
-func (plainSignIn) Derived(realm.SignIn) catalog.Derived                   { return catalog.Derived{} }
 func (plainSignIn) SupportsSwitches() bool                                 { return true }
+
+// Derived lists the provided journeys, but has none of their documents.
+func (plainSignIn) Derived(s realm.SignIn) catalog.Derived {
+	return catalog.Derived{Provided: s.ProvidedJourneys(false), BuiltIn: func(realm.DocumentKind, realm.Name, string) (realm.Document, error) {
+		return realm.Document{}, realm.ErrNoDocument
+	}}
+}

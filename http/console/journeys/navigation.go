@@ -54,12 +54,11 @@ func (v *view) addNavigation(path string) {
 	}
 	addTab("Diagram", diagramPath)
 	addTab("List", outlinePath)
-	if v.IsChain {
-		return
+	if !v.IsChain {
+		addTab("YAML", yamlPath)
 	}
-	addTab("YAML", yamlPath)
 	addTab("Tests", testsPath)
-	if v.IsPublished() {
+	if v.IsPublished() && !v.IsChain {
 		v.Tabs = append(v.Tabs, ui.Link{Text: "History", URL: v.request.URL(historyPath, "name", v.Name), Current: path == historyPath})
 	}
 }

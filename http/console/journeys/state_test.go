@@ -33,6 +33,14 @@ func TestListHasProvidedJourneys(t *testing.T) {
 	p.admin.Get("/journeys").Expect(http.StatusOK, "AddPasskey Built in, and provided by a sign-in method Provided", "Passkey 1 Enabled")
 }
 
+func TestChainIsShownButNotEdited(t *testing.T) {
+	p := newPublishFixture(t)
+	p.store(realm.KindAuthChain, "agents", `{"authChainConfiguration":[{"module":"Application","criteria":"REQUIRED"}]}`)
+	list := p.admin.Get("/journeys").Expect(http.StatusOK, "agents Authentication chain: Application REQUIRED Chain")
+	p.admin.Get(findLink(t, list, "agents")).Expect(http.StatusOK, "Agent Data Store Decision", "generates this journey from the chain")
+	p.admin.Get("/journeys/view?name=agents&draft=1").Expect(http.StatusNotFound)
+}
+
 func TestMakeDefault(t *testing.T) {
 	p := newPublishFixture(t)
 	p.admin.Get("/journeys/default?name=Factor").Submit("Make default", checkBoxes("acknowledged")).
