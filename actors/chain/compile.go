@@ -11,6 +11,18 @@ import (
 // FailureMessage is PingAM's message for a chain that has failed.
 const FailureMessage = "Authentication Failed"
 
+const resultNodeType = "ModuleResultNode"
+
+// RunsModules reports whether t is the journey of a chain or module, or a stored copy of one.
+func RunsModules(t *tree.Tree) bool {
+	for _, v := range t.Nodes {
+		if v.Type == resultNodeType {
+			return true
+		}
+	}
+	return false
+}
+
 // state is what the modules so far mean for the result of a chain.
 type state uint8
 
@@ -145,7 +157,7 @@ func (f fragment) addResult(name string, config attributes, next tree.NodeID) tr
 		otherUser = f.proceed(failed)
 	}
 	config["module"] = f.module.Name
-	return f.addStep(name, "ModuleResultNode", config, connections{node.Next: next, "otherUser": otherUser})
+	return f.addStep(name, resultNodeType, config, connections{node.Next: next, "otherUser": otherUser})
 }
 
 // proceed returns the node that follows this module in the given state.

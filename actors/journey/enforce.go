@@ -129,7 +129,7 @@ func (e *executor) missingFactor(user identity.Identity) account.Gap {
 	isSetup := e.plan.Name == tree.InvitationJourney && e.state.Values.Get(node.KeySetupLink) != nil
 	mfa := isSetup || slices.Contains(requested, RequireMFA) || account.PolicyRequiresMFA(settings, user)
 	enrolled := mfa || slices.Contains(requested, RequireEnrolled) || settings.MFA.Mode == realm.MFAEnrolled ||
-		settings.MFA.Mode == realm.MFABuiltIn && e.plan.builtIn
+		settings.MFA.Mode == realm.MFABuiltIn && (e.plan.builtIn || e.plan.runsModules)
 	if !enrolled || !mfa && !account.HasSecondFactor(user) {
 		return account.Satisfied
 	}

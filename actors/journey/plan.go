@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"sojourn/actors/account"
+	"sojourn/actors/chain"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
 	"sojourn/internal/realm"
@@ -36,6 +37,8 @@ type Plan struct {
 	// account, and runsScripts if any runs a script.
 	builtIn, managesAccount, unlocks, runsScripts bool
 	guests                                        []string // the accounts to which nodes map a login
+	// runsModules is true for an authentication chain, which has no nodes for most kinds of second factor.
+	runsModules bool
 	// stepUps holds, by name, the built-in trees that prompt for an additional factor when a login
 	// is too weak (step-up authentication). stepUpTrees maps each kind of missing factor to the
 	// name of its tree.
@@ -154,6 +157,7 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 		trees:         c.trees,
 
 		builtIn: main.BuiltIn(), managesAccount: main.ManagesAccount(), unlocks: c.unlocks, runsScripts: c.runsScripts, guests: c.guests,
+		runsModules: chain.RunsModules(main),
 	}
 	if trees, ok := types.StepUps(c.configs); ok {
 		plan.stepUps, plan.stepUpTrees = compileStepUps(trees), trees.Trees

@@ -236,7 +236,7 @@ func TestModuleLogin(t *testing.T) {
 	s.expect(s.fill(start("module", "Application"), []string{"ann", firstPassword}), http.StatusUnauthorized)
 	s.expect(s.asOperator(http.MethodPut, modulesPath+"datastore/application", "{}"), http.StatusBadRequest, "reserved")
 
-	s.set(realm.DocumentSojourn, `{"mfa":{"mode":"enrolled"}}`)
+	s.set(realm.DocumentSojourn, `{"mfa":{"mode":"builtIn"}}`)
 	s.set(realm.DocumentAuthentication, `{"security":{"moduleBasedAuthEnabled":true}}`)
 	for _, first := range []apiResponse{start("module", "Strong"), advise("AuthSchemeConditionAdvice", "/alpha:strong"), start("level", "77")} {
 		s.wantSession(s.fill(first, []string{"ann", firstPassword}), "ann", "strong")

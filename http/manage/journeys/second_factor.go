@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"sojourn/actors/analysis"
+	"sojourn/actors/chain"
 	"sojourn/actors/tree"
 	"sojourn/http/wire"
 	"sojourn/internal/realm"
@@ -13,9 +14,9 @@ import (
 const kindSkippedFactor tree.Kind = "skipped-factor"
 
 // validateSecondFactor warns if users who have a second factor can complete the named journey without it. It
-// warns only if the realm's mfa.mode is builtIn, and the journey is not built in.
+// warns only if the realm's mfa.mode is builtIn, and the journey is neither built in nor a chain.
 func validateSecondFactor(settings []wire.SettingInForce, set *tree.Set, name string) tree.Report {
-	if t := set.Trees[name]; t.BuiltIn() || t.NoSession || !analysis.CanSkipSecondFactor(set, name, nodeTypes()) {
+	if t := set.Trees[name]; t.BuiltIn() || chain.RunsModules(t) || t.NoSession || !analysis.CanSkipSecondFactor(set, name, nodeTypes()) {
 		return nil
 	}
 	if !slices.ContainsFunc(settings, func(s wire.SettingInForce) bool {

@@ -15,7 +15,7 @@ func mfaAttributes(m *realm.MFA) []attribute {
 			choice[realm.MFAMode]{"journey", realm.MFAJourney}, choice[realm.MFAMode]{"builtIn", realm.MFABuiltIn},
 			choice[realm.MFAMode]{"enrolled", realm.MFAEnrolled}, choice[realm.MFAMode]{"always", realm.MFAAlways}).
 			withDescription("When the server requires MFA. `journey`: each journey decides. `builtIn`: users who have a second factor " +
-				"must use it in the built-in journeys. `enrolled`: users who have a second factor must use it in every " +
+				"must use it in the built-in journeys and in chains. `enrolled`: users who have a second factor must use it in every " +
 				"journey. `always`: every user needs a second factor and is asked to enroll one. New installations and new realms start with `enrolled`."),
 		groupListAttr(group, "groups", &m.Groups, checkGroupName).
 			withDescription("Members of these groups always need MFA."),
