@@ -39,6 +39,8 @@ tags:
   - {name: Forward auth applications, description: Register applications that a reverse proxy protects. These operations require the administrator role.}
   - name: Identity providers
     description: Configure social login and other external identity providers. These operations require the administrator role.
+  - name: Agent profiles
+    description: Manage the profiles of gateways and policy agents. These operations require the administrator role.
   - name: Email templates and webhooks
     description: Manage email templates and webhooks. These operations require the administrator role.
   - name: Operations
@@ -4211,6 +4213,101 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/realm-config/agents:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Agent profiles]
+      operationId: listAgents
+      summary: List agent profiles
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The profiles of all types.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Agent'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Agent profiles]
+      operationId: describeAgents
+      summary: List the types of agent profiles, or all profiles
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [getAllTypes, nextdescendents]}}]
+      responses:
+        '200':
+          description: The types for getAllTypes, and the profiles for nextdescendents.
+          content: {application/json: {schema: {type: object, properties: {result: {type: array, items: {type: object, additionalProperties: true}}}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/agents/{type}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: type, in: path, required: true, schema: {type: string}, description: 'IdentityGatewayAgent, J2EEAgent or WebAgent.'}]
+    get:
+      tags: [Agent profiles]
+      operationId: listAgentsOfType
+      summary: List the agent profiles of one type
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The profiles. PingAM's other types have none.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Agent'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/realm-config/agents/{type}/{name}:
+    parameters:
+      - {$ref: '#/components/parameters/Realm'}
+      - {name: type, in: path, required: true, schema: {type: string}, description: 'IdentityGatewayAgent, J2EEAgent or WebAgent.'}
+      - {name: name, in: path, required: true, schema: {type: string}}
+    get:
+      tags: [Agent profiles]
+      operationId: getAgent
+      summary: Get an agent profile
+      responses:
+        '200': {description: The profile., content: {application/json: {schema: {$ref: '#/components/schemas/Agent'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Agent profiles]
+      operationId: putAgent
+      summary: Create or replace an agent profile
+      description: A new password or status ends the agent's sessions. PingAM's other types of agent return 501.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Agent'}}}}
+      responses:
+        '200': {description: The profile was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/Agent'}}}}
+        '201': {description: The profile was created., content: {application/json: {schema: {$ref: '#/components/schemas/Agent'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Agent profiles]
+      operationId: deleteAgent
+      summary: Delete an agent profile
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted profile., content: {application/json: {schema: {$ref: '#/components/schemas/Agent'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/webhooks:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -5806,6 +5903,16 @@ components:
         _type: {$ref: '#/components/schemas/ResourceType'}
         url: {type: string, description: It applies unless the configuration file sets `http.publicURL`.}
         cookieDomains: {type: array, items: {type: string}, description: They apply unless the configuration file sets `cookie.domains`.}
+    Agent:
+      type: object
+      description: 'A profile with any of PingAM''s attributes. A response with a single profile wraps each value as `{"inherited":false,"value":...}`, and requests may do so too.'
+      additionalProperties: true
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        _type: {description: 'An object, except in the list of all types, which has only its `_id`.'}
+        userpassword: {description: 'The password, which is never returned. Omit it to retain the stored one.'}
+        status: {description: '`Active` or `Inactive`. Web and Java agents may have this and `userpassword` in their global section.'}
     Webhook:
       type: object
       required: [url]

@@ -209,6 +209,13 @@ admin	GET realm-config/agents/OAuth2Client/{id}
 admin	PUT realm-config/agents/OAuth2Client/{id}
 admin	PATCH realm-config/agents/OAuth2Client/{id}
 admin	DELETE realm-config/agents/OAuth2Client/{id}
+admin	GET realm-config/agents
+admin	POST realm-config/agents?getAllTypes
+admin	POST realm-config/agents?nextdescendents
+admin	GET realm-config/agents/{type}
+admin	GET realm-config/agents/{type}/{id}
+admin	PUT realm-config/agents/{type}/{id}
+admin	DELETE realm-config/agents/{type}/{id}
 admin	GET realm-config/sojourn/client-status
 admin	GET realm-config/sojourn/registrations
 admin	DELETE realm-config/sojourn/registrations/{id}

@@ -213,6 +213,9 @@ sojourn realms export --to realms`,
 		"groups add-member":    `sojourn groups add-member staff alice bob`,
 		"groups remove-member": `sojourn groups remove-member staff bob`,
 
+		"agents":        `sojourn agents passwd gateway --password-stdin`,
+		"agents passwd": `sojourn agents passwd gateway --realm /alpha --password-stdin < password`,
+
 		"users": `sojourn users add alice --password-stdin`,
 		"users add": `sojourn users add alice --password-stdin --attribute mail=alice@example.com
 sojourn users add amadmin --admin --password-stdin`,

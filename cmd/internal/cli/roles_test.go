@@ -184,6 +184,7 @@ func tried(o *testServer) [][]string {
 		{"webhooks list", in},
 		{"webhooks show", "sms", in},
 		{"webhooks remove", "sms", in},
+		{"agents passwd", "gateway", "--password-stdin", in},
 		{"scripts set", "mine", o.writeFile("claims.js", "({values: claims});"), "--kind=claims", in},
 		{"scripts show", "mine", in},
 		{"scripts attach", "mine", in},

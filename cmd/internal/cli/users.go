@@ -116,6 +116,10 @@ func addPasswordStdinFlag(cmd *cobra.Command) *bool {
 	return cmd.Flags().Bool("password-stdin", false, "read the password from standard input, or prompt for it on a terminal")
 }
 
+func errPasswordNeedsStdin() error {
+	return command.UsageErrorf("pass --password-stdin: passwords are not accepted as arguments, which other users can see")
+}
+
 // readPassword prompts for a password without echo if there is a terminal, and otherwise reads the
 // first line of standard input.
 func readPassword(ctx context.Context, env Env) (wire.Password, error) {
@@ -234,7 +238,7 @@ Decision node. Other journeys reject the user.`,
 	mustChange := cmd.Flags().Bool("must-change", false, "require the user to change the password at the next login")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !*stdin {
-			return command.UsageErrorf("pass --password-stdin: passwords are not accepted as arguments, which other users can see")
+			return errPasswordNeedsStdin()
 		}
 		password, err := readPassword(cmd.Context(), env)
 		if err != nil {

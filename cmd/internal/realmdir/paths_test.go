@@ -82,6 +82,9 @@ func specimens() (all []specimen) {
 		body := `{"_type":{"_id":"googleConfig"},"` + key + `":"1"}`
 		return newSpecimen(realm.KindIdentityProvider, "google", "PUT /realm-config/services/SocialIdentityProviders/googleConfig/google", body, "identityProviders: {google: {type: googleConfig, "+key+`: "1"}}`)
 	}, "clientId", "clientID")
+	add(func(more string) specimen {
+		return newSpecimen(realm.KindAgent, "gate", "PUT /realm-config/agents/WebAgent/gate", `{"_type":{"_id":"WebAgent"},`+more+`}`, "agents: {gate: {type: WebAgent, "+more+"}}")
+	}, `"globalWebAgentConfig":{"status":"Inactive","fqdnDefault":"&{fqdn}"}`, `"status":"off"`, `"staus":"Inactive"`, `"userpassword":"&{esv.unset}"`, `"userpassword":7`)
 	add(func(body string) specimen {
 		return newSpecimen(realm.KindWebhook, "bye", "PUT /realm-config/webhooks/bye", body, "webhooks: {bye: "+body+"}")
 	}, `{"url":"https://example.com/bye"}`, `{"url":"ftp://example.com"}`, `{"url":"https://example.com/bye","heders":{}}`)

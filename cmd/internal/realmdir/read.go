@@ -218,7 +218,18 @@ func (r *reader) addEntry(kind realm.DocumentKind, def definition) error {
 	if s, err := tree.DecodeScript(def.Body); kind == realm.KindScript && err == nil && s.Text == "" && !isYAML(def.file) {
 		return nil // PingAM has empty default scripts
 	}
+	if kind == realm.KindAgent && !isYAML(def.file) && isForeignAgent(def.Body) {
+		return nil
+	}
 	return r.define(def)
+}
+
+// isForeignAgent reports whether an entry is something else that PingAM calls an agent, such as a remote consent service.
+func isForeignAgent(body []byte) bool {
+	typ, _ := config.DecodeObject(body)["_type"].(config.Object)
+	id, _ := typ["_id"].(string)
+	_, isProfile := realm.FindAgentType(id)
+	return !isProfile
 }
 
 // define adds a document, unless another file defines it differently.

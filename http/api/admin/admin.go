@@ -128,6 +128,7 @@ func (c Config) Mount() (api.RouteTable, error) {
 	realmOps = append(realmOps, c.emailOperations()...)
 	realmOps = append(realmOps, c.webhookTestOperation())
 	realmOps = append(realmOps, c.clientOperations()...)
+	realmOps = append(realmOps, c.agentOperations()...)
 	realmOps = append(realmOps, c.logoutOperations()...)
 	realmOps = append(realmOps, c.jobOperations()...)
 	realmOps = append(realmOps, c.registrationOperations()...)

@@ -46,9 +46,8 @@ func renderProvider(_ *api.Request, d realm.Document) (json.RawMessage, error) {
 	return api.WithMeta(rendered, d.ID, d.Rev, nil)
 }
 
-// readProviderBody returns the identity provider document in the request, with the type from the
-// URL.
-func readProviderBody(r *api.Request) ([]byte, error) {
+// readTypedBody returns the document in the request, with the type from a URL that ends in {type}/{id}.
+func readTypedBody(r *api.Request) ([]byte, error) {
 	body, err := r.Body()
 	if err != nil {
 		return nil, err
@@ -67,7 +66,7 @@ func readProviderBody(r *api.Request) ([]byte, error) {
 // checkProvider reports whether this member can use the discovery document of the identity provider
 // in the request. It stores nothing.
 func (c Config) checkProvider(r *api.Request) error {
-	body, err := readProviderBody(r)
+	body, err := readTypedBody(r)
 	if err != nil {
 		return err
 	}
@@ -90,6 +89,6 @@ func (c Config) checkProvider(r *api.Request) error {
 
 // parseProvider returns the external identity provider in the request, with the type from the URL.
 func parseProvider(r *api.Request, name string) (realm.Document, error) {
-	body, err := readProviderBody(r)
+	body, err := readTypedBody(r)
 	return realm.Document{Kind: realm.KindIdentityProvider, Realm: r.Realm, ID: name, Body: body}, err
 }

@@ -40,5 +40,5 @@ func TestConfigSource(t *testing.T) {
 	get := apitest.Request{Method: http.MethodGet, Path: "/realm-config/sojourn/source", Header: apitest.Bearer(apitest.OperatorToken)}
 	r.Expect("from the store", get, http.StatusOK, `{"fromFiles":false,"readOnly":[]}`)
 	r.Service.RealmsDir = "realms"
-	r.Expect("from files", get, http.StatusOK, `{"fromFiles":true,"readOnly":["realm","global","settings","client","forwardAuthApp","identityProvider","emailTemplate","script","authModule","authChain","node","tree"]}`)
+	r.Expect("from files", get, http.StatusOK, `{"fromFiles":true,"readOnly":["realm","global","settings","client","forwardAuthApp","identityProvider","agent","emailTemplate","script","authModule","authChain","node","tree"]}`)
 }

@@ -162,6 +162,10 @@ func Kinds() Table {
 			Prepare: prepareProvider, References: providerReferences, Groups: providerGroups, Minimize: minimizeProvider, Redact: redactProvider,
 		},
 		{
+			Name: realm.KindAgent, Noun: "agent", InFiles: true, GrantsLogin: true, Feature: placement.FeatureAgents, Form: agentForm(),
+			Prepare: prepareAgent, Redact: redactAgent, EqualExceptSecret: agentsEqualExceptPassword,
+		},
+		{
 			Name: realm.KindWebhook, Noun: "webhook", GrantsLogin: true, ResolvesPlaceholders: true, Form: webhookForm(),
 			Resource: Resource{Path: "webhooks", Title: "Webhook Service"},
 			Prepare:  prepareWebhook, Check: checkWebhooks, Minimize: minimizeWebhook, Redact: redactWebhook, Secrets: fixedSecrets("url", "headers", "body"), Readable: withHost,

@@ -260,7 +260,7 @@ func (r *reconciler) meansTheSame(kind Kind, w Write) bool {
 
 // checkPlaceholders returns an error if a placeholder in the result of w would be used without a value.
 func (r *reconciler) checkPlaceholders(kind Kind, w Write) error {
-	if !node.HasPlaceholder(strings.ReplaceAll(string(w.After), `\u0026`, "&")) {
+	if w.Kind == realm.KindAgent || !node.HasPlaceholder(strings.ReplaceAll(string(w.After), `\u0026`, "&")) { // only a profile's password is used
 		return nil
 	}
 	var c tree.Config
