@@ -132,7 +132,7 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 			}
 			return true
 		})
-	case realm.KindSettings, realm.KindIdentityProvider, realm.KindForwardAuthApp:
+	case realm.KindSettings, realm.KindIdentityProvider, realm.KindAgent, realm.KindForwardAuthApp:
 		if value, ok := c.realms.Load(r); ok {
 			value.(*realmCache).invalidateSettings()
 		}
@@ -145,7 +145,7 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 			value.(*realmCache).clientsGeneration.Add(1)
 		}
 	case realm.KindResourceType, realm.KindPolicySet, realm.KindPolicy:
-	case realm.KindAgent, realm.KindWebhook, realm.KindLDAPDirectory, realm.KindEmailTemplate, realm.KindGroup, realm.KindRegistration, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindACME, realm.KindChange: // these kinds are not cached
+	case realm.KindWebhook, realm.KindLDAPDirectory, realm.KindEmailTemplate, realm.KindGroup, realm.KindRegistration, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindACME, realm.KindChange: // these kinds are not cached
 	}
 }
 
@@ -343,6 +343,9 @@ func (c *Catalog) readSettings(ctx context.Context, r realm.Name) (*realm.Settin
 	}
 	if settings.IdentityProviders, err = c.readIdentityProviders(ctx, r); err != nil {
 		return nil, fmt.Errorf("read identity providers of %s: %w", r, err)
+	}
+	if settings.Agents, err = c.readAgents(ctx, r); err != nil {
+		return nil, fmt.Errorf("read agents of %s: %w", r, err)
 	}
 	if settings.ForwardAuthApps, err = c.readForwardAuthApps(ctx, r); err != nil {
 		return nil, fmt.Errorf("read forward auth applications of %s: %w", r, err)

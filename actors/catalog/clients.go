@@ -209,6 +209,18 @@ func (c *clientSet) summarize() clientSummary {
 	return s
 }
 
+// readAgents reads those of a realm's agent profiles that have a password.
+func (c *Catalog) readAgents(ctx context.Context, r realm.Name) (realm.Agents, error) {
+	bodies, err := c.readDocumentBodies(ctx, realm.KindAgent, r)
+	agents := realm.Agents{}
+	for name, body := range bodies {
+		if agent, _ := realm.DecodeAgent(body); agent.Password != "" { // an invalid profile has none
+			agents[name] = agent
+		}
+	}
+	return agents, err
+}
+
 // readForwardAuthApps reads a realm's forward auth applications. It logs and skips invalid ones, which nobody can then use.
 func (c *Catalog) readForwardAuthApps(ctx context.Context, r realm.Name) (realm.ForwardAuthApps, error) {
 	documents, err := c.documents.Documents(ctx, realm.KindForwardAuthApp, r)

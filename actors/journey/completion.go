@@ -52,6 +52,9 @@ func (e *executor) completeSuccess() Done {
 	if name == "" {
 		return e.failureResult(errors.New("the journey reached Success without identifying a user"))
 	}
+	if generation := e.state.Ending.Properties[session.PropertyAgentGeneration]; generation != "" {
+		return e.completeAgentLogin(name, generation)
+	}
 	profile := e.lookupProfile(name)
 	switch {
 	case !profile.OK && e.env.Settings.ProfileRequired:
@@ -100,6 +103,14 @@ func (e *executor) completeSuccess() Done {
 		}
 	}
 	return e.approveAndSucceed(e.user.Name, profile.UniversalID)
+}
+
+// completeAgentLogin completes the login of an agent's profile, which has no account and can approve nothing.
+func (e *executor) completeAgentLogin(name, generation string) Done {
+	if !e.env.Settings.Agents.Admits(name, generation) || e.state.Transaction != nil {
+		return e.failureResult(node.Refusal{Reason: node.Denied, Text: "the journey has verified an agent's profile, which has changed since or cannot act as a user"})
+	}
+	return e.successResult(name, e.state.Ending.UniversalID)
 }
 
 // approveWithoutProfile completes the login of a user who has no account. The login fails if MFA is
@@ -207,6 +218,9 @@ func (e *executor) successResult(username, universalID string) Done {
 	sess.Properties = sessionProperties(user, e.env.Settings, e.state.Ending.Properties)
 	sess.Properties[session.PropertyContextID] = e.env.JourneyID.AuditID()
 	account.BindSession(user, sess.Properties)
+	if agentType := user.AgentType(); agentType != "" {
+		sess.Properties[session.PropertyAgent] = agentType
+	}
 	delete(sess.Properties, session.PropertyAuthTime)
 	if at := e.inheritedAuthTime(username); at != "" {
 		sess.Properties[session.PropertyAuthTime] = at

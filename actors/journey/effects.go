@@ -56,6 +56,8 @@ func (e *executor) recordEffectResult(result any) {
 	case node.AuthenticateResult:
 		e.recordVerifiedAccount(result.Verdict, result.Identity, result.UniversalID)
 		e.recordWrongPassword(result.Verdict, result.Identity)
+	case node.AgentResult:
+		e.state.Login.Counted = true // a user of the same name must not be locked out
 	case node.ProofResult:
 		e.recordVerifiedAccount(result.Verdict, result.Identity, result.UniversalID)
 		if result.Verdict != identity.Match && result.Verdict != identity.MatchButLocked {

@@ -87,6 +87,8 @@ func refusalFromEffect(effect, result any) node.Refusal {
 			return node.Refusal{Reason: node.PasswordExpired, Text: "the password must be changed"}
 		}
 		return refusalFromVerdict(result.Verdict)
+	case node.AgentResult:
+		return refusalFromVerdict(result.Verdict)
 	case node.ProofResult:
 		if _, isAnswerCheck := effect.(node.CheckAnswers); isAnswerCheck && result.Verdict == identity.Mismatch {
 			return node.Refusal{Reason: node.WrongAnswer, Text: "wrong answer to a security question"}

@@ -20,6 +20,8 @@ const (
 	PropertyHost      = "Host"                // the IP address from which the user logged in
 	PropertyDevice    = "am.protected.device" // the user's browser and OS; see DescribeDevice
 	PropertyAgent     = "am.protected.agent"  // agent type of a non-human account; unset for human users
+	// PropertyAgentGeneration holds the realm.Agent.Generation at the login of an agent's profile.
+	PropertyAgentGeneration = "am.protected.agentGeneration"
 	// PropertyWebhooks lists the logout webhooks to call when the session ends, in the format
 	// "Name|Name|". See AddWebhook.
 	PropertyWebhooks = "am.protected.webhooks"
@@ -63,7 +65,7 @@ func derivedPropertyNames() []string {
 // PingAM, clients and journey nodes cannot set protected properties.
 func IsProtectedProperty(name string) bool {
 	switch name {
-	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyAuthTime, PropertyMethods, PropertyAccount, PropertyPasswordChange, PropertyAgent, PropertyOIDCSessionID, "amlbcookie", PropertyModules, "FullLoginURL", "HostName", "IndexType",
+	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyAuthTime, PropertyMethods, PropertyAccount, PropertyPasswordChange, PropertyAgent, PropertyAgentGeneration, PropertyOIDCSessionID, "amlbcookie", PropertyModules, "FullLoginURL", "HostName", "IndexType",
 		"Locale", "loginURL", "successURL", PropertyReference, PropertyCutoff:
 		return true
 	}
@@ -74,6 +76,18 @@ func IsProtectedProperty(name string) bool {
 // REST API, in a realm with the given settings.
 func IsWritableProperty(name string, settings *realm.Settings) bool {
 	return slices.Contains(settings.SessionProperties, name) && !IsProtectedProperty(name)
+}
+
+// IsOfAgentProfile reports whether the session belongs to an agent's profile, and thus to no user.
+func (s Session) IsOfAgentProfile() bool { return s.Properties[PropertyAgentGeneration] != "" }
+
+// IsAgentOf reports whether the session may evaluate policies and inspect presented sessions in a realm. A user account that is
+// marked as an agent may also do so in its subrealms.
+func (s Session) IsAgentOf(r realm.Name) bool {
+	if s.IsOfAgentProfile() {
+		return r == s.Principal.Realm
+	}
+	return s.Properties[PropertyAgent] != "" && r.IsWithin(s.Principal.Realm)
 }
 
 // AuthTime returns the time at which the user last presented a credential, such as a password,

@@ -246,6 +246,9 @@ func upgradeCause(successor session.Session) session.Cause {
 // token is invalid, or if its session has expired or been revoked.
 func (s *Service) Session(ctx context.Context, token session.TokenID) (session.Session, error) {
 	sess, err := s.lookupNative(ctx, token)
+	if err == nil && sess.IsOfAgentProfile() {
+		return s.validateAgent(ctx, sess)
+	}
 	if s.config.Foreign == nil || !errors.Is(err, session.ErrNotFound) {
 		return sess, err
 	}
@@ -254,6 +257,19 @@ func (s *Service) Session(ctx context.Context, token session.TokenID) (session.S
 		return session.Session{}, err
 	}
 	return s.validateClientSide(ctx, sess)
+}
+
+// validateAgent returns the session of an agent's profile, unless the profile has since been deleted or disabled, or has a new
+// password. Such a change therefore needs no revocation.
+func (s *Service) validateAgent(ctx context.Context, sess session.Session) (session.Session, error) {
+	settings, err := s.config.Realms.SettingsIncludingInactive(ctx, sess.Principal.Realm)
+	if err != nil {
+		return session.Session{}, err
+	}
+	if !settings.Agents.Admits(sess.Principal.Username, sess.Properties[session.PropertyAgentGeneration]) {
+		return session.Session{}, session.ErrNotFound
+	}
+	return sess, nil
 }
 
 // lookupNative returns the valid session for a server-side or client-side token that Sojourn itself

@@ -29,9 +29,10 @@ type Access int
 const (
 	Admin       Access = iota // an administrator of the realm, or of the top-level realm for global resources
 	TopLevel                  // an administrator of the top-level realm, whichever realm the request is about
+	Agent                     // an agent or an administrator of the realm
 	Support                   // a user with the support or administrator role in the realm
 	Reader                    // a user with any administrative role in the realm
-	AnySession                // any valid session, sent in a header or a cookie
+	AnySession                // any user's valid session, sent in a header or a cookie
 	TokenHolder               // the session token that the request is about serves as the credential
 	Anyone                    // no credential is required
 )
@@ -45,7 +46,7 @@ func (a Access) requiredRole() realm.Role {
 		return realm.Reader
 	case AnySession, TokenHolder, Anyone:
 		return realm.User
-	case Admin, TopLevel:
+	case Admin, TopLevel, Agent:
 	}
 	return realm.Administrator
 }
@@ -106,13 +107,15 @@ func (r *Request) Authorize(policy Access) error {
 		r.CallerID = OperatorID
 		return nil
 	}
-	caller, err := r.CallerSession()
+	caller, err := r.UserOrAgentCaller()
 	if err != nil {
 		return err
 	}
 	r.CallerID = caller.Principal.UniversalID
-	if err := r.requireRole(caller, policy.requiredRole(), policy.requiredRealm(r.Realm)); err != nil {
-		return err
+	if policy != Agent || !caller.IsAgentOf(r.Realm) {
+		if err := r.requireRole(caller, policy.requiredRole(), policy.requiredRealm(r.Realm)); err != nil {
+			return err
+		}
 	}
 	r.Touch(caller)
 	return nil
@@ -165,6 +168,9 @@ func (r *Request) AdministrativeRole(sess session.Session) (realm.Role, error) {
 // requireRole returns nil if a session has at least the given role in a realm, or else a 403 error
 // that explains what is missing.
 func (r *Request) requireRole(sess session.Session, role realm.Role, realmName realm.Name) error {
+	if sess.IsOfAgentProfile() {
+		return Error{Status: http.StatusForbidden, Message: "An agent may only evaluate policies and inspect sessions in its own realm"}
+	}
 	if role == realm.User {
 		return nil
 	}

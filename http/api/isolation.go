@@ -160,7 +160,7 @@ func (f *realmFilter) isOwnSession(token session.TokenID) bool {
 	if presented, _ := f.r.Token(); token == presented || !f.spendCheck() {
 		return false
 	}
-	found, err := f.r.Session(token)
+	found, err := f.r.UserOrAgentSession(token)
 	return err == nil && found.Principal.Realm == f.r.Realm
 }
 
@@ -191,7 +191,7 @@ func (f *realmFilter) isForeign(kind tokenKind, token string) bool {
 		if !f.spendCheck() {
 			return true
 		}
-		found, err := f.r.Session(session.TokenID(token))
+		found, err := f.r.UserOrAgentSession(session.TokenID(token))
 		if errors.Is(err, session.ErrNotFound) {
 			// The token matches no session, but hide it from the journey anyway if it looks like a
 			// client-side session token. That format does not mark its end, so it may be another

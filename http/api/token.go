@@ -104,9 +104,21 @@ func (r *Request) CookiesWithoutCredentials() string {
 	return strings.Join(kept, "; ")
 }
 
-// Session returns the valid session for a token. It returns session.ErrNotFound if the token is
-// unknown or the session has ended. Any other error means that the lookup failed.
+// Session returns a user's valid session for a token. It returns session.ErrNotFound if the token is
+// unknown, the session has ended or it is that of an agent's profile. Any other error means that the lookup failed.
 func (r *Request) Session(token session.TokenID) (session.Session, error) {
+	return onlyOfUser(r.UserOrAgentSession(token))
+}
+
+func onlyOfUser(sess session.Session, err error) (session.Session, error) {
+	if sess.IsOfAgentProfile() {
+		return session.Session{}, session.ErrNotFound
+	}
+	return sess, err
+}
+
+// UserOrAgentSession is like Session, but also returns the session of an agent's profile, which must not be taken for a user's.
+func (r *Request) UserOrAgentSession(token session.TokenID) (session.Session, error) {
 	found, err := r.handler.cfg.Sessions.Session(r.Context(), token)
 	if err != nil {
 		return session.Session{}, err
@@ -117,14 +129,17 @@ func (r *Request) Session(token session.TokenID) (session.Session, error) {
 	return found, nil
 }
 
-// CallerSession returns the session whose token is in the request's header or cookie. It returns
-// session.ErrNotFound if the request has no valid session, or was authorized as a service client.
-func (r *Request) CallerSession() (session.Session, error) {
+// CallerSession returns the user's session whose token is in the request's header or cookie. It returns
+// session.ErrNotFound if the request has no such session, or was authorized as a service client.
+func (r *Request) CallerSession() (session.Session, error) { return onlyOfUser(r.UserOrAgentCaller()) }
+
+// UserOrAgentCaller is like CallerSession, but also returns the session of an agent's profile.
+func (r *Request) UserOrAgentCaller() (session.Session, error) {
 	token, source := r.Token()
 	if source == NoToken || r.service != nil {
 		return session.Session{}, session.ErrNotFound
 	}
-	return r.Session(token)
+	return r.UserOrAgentSession(token)
 }
 
 // Touch resets the session's idle timeout, unless the request is a page's automatic refresh.

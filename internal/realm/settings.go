@@ -102,6 +102,7 @@ type Settings struct {
 	GotoPatterns []string
 	// ForwardAuthApps holds the realm's stored forward auth applications.
 	ForwardAuthApps ForwardAuthApps
+	Agents          Agents
 
 	// ProfileRequired makes a login fail if the authenticated username has no account in the
 	// realm's user store (userprofile.dynamicProfileCreation="false").

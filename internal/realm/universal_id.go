@@ -20,7 +20,7 @@ func (n Name) UniversalID(username, suffix string) string {
 // clientOUSeparator separates an OAuth client, which AM calls an agent, from the realm's DN.
 const clientOUSeparator = ",ou=agent,"
 
-// ClientUniversalID returns AM's cross-realm identifier for an OAuth client.
+// ClientUniversalID returns AM's cross-realm identifier for an OAuth client or an agent's profile.
 func (n Name) ClientUniversalID(clientID, suffix string) string {
 	return "id=" + escapeDN(clientID) + clientOUSeparator + n.DN(suffix)
 }

@@ -65,7 +65,7 @@ func resolveTargetToken(r *api.Request, bodyToken session.TokenID) (token sessio
 
 // authorizeTarget returns the session that a session action operates on, after checking that the
 // caller may access it. Users may access their own sessions. The operator, administrators and
-// agents (non-human accounts) may access others, but the reader and support roles may not, because
+// the realm's agents may access others, but the reader and support roles may not, because
 // a token would let them impersonate the user. A caller without a valid session is treated as the
 // owner of the token. A missing session results in session.ErrNotFound for its owner, and in
 // errTargetNotFound for a privileged caller.
@@ -74,7 +74,7 @@ func authorizeTarget(r *api.Request, bodyToken session.TokenID) (session.Session
 	if err != nil {
 		return session.Session{}, err
 	}
-	found, err := r.Session(token)
+	found, err := r.UserOrAgentSession(token)
 	if err != nil && !isNotFound(err) {
 		return session.Session{}, err
 	}
@@ -94,7 +94,7 @@ func authorizeTarget(r *api.Request, bodyToken session.TokenID) (session.Session
 	privileged := operator
 	var caller session.Session
 	if !operator {
-		caller, err = r.CallerSession()
+		caller, err = r.UserOrAgentCaller()
 		switch {
 		case isNotFound(err) && notFound:
 			return session.Session{}, session.ErrNotFound
@@ -111,7 +111,7 @@ func authorizeTarget(r *api.Request, bodyToken session.TokenID) (session.Session
 		if privileged, err = r.HasRole(caller, realm.Administrator, targetRealm); err != nil {
 			return session.Session{}, err
 		}
-		privileged = privileged || caller.Property(session.PropertyAgent) != ""
+		privileged = privileged || caller.IsAgentOf(targetRealm)
 		r.CallerID = caller.Principal.UniversalID
 	}
 	switch {
@@ -136,7 +136,7 @@ func validateSession(r *api.Request) error {
 	if err != nil {
 		return err
 	}
-	found, err := r.Session(token)
+	found, err := r.UserOrAgentSession(token)
 	switch {
 	case isNotFound(err):
 		return r.WriteOK(wire.AppendValidation(r.Buf[:0], wire.Validation{}))

@@ -89,7 +89,7 @@ func collectCredentials(r *api.Request, token session.TokenID, isOwn bool) (held
 		if slices.Contains(tokens[:i], presented) {
 			continue
 		}
-		switch found, err := r.Session(presented); {
+		switch found, err := r.UserOrAgentSession(presented); {
 		case err == nil:
 			held.Sessions = append(held.Sessions, found)
 		case isNotFound(err):

@@ -127,6 +127,14 @@ const AttributeEmail = "mail"
 // node.StoredAnswer in JSON.
 const AttributeQuestions = "kbaInfo"
 
+// AgentType returns the value of AttributeAgent, which is empty unless the account belongs to an agent.
+func (i Identity) AgentType() string {
+	if values := i.Values(AttributeAgent); len(values) > 0 {
+		return values[0]
+	}
+	return ""
+}
+
 // IsMachine reports whether the account belongs to an agent or an IoT device.
 func (i Identity) IsMachine() bool {
 	return i.firstExactValue(AttributeAgent) != "" || i.firstExactValue(AttributeThing) != ""
