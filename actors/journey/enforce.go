@@ -199,12 +199,18 @@ func (e *executor) checkSession() error {
 
 // mayCreateSession reports whether the successful login may create a session for the user.
 func (e *executor) mayCreateSession(username string) bool {
+	return !e.state.NoSession && e.mayLogIn(username)
+}
+
+// mayLogIn is like mayCreateSession, but disregards whether the client wants a session.
+func (e *executor) mayLogIn(username string) bool {
 	if e.state.Login.StepUpOnly && e.state.Login.Methods.IsZero() { // no factor was added, so a new session would only extend the old session's lifetime
 		return false
 	}
 	allowed := e.env.Settings.LoginJourneys
-	isLogin := !e.plan.managesAccount && (len(allowed) == 0 || slices.Contains(allowed, e.plan.Name) || e.plan.Name == chain.ModuleJourney(chain.ApplicationModule))
-	return !e.state.NoSession && !e.plan.NoSession && (isLogin || hasSession(&e.request, username))
+	isAgent := e.state.Ending.Properties[session.PropertyAgentGeneration] != "" || e.plan.Name == chain.ModuleJourney(chain.ApplicationModule) // the list is for users
+	isLogin := !e.plan.managesAccount && (len(allowed) == 0 || isAgent || slices.Contains(allowed, e.plan.Name))
+	return !e.plan.NoSession && (isLogin || hasSession(&e.request, username))
 }
 
 // checkLinkNotRevoked fails a login that an emailed link resumes, if the login was revoked in the
