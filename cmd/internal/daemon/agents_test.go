@@ -47,7 +47,7 @@ func TestAgentNamedLikeAnAdministratorGainsNothing(t *testing.T) {
 	s.requireOK(s.asOperator(http.MethodPut, "/users/boss", `{"userPassword":"`+firstPassword+`"}`))
 	foreign := s.loginToRoot("boss", firstPassword).field(t, "tokenId")
 
-	for _, journey := range []string{"Agent"} {
+	for _, journey := range []string{"Agent", ""} {
 		agent := s.tokenOf(journey, "ann", agentPassword)
 		s.expect(s.inspect(agent, user), http.StatusOK, s.demo.User)
 		s.expect(s.inspect(agent, foreign), http.StatusForbidden)
@@ -76,12 +76,12 @@ func TestChangeOfAgentProfileEndsItsSessions(t *testing.T) {
 	t.Parallel()
 	s := newTestServer(t, func(c *config.Config) { startDirectory(t, c).Add(t, staffEntry("gate")) })
 	s.addAgent("gate")
-	s.set(realm.DocumentSojourn, `{"mfa":{"mode":"always"}}`)
+	s.set(realm.DocumentSojourn, `{"mfa":{"mode":"always"},"journeys":{"allowedForLogin":["Login"]}}`)
 	for _, clientSide := range []bool{false, true} {
 		s.set(realm.DocumentAuthentication, fmt.Sprintf(`{"general":{"statelessSessionsEnabled":%t}}`, clientSide))
 		expectEnded := func(change string, do func()) {
 			t.Helper()
-			token := s.tokenOf("Agent", "gate", agentPassword)
+			token := s.tokenOf("", "gate", agentPassword)
 			if s.putAgent("gate", `{"userpassword":"`+agentPassword+`","igTokenIntrospection":"`+change+`"}`); !s.valid(token) {
 				t.Error("an unrelated change has ended the session")
 			}

@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/account"
 	"sojourn/actors/callback"
+	"sojourn/actors/chain"
 	"sojourn/actors/journey"
 	"sojourn/actors/node"
 	"sojourn/actors/tree"
@@ -89,7 +90,7 @@ func (h *handler) start(r *api.Request, answers []callback.Answer) error {
 	if !r.Settings.ZeroPage.Allows(r.HTTP.Header.Get("Referer")) {
 		username, password = nil, nil // ignore credentials from a disallowed Referer, so the journey prompts for them
 	}
-	reply, err := h.Journeys.Start(r.Context(), journey.StartRequest{
+	reply, err := h.startAgentOrUser(r, journey.StartRequest{
 		Realm:       r.Realm,
 		Tree:        idx.tree,
 		Goal:        idx.criteria,
@@ -108,6 +109,19 @@ func (h *handler) start(r *api.Request, answers []callback.Answer) error {
 		return idx.explainStartError(err, r.Settings)
 	}
 	return h.writeReply(r, reply, token)
+}
+
+// startAgentOrUser starts a login. Header credentials at the default login may be those of an agent's profile, which the default
+// journey knows nothing of, so they first go to the agents' module. A user of the same name can still log in.
+func (h *handler) startAgentOrUser(r *api.Request, req journey.StartRequest) (journey.Reply, error) {
+	if req.IndexType == "" && req.Session == nil && req.Username != nil && req.Password != nil && r.Settings.Agents[*req.Username].Active {
+		asAgent := req
+		asAgent.Goal = &journey.Goal{Trees: []string{chain.ModuleJourney(chain.ApplicationModule)}}
+		if reply, err := h.Journeys.Start(r.Context(), asAgent); err != nil || reply.Done != nil && reply.Done.Success {
+			return reply, err
+		}
+	}
+	return h.Journeys.Start(r.Context(), req)
 }
 
 // resumeSuspended continues a suspended login from an emailed link. The link's authIndex parameters
