@@ -33,6 +33,8 @@ type clientSummary struct {
 	maxAccessTokenLifetime time.Duration // likewise, but only of access tokens
 
 	withLogoutURI map[string]*realm.Client // active clients with a back-channel logout URI, by ID
+
+	hasPasswordGrant bool // an active client may use it
 }
 
 // Client returns a realm's OAuth client, or realm.ErrNoClient if the client does not exist or is
@@ -103,6 +105,16 @@ func (c *Catalog) AllowsClientOrigin(ctx context.Context, r realm.Name, origin s
 	}
 	set, err := c.loadClients(ctx, cache, r)
 	return err == nil && set.summary().origins[origin], err
+}
+
+// AllowsPasswordGrant reports whether any active OAuth client of the realm may use the password grant.
+func (c *Catalog) AllowsPasswordGrant(ctx context.Context, r realm.Name) (bool, error) {
+	cache, _, err := c.loadRealm(ctx, r)
+	if err != nil {
+		return false, err
+	}
+	set, err := c.loadClients(ctx, cache, r)
+	return err == nil && set.summary().hasPasswordGrant, err
 }
 
 // LogoutClients returns a realm's active OAuth clients that have a back-channel logout URI, by ID. It
@@ -199,6 +211,7 @@ func (c *clientSet) summarize() clientSummary {
 		if client.Disabled {
 			continue
 		}
+		s.hasPasswordGrant = s.hasPasswordGrant || client.AllowsPasswordGrant()
 		if client.BackchannelLogout.URI != "" {
 			s.withLogoutURI[client.ID] = client
 		}

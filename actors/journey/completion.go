@@ -238,6 +238,9 @@ func (e *executor) successResult(username, universalID string) Done {
 	if types := e.state.Ending.NodeTypes; len(types) > 0 {
 		sess.Properties[session.PropertyNodeType] = strings.Join(types, "|") + "|"
 	}
+	if e.state.NoSession && e.mayLogIn(username) {
+		sess.Properties[session.PropertyRevocationSeen] = user.Revocation().Logins.Format(time.RFC3339Nano)
+	}
 	return Done{
 		Success:         true,
 		URL:             e.successURL(),

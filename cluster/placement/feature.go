@@ -25,6 +25,8 @@ const (
 	FeatureChains Feature = 10
 	// FeaturePolicies evaluates authorization policies.
 	FeaturePolicies Feature = 10
+	// FeaturePasswordGrant serves the OAuth password grant.
+	FeaturePasswordGrant Feature = 10
 	// FeatureAgents logs agents in with their profiles.
 	FeatureAgents Feature = 10
 )

@@ -39,6 +39,9 @@ const (
 	// PropertyPasswordChange holds the last password change in the LDAP directory that the login
 	// knew of, in Unix microseconds. It detects that the password has been changed there since.
 	PropertyPasswordChange = "am.protected.passwordChange"
+	// PropertyRevocationSeen is never stored, because only the result of a login with noSession=true has it. See
+	// Session.RevocationSeen.
+	PropertyRevocationSeen = "am.protected.revocationSeen"
 	// PropertyOIDCSessionID links the session to the OAuth grants that it authorized. It is set
 	// when the first grant is issued. See Session.OIDCSessionID.
 	PropertyOIDCSessionID = "OidcSid"
@@ -66,7 +69,7 @@ func derivedPropertyNames() []string {
 func IsProtectedProperty(name string) bool {
 	switch name {
 	case PropertyContextID, PropertyNodeType, PropertyWebhooks, PropertyDevice, PropertyHost, PropertyAuthTime, PropertyMethods, PropertyAccount, PropertyPasswordChange, PropertyAgent, PropertyAgentGeneration, PropertyOIDCSessionID, "amlbcookie", PropertyModules, "FullLoginURL", "HostName", "IndexType",
-		"Locale", "loginURL", "successURL", PropertyReference, PropertyCutoff:
+		"Locale", "loginURL", "successURL", PropertyReference, PropertyCutoff, PropertyRevocationSeen:
 		return true
 	}
 	return slices.Contains(derivedPropertyNames(), name)
@@ -98,6 +101,13 @@ func (s Session) AuthTime() time.Time {
 		return at
 	}
 	return s.Created
+}
+
+// RevocationSeen returns the time of the account's last revocation, as a login with noSession=true has read it. mayLogIn is
+// false if the journey would not have created a session anyway.
+func (s Session) RevocationSeen() (at time.Time, mayLogIn bool) {
+	at, err := time.Parse(time.RFC3339Nano, s.Properties[PropertyRevocationSeen])
+	return at, err == nil
 }
 
 // OIDCSessionID returns the ID that links OAuth grants to this session: the session's own ID, or

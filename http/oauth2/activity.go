@@ -48,6 +48,12 @@ func (s *Server) recordRefusal(r *api.Request, c *realm.Client, refusal clientst
 	s.config.Activity.RecordRefusal(activityKey(r, c), refusal, r.Now)
 }
 
+func (s *Server) reportAuthorized(r *api.Request, c *realm.Client, username, grantType string) {
+	if s.config.OnAuthorized != nil {
+		s.config.OnAuthorized(r.Realm, c.ID, username, grantType)
+	}
+}
+
 // recordSecret records which of its secrets a client has authenticated with, if it has two.
 func (s *Server) recordSecret(r *api.Request, c *realm.Client, secret string) {
 	if isOld, known := c.IsOldSecret(secret, r.Now); known {

@@ -318,13 +318,13 @@ func (f *authorizeFlow) issueCode(sess session.Session, u user) (string, error) 
 	g.SetResources(f.validated.resources)
 	f.r.Touch(sess)
 	f.r.CallerID = sess.Principal.UniversalID // records the authorizing user for the audit log
-	if f.config.OnAuthorized != nil {
-		f.config.OnAuthorized(f.r.Realm, f.client.ID, sess.Principal.Username, f.forDevice)
-	}
 	kind := grant.Code
+	grantType := grantTypeCode
 	if f.forDevice {
 		kind = grant.DeviceApproval
+		grantType = realm.GrantTypeDeviceCode
 	}
+	f.reportAuthorized(f.r, f.client, sess.Principal.Username, grantType)
 	return f.config.Grants.Seal(grant.Token{Grant: g, Kind: kind, RedirectURI: f.req.redirectURI, CodeChallenge: f.req.codeChallenge}, f.provider.CodeLifetime), nil
 }
 

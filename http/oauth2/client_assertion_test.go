@@ -43,6 +43,10 @@ func (staticClients) AllowsClientOrigin(context.Context, realm.Name, string) (bo
 	return false, nil
 }
 
+func (staticClients) AllowsPasswordGrant(context.Context, realm.Name) (bool, error) {
+	return false, nil
+}
+
 // publisher serves a JWKS and counts the requests.
 type publisher struct {
 	keys  *jose.JSONWebKeySet

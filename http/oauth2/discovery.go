@@ -93,6 +93,13 @@ func buildMetadata(issuer string, provider *realm.Provider) providerMetadata {
 func (s *Server) discovery(r *api.Request) error {
 	metadata := buildMetadata(s.issuer(r), r.Settings.Provider)
 	metadata.addDynamicClients(r.Settings.Provider)
+	allowsPassword, err := s.config.Clients.AllowsPasswordGrant(r.Context(), r.Realm)
+	if err != nil {
+		return err
+	}
+	if allowsPassword {
+		metadata.GrantTypes = append(metadata.GrantTypes, realm.GrantTypePassword)
+	}
 	return writeJSON(r, metadata)
 }
 

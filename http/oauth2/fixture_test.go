@@ -21,6 +21,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"sojourn/actors/access"
+	"sojourn/actors/journey"
 	"sojourn/cts"
 	"sojourn/cts/clientside"
 	"sojourn/cts/ctstest"
@@ -53,6 +54,7 @@ type fixture struct {
 	log          bytes.Buffer // the log of the endpoints
 
 	tokenWrites atomic.Int64
+	loginReply  journey.Reply // the result of every password grant's login
 
 	logouts     *logout.Service
 	logoutStore hookedStore
@@ -134,6 +136,9 @@ func newFixture(t testing.TB) *fixture {
 	registry := s.newRegistry()
 	served, err := oauth2.New(oauth2.Config{
 		Dynamic: registry, OnRegistered: func(*api.Request, dynamic.Metadata) {},
+		LogIn: func(*api.Request, string, string, identity.Secret) (journey.Reply, error) {
+			return s.loginReply, nil
+		},
 		Site: func() string { return serverOrigin }, Clients: withDynamic{s.clients, registry}, Grants: s.grants, Logouts: s.logouts, Signer: signer{}, Sessions: s.sessions, Pages: fakePages{}, Activity: s.Clients.Recorder, User: s.Users.Lookup,
 		Access: &access.Cache{Lookup: s.Users.Lookup, Revocation: s.revocation},
 	})
@@ -195,6 +200,8 @@ func (c clients) Client(_ context.Context, r realm.Name, id string) (*realm.Clie
 	}
 	return nil, realm.ErrNoClient
 }
+
+func (clients) AllowsPasswordGrant(context.Context, realm.Name) (bool, error) { return false, nil }
 
 func (c clients) AllowsClientOrigin(_ context.Context, r realm.Name, origin string) (bool, error) {
 	for _, one := range c {

@@ -10,7 +10,7 @@
 //	    issueCode            create the authorization code
 //	  deviceCode           start the device flow
 //	  deviceUser           approve a device, by the same steps as authorize
-//	  token                exchange a code, device code or refresh token for tokens
+//	  token                exchange a code, device code, refresh token or password for tokens
 //	  register             dynamic client registration (package dynamic)
 //	  userinfo, introspect, revoke, endSession
 //
@@ -52,6 +52,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"sojourn/actors/access"
+	"sojourn/actors/journey"
 	"sojourn/actors/script"
 	"sojourn/cts/grant"
 	"sojourn/cts/logout"
@@ -61,6 +62,7 @@ import (
 	"sojourn/http/oauth2/dynamic"
 	"sojourn/internal/ratelimit"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
 // Path is the prefix of all OAuth endpoints, relative to the context path.
@@ -74,6 +76,8 @@ type Clients interface {
 	// AllowsClientOrigin reports whether any client in the realm lists origin as an allowed CORS
 	// origin.
 	AllowsClientOrigin(ctx context.Context, r realm.Name, origin string) (bool, error)
+	// AllowsPasswordGrant reports whether any client in the realm may use the password grant.
+	AllowsPasswordGrant(ctx context.Context, r realm.Name) (bool, error)
 }
 
 // IDTokenType is the typ header of an ID token.
@@ -154,8 +158,10 @@ type Config struct {
 	Access *access.Cache
 	// OnAccessDenied, if not nil, is called for each user who is in none of a client's allowed groups.
 	OnAccessDenied func(r *api.Request, clientID, username string, allowed realm.AllowedGroups)
-	// OnAuthorized, if not nil, is called for each authorization code and each approval of a device.
-	OnAuthorized func(r realm.Name, clientID, username string, forDevice bool)
+	// OnAuthorized, if not nil, is called for each authorization code, approval of a device and password grant.
+	OnAuthorized func(r realm.Name, clientID, username, grantType string)
+	// LogIn runs the named journey, or the default one, with a username and a password, and creates no session.
+	LogIn func(r *api.Request, journey, username string, password identity.Secret) (journey.Reply, error)
 	// Claims runs the realm's script with the given ID to compute a user's OpenID Connect claims.
 	// Its result found is false if the script does not exist. The function argument session returns
 	// the properties of the user's session, or nil if the session has ended. If Claims is nil,
@@ -184,8 +190,8 @@ func New(c Config) (*Server, error) {
 	if c.Clients == nil || c.Grants == nil || c.Logouts == nil || c.Signer == nil || c.User == nil || c.Access == nil || c.Sessions == nil || c.Pages == nil || c.Activity == nil {
 		return nil, errors.New("oauth2: Clients, Grants, Logouts, Signer, Sessions, Pages, Activity, User and Access are required")
 	}
-	if c.Dynamic == nil || c.OnRegistered == nil {
-		return nil, errors.New("oauth2: Dynamic and OnRegistered are required")
+	if c.Dynamic == nil || c.OnRegistered == nil || c.LogIn == nil {
+		return nil, errors.New("oauth2: Dynamic, OnRegistered and LogIn are required")
 	}
 	return &Server{c, newJWKSCache(c.Call), newClientSecretRateLimiter(), endpoints(), new(verifiedJWTs), newUserCodeLimiter(), new(pollTracker)}, nil
 }

@@ -73,7 +73,7 @@ func (tr tokenRequest) serveGrant(grantType string, params *paramReader) (tokenR
 	}
 	handlers := map[string]func(*paramReader) (tokenResponse, error){
 		grantTypeCode: tr.redeemCode, grantTypeRefresh: tr.redeemRefreshToken, grantTypeClientCredentials: tr.issueClientToken,
-		realm.GrantTypeDeviceCode: tr.redeemDeviceCode,
+		realm.GrantTypeDeviceCode: tr.redeemDeviceCode, realm.GrantTypePassword: tr.redeemPassword,
 	}
 	handler := handlers[grantType]
 	switch {

@@ -96,7 +96,7 @@ func (c clientTranslator) translateGrants() {
 		c.leaveOut("the implicit flow of client %s: Sojourn does not support it", c.id)
 	}
 	if c.client.flag("directAccessGrantsEnabled", false) {
-		c.leaveOut("the password grant (direct access) of client %s: Sojourn does not support it", c.id)
+		c.leaveOut("the password grant (direct access) of client %s: if the application needs it, run \"sojourn clients set ID --password-grant\"", c.id)
 	}
 	defaults, optional := c.client.texts("defaultClientScopes"), c.client.texts("optionalClientScopes")
 	if defaults == nil && optional == nil { // a realm file written by hand relies on Keycloak's defaults

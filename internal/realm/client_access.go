@@ -32,6 +32,15 @@ func (c *Client) ServiceRole() Role {
 	return c.Role
 }
 
+// GrantTypePassword is the grant type with which a client sends a user's password (RFC 6749 section 4.3).
+const GrantTypePassword = "password"
+
+// AllowsPasswordGrant reports whether the client may use the password grant. Its grant types are not enough, because many
+// clients from PingAM list that grant without needing it.
+func (c *Client) AllowsPasswordGrant() bool {
+	return c.PasswordGrant && slices.Contains(c.GrantTypes, GrantTypePassword)
+}
+
 // LaunchURL returns the URL at which users open the application: the argument home if that is a web
 // URL, and otherwise the origin of the first redirect URI that a browser can open. It returns "" for a
 // client that has neither, and for a client that does not sign users in.

@@ -54,6 +54,9 @@ type Provider struct {
 	// to requests without acr_values.
 	ACRJourneys map[string]string
 	DefaultACR  []string
+	// PasswordGrantJourney runs for a password grant unless the client or the request selects another journey. Empty
+	// selects the realm's default.
+	PasswordGrantJourney string
 	// AllowSkipConsent lets users skip the OAuth consent page for those clients of the realm that
 	// are configured with implied consent (Client.ImpliedConsent).
 	AllowSkipConsent bool
@@ -156,6 +159,8 @@ type Client struct {
 	AccessTokenFormat AccessTokenFormat
 	// GrantTypes lists the grant_type values that the client may use.
 	GrantTypes []string
+	// PasswordGrant is the configured switch. AllowsPasswordGrant reports whether it is in effect.
+	PasswordGrant bool
 	// ImpliedConsent skips the consent page for this client, if the OpenID provider settings have
 	// AllowSkipConsent.
 	ImpliedConsent bool

@@ -14,7 +14,7 @@ import (
 
 func newClientsAddCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "add ID (--redirect URL | --device | --service | --preset NAME)", Short: "Register an OAuth client and print its credentials", Args: command.RequireArgs("ID"),
+		Use: "add ID (--redirect URL | --device | --password-grant | --service | --preset NAME)", Short: "Register an OAuth client and print its credentials", Args: command.RequireArgs("ID"),
 		Long: `Register an application as an OpenID Connect client. The command prints the values to enter
 in the application: issuer, client ID, client secret and endpoint URLs. The secret cannot be
 shown again. To choose it yourself, pass --client-secret-file.

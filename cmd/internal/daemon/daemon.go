@@ -327,7 +327,8 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 	d.clients = d.newClientRegistry(catalog)
-	api, err := d.newAPIHandler(catalog, users, transactions, clientIP)
+	loginModule := d.loginConfig(transactions)
+	api, err := d.newAPIHandler(catalog, users, loginModule, clientIP)
 	if err != nil {
 		return nil, err
 	}
@@ -335,7 +336,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	oauthHandler, err := d.newOAuthHandler(api, catalog, pages, users, scripts, client)
+	oauthHandler, err := d.newOAuthHandler(api, loginModule, catalog, pages, users, scripts, client)
 	if err != nil {
 		return nil, err
 	}

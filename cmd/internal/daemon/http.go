@@ -171,7 +171,7 @@ func newTransactionIDTrustCheck(catalog *catalog.Catalog) func(context.Context) 
 // newAPIHandler builds the REST API handler, and connects each API module to the components that it
 // needs.
 func (d *Daemon) newAPIHandler(
-	catalog *catalog.Catalog, userStore userstore.ByRealm, transactions *effect.Transactions, clientIP func(*http.Request) string,
+	catalog *catalog.Catalog, userStore userstore.ByRealm, loginModule login.Config, clientIP func(*http.Request) string,
 ) (*api.Handler, error) {
 	c := d.config
 	shared := deploymentSettings(c.Config)
@@ -208,19 +208,7 @@ func (d *Daemon) newAPIHandler(
 			Observer:           d.requestObserver(),
 			Log:                c.componentLog("http"),
 		},
-		login.Config{
-			Journeys:          logins.RecordingJourneys{Journeys: d.journeys, History: d.logins.History, OnStart: d.monitoring.logins.CountStart},
-			Transactions:      transactions,
-			AuthorizeService:  d.authorizeService,
-			Phones:            d.pushes,
-			AuthIDKeys:        d.keys.AuthIDKeys,
-			EnsureKeysCurrent: d.keys.Sync,
-			Sealer:            d.keys.Codec(),
-			AdmitLogin:        server.AdmitNewWork,
-
-			SessionIgnoringCutoff:   d.sessions.SessionIgnoringCutoff,
-			RevokeObsoleteSetupLink: d.revokeObsoleteSetupLink,
-		},
+		loginModule,
 		session.Config{
 			Store:       d.sessions,
 			Users:       d.users,
@@ -290,6 +278,22 @@ func (d *Daemon) newAPIHandler(
 		return nil, fmt.Errorf("set up REST API: %w", err)
 	}
 	return handler, nil
+}
+
+func (d *Daemon) loginConfig(transactions *effect.Transactions) login.Config {
+	return login.Config{
+		Journeys:          logins.RecordingJourneys{Journeys: d.journeys, History: d.logins.History, OnStart: d.monitoring.logins.CountStart},
+		Transactions:      transactions,
+		AuthorizeService:  d.authorizeService,
+		Phones:            d.pushes,
+		AuthIDKeys:        d.keys.AuthIDKeys,
+		EnsureKeysCurrent: d.keys.Sync,
+		Sealer:            d.keys.Codec(),
+		AdmitLogin:        server.AdmitNewWork,
+
+		SessionIgnoringCutoff:   d.sessions.SessionIgnoringCutoff,
+		RevokeObsoleteSetupLink: d.revokeObsoleteSetupLink,
+	}
 }
 
 // accessLog returns the logger for the HTTP access log, or nil if the access log is disabled.

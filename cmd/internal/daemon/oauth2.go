@@ -6,6 +6,7 @@ import (
 	"sojourn/actors/catalog"
 	"sojourn/actors/effect"
 	"sojourn/http/api"
+	"sojourn/http/api/login"
 	"sojourn/http/oauth2"
 	"sojourn/http/outbound"
 	"sojourn/http/page"
@@ -14,12 +15,12 @@ import (
 
 // newOAuthHandler returns the HTTP handler for the OAuth 2.0 and OpenID Connect endpoints.
 func (d *Daemon) newOAuthHandler(
-	handler *api.Handler, catalog *catalog.Catalog, pages *page.Pages, users userstore.ByRealm, scripts *effect.Scripts, client *outbound.Client,
+	handler *api.Handler, loginModule login.Config, catalog *catalog.Catalog, pages *page.Pages, users userstore.ByRealm, scripts *effect.Scripts, client *outbound.Client,
 ) (http.Handler, error) {
 	provider, err := oauth2.New(oauth2.Config{
 		Site: d.public.issuerURL, Clients: allClients{catalog, d.clients}, Grants: d.grants, Logouts: d.logouts, Signer: d.keys, Sessions: d.sessions, Pages: pages, Activity: d.logins.Clients, Call: client.Call,
 		User: users.Lookup, Access: d.access, OnAccessDenied: d.recordAccessDenied("OAuth"), OnAuthorized: d.recordAuthorization,
-		Dynamic: d.clients, OnRegistered: d.recordRegistration,
+		Dynamic: d.clients, OnRegistered: d.recordRegistration, LogIn: loginModule.LogInWithPassword,
 		Claims: effect.ClaimsRunner{Scripts: scripts, Users: users, Suffix: d.config.UserSuffix, Program: catalog.LoadScript}.Claims,
 	})
 	if err != nil {

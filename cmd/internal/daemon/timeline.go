@@ -40,10 +40,13 @@ func (l loginQueries) Timeline(ctx context.Context, q logbook.Query) ([]logbook.
 }
 
 // recordAuthorization adds to a user's timeline that an OAuth client has got a code or a device's approval.
-func (d *Daemon) recordAuthorization(r realm.Name, clientID, username string, forDevice bool) {
+func (d *Daemon) recordAuthorization(r realm.Name, clientID, username, grantType string) {
 	text := "opened with single sign-on"
-	if forDevice {
+	switch grantType {
+	case realm.GrantTypeDeviceCode:
 		text = "approved for a device"
+	case realm.GrantTypePassword:
+		text = "opened with the password grant"
 	}
 	d.logins.Events.Add(logbook.Event{Kind: logbook.AccessEvent, Realm: string(r), User: username, Application: clientID, Text: text})
 }

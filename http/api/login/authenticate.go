@@ -47,7 +47,7 @@ func (h *handler) authenticate(r *api.Request) error {
 	// Under overload, refuse new logins. Also refuse emailed links that resume a login, because
 	// anyone can make up a suspendedId and verifying it costs a read from the store.
 	if !h.AdmitLogin(r.Context()) {
-		return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many requests in progress: try again later", RetryAfter: api.DefaultRetryAfter}
+		return errTooManyLogins()
 	}
 	switch id := r.Query.Get("suspendedId"); {
 	case account.IsInvitationToken(id):
@@ -56,6 +56,10 @@ func (h *handler) authenticate(r *api.Request) error {
 		return h.resumeSuspended(r, journey.SuspendedID(id))
 	}
 	return h.start(r, continuation.Answers)
+}
+
+func errTooManyLogins() error {
+	return api.Error{Status: http.StatusServiceUnavailable, Message: "Too many requests in progress: try again later", RetryAfter: api.DefaultRetryAfter}
 }
 
 func methodNotAllowed(r *api.Request) error {

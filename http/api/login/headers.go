@@ -9,6 +9,12 @@ import (
 	"sojourn/internal/users/identity"
 )
 
+// The canonical names of the headers of a zero-page login.
+const (
+	usernameHeader = "X-Openam-Username"
+	passwordHeader = "X-Openam-Password" //nolint:gosec // a header's name
+)
+
 // maxCredentialBytes limits the encoded length of a username or password header.
 const maxCredentialBytes = 4 << 10
 
@@ -16,11 +22,11 @@ const maxCredentialBytes = 4 << 10
 // X-OpenAM-Password headers (PingAM's "zero-page login"), or nil for an absent header. A repeated
 // header is rejected, because a proxy and the server could read different values.
 func parseCredentialHeaders(h http.Header) (*string, *identity.Secret, error) {
-	username, err := decodeCredentialHeader(h["X-Openam-Username"], "X-OpenAM-Username")
+	username, err := decodeCredentialHeader(h[usernameHeader], "X-OpenAM-Username")
 	if err != nil {
 		return nil, nil, err
 	}
-	value, err := decodeCredentialHeader(h["X-Openam-Password"], "X-OpenAM-Password")
+	value, err := decodeCredentialHeader(h[passwordHeader], "X-OpenAM-Password")
 	if err != nil || value == nil {
 		return username, nil, err
 	}

@@ -126,6 +126,10 @@ func newSignInFields(r *ui.Request, app clients.Client) ([]ui.Field, error) {
 		groups, mfaField(app.RequireMFA), journey,
 		{Type: ui.Checkbox, Name: "consent", Label: "Ask users for consent", Checked: app.Consent, Help: "For applications of other organizations: users see what it requests, and can refuse."},
 		deviceField(app.Device),
+		{
+			Type: ui.Checkbox, Name: "password-grant", Label: "Allow the password grant", Checked: app.PasswordGrant,
+			Help: "Only for legacy applications: they see users' passwords, and users who need a second factor cannot sign in.",
+		},
 		{Type: ui.Heading, Label: "URLs"},
 		{Type: ui.URL, Name: "url", Label: "Start page", Value: app.URL, Code: true, Help: "Optional. Users' list of applications links to it."},
 		redirectField(app.Redirects, len(app.Redirects) > 0),

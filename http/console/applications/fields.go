@@ -164,7 +164,7 @@ func findChangedFields(r *ui.Request, fields []ui.Field) []ui.Field {
 func readOptions(r *ui.Request, fields []ui.Field) (o clients.Options) {
 	texts := map[string]**string{"name": &o.Name, "url": &o.URL, "journey": &o.Journey, "backchannel-logout": &o.BackchannelLogout}
 	lists := map[string]*[]string{"redirect": &o.Redirects, "logout-redirect": &o.LogoutRedirects, "group": &o.Groups, "audience": &o.Audiences, "claim-group": &o.ClaimGroups}
-	switches := map[string]**bool{"enabled": &o.Enabled, "device": &o.Device, "consent": &o.Consent, "require-mfa": &o.RequireMFA, "backchannel-logout-on-timeout": &o.BackchannelLogoutOnTimeout}
+	switches := map[string]**bool{"enabled": &o.Enabled, "device": &o.Device, "password-grant": &o.PasswordGrant, "consent": &o.Consent, "require-mfa": &o.RequireMFA, "backchannel-logout-on-timeout": &o.BackchannelLogoutOnTimeout}
 	lifetimes := map[string]**time.Duration{
 		"access-token-lifetime": &o.AccessTokenLifetime, "refresh-token-lifetime": &o.RefreshTokenLifetime, "id-token-lifetime": &o.IDTokenLifetime,
 	}

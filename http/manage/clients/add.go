@@ -30,8 +30,8 @@ func (r Registration) Check() error {
 	switch err := realm.CheckClientID(r.ID); {
 	case err != nil:
 		return &OptionError{Err: err}
-	case r.Service == (len(r.Redirects) > 0 || valueOf(r.Device)):
-		return optionErrorf("", "pass either --redirect URL, --device or both, or --service; the application's documentation gives its redirect URI (callback URL)")
+	case r.Service == (len(r.Redirects) > 0 || valueOf(r.Device) || valueOf(r.PasswordGrant)):
+		return optionErrorf("", "pass either --redirect URL, --device or --password-grant, which you can combine, or --service; the application's documentation gives its redirect URI (callback URL)")
 	case r.Service && (r.Public || valueOf(r.Consent) || valueOf(r.RequireMFA) || len(r.Groups) > 0):
 		return optionErrorf("", "a --service client has a secret and no users: omit --public, --consent, --group and --require-mfa")
 	case r.grantsRole() && !r.Service:

@@ -56,14 +56,19 @@ func ChangeRevision(ctx context.Context, c *client.Client, realmPath, id, revisi
 		patch.set(groupAdvanced, "javascriptOrigins", slices.Compact(origins))
 	}
 	grants := o.changeGrantTypes(app.GrantTypes)
-	if app.Device && len(app.Redirects) == 0 && len(o.Redirects) > 0 && !slices.Contains(grants, "authorization_code") {
-		grants = slices.Insert(grants, 0, "authorization_code") // the first redirect URI of a device client would otherwise have no effect
+	if (app.Device || app.PasswordGrant) && len(app.Redirects) == 0 && len(o.Redirects) > 0 && !slices.Contains(grants, "authorization_code") {
+		grants = slices.Insert(grants, 0, "authorization_code") // the first redirect URI of such a client would otherwise have no effect
 	}
 	if !slices.Equal(grants, app.GrantTypes) {
 		patch.set(groupAdvanced, "grantTypes", grants)
 	}
 	if err := sendPatch(ctx, c, app, cmp.Or(revision, app.Revision), patch, 0); err != nil {
 		return nil, err
+	}
+	if o.PasswordGrant != nil { // the change has ended the warning about that grant
+		if app, err = Get(ctx, c, realmPath, id); err != nil {
+			return nil, err
+		}
 	}
 	var notes []Note
 	for _, setting := range app.Ineffective {

@@ -57,6 +57,8 @@ type Client struct {
 	Device     bool     `json:"device"`
 	DeviceURL  string   `json:"deviceURL,omitempty"`
 
+	PasswordGrant bool `json:"passwordGrant,omitempty"`
+
 	// NoEffect holds the paths of the settings that the field Ineffective lists.
 	NoEffect    []string               `json:"noEffect,omitempty"`
 	Ineffective []settings.Ineffective `json:"-"`
@@ -106,6 +108,7 @@ func decode(decoder settings.ClientDecoder, realmPath string, raw json.RawMessag
 		app.Role = role.String()
 	}
 	app.GrantTypes, app.Device = list(c.GrantTypes), c.AllowsDeviceFlow()
+	app.PasswordGrant = c.AllowsPasswordGrant()
 	app.Ineffective = append(ineffective, invalidSettings(decodeErr)...)
 	for _, setting := range app.Ineffective {
 		app.NoEffect = append(app.NoEffect, setting.Path)

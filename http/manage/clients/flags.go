@@ -28,6 +28,7 @@ func (o Options) Flags(logoFile string) []string {
 	f.addSwitch("require-mfa", o.RequireMFA)
 	f.addText("role", o.Role)
 	f.addSwitch("device", o.Device)
+	f.addSwitch("password-grant", o.PasswordGrant)
 	f.addList("scope", o.Scopes)
 	f.addList("audience", o.Audiences, "--audience", "")
 	f.addList("claim-group", o.ClaimGroups, "--claim-group", "")

@@ -25,6 +25,8 @@ type Options struct {
 	Enabled                            *bool
 	// Device allows the device flow (RFC 8628).
 	Device *bool
+	// PasswordGrant allows the password grant (RFC 6749 section 4.3).
+	PasswordGrant *bool
 	// Role is the name of a service client's administrative role, or "none".
 	Role *string
 	// Secret is a client secret that the administrator has chosen. It revokes the previous one.
@@ -133,10 +135,15 @@ var errSecretOfPublicClient = optionErrorf("client-secret-file", "a public clien
 // checkSupport returns an error if the options grant a role or map claims, and the server would store that
 // without effect.
 func (o Options) checkSupport(ctx context.Context, c *client.Client) error {
-	flag := "--role"
-	if len(o.Claims) > 0 {
+	var flag string
+	switch {
+	case len(o.Claims) > 0:
 		flag = "--claim"
-	} else if !o.grantsRole() {
+	case o.grantsRole():
+		flag = "--role"
+	case valueOf(o.PasswordGrant):
+		flag = "--password-grant"
+	default:
 		return nil
 	}
 	version, err := c.Version(ctx)
@@ -235,6 +242,9 @@ func (o Options) buildAttributes() attributes {
 	if o.RequireMFA != nil {
 		body.set(groupSojourn, "requireMfa", *o.RequireMFA)
 	}
+	if o.PasswordGrant != nil {
+		body.set(groupSojourn, "allowPasswordGrant", *o.PasswordGrant)
+	}
 	if o.Consent != nil {
 		body.set(groupAdvanced, "isConsentImplied", !*o.Consent)
 	}
@@ -274,17 +284,21 @@ func (o Options) buildAttributes() attributes {
 	return body
 }
 
-// changeGrantTypes returns a client's current grant types, with the device flow added or removed as
-// o.Device specifies.
+// changeGrantTypes returns a client's current grant types, with the device flow and the password grant added or
+// removed as o specifies.
 func (o Options) changeGrantTypes(current []string) []string {
 	types := append([]string{}, current...)
-	switch {
-	case o.Device == nil:
-	case !*o.Device:
-		types = slices.DeleteFunc(types, func(name string) bool { return name == realm.GrantTypeDeviceCode })
-	case !slices.Contains(types, realm.GrantTypeDeviceCode):
-		types = append(types, realm.GrantTypeDeviceCode)
+	change := func(grantType string, allowed *bool) {
+		switch {
+		case allowed == nil:
+		case !*allowed:
+			types = slices.DeleteFunc(types, func(name string) bool { return name == grantType })
+		case !slices.Contains(types, grantType):
+			types = append(types, grantType)
+		}
 	}
+	change(realm.GrantTypeDeviceCode, o.Device)
+	change(realm.GrantTypePassword, o.PasswordGrant)
 	return types
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/google/uuid"
 
 	"sojourn/actors/node"
+	"sojourn/cluster/placement"
+	"sojourn/http/service"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -49,6 +51,9 @@ func PrepareClient(d Draft, oldSecretExpiry time.Time) (json.RawMessage, error) 
 		return body, err
 	}
 	c, ineffective, _ := settings.InspectStoredClient(d.ID, body) // it has just been validated
+	if c.PasswordGrant && !d.Supports(placement.FeaturePasswordGrant) {
+		return nil, &service.ConflictError{Reason: "The password grant cannot be turned on yet, because members of release " + placement.PreviousRelease + " would refuse it: finish the upgrade first"}
+	}
 	for _, setting := range ineffective {
 		d.Warn(setting.String())
 	}

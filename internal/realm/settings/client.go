@@ -95,7 +95,7 @@ func clientAdvancedAttributes(b *clientBuilder) []attribute {
 		localizedStringAttr(groupClientAdvanced, "name", &b.shortName).withDescription("A display name that overrides `clientName`."),
 		localizedStringAttr(groupClientAdvanced, "descriptions", &b.Description).withDescription("The description of the client, which users see."),
 		stringListAttr(groupClientAdvanced, "grantTypes", &b.GrantTypes, nil).
-			withDescription("The grant types that the client may use: `authorization_code`, `refresh_token`, `client_credentials` and `" + realm.GrantTypeDeviceCode + "`. Other values are ignored."),
+			withDescription("The grant types that the client may use: `authorization_code`, `refresh_token`, `client_credentials`, `password` (only with `allowPasswordGrant`) and `" + realm.GrantTypeDeviceCode + "`. Other values are ignored."),
 		boolAttr(groupClientAdvanced, "isConsentImplied", &b.ImpliedConsent).
 			withDescription("Skips the consent page for this client. Requires `clientsCanSkipConsent` in the OpenID provider settings."),
 		stringListAttr(groupClientAdvanced, "javascriptOrigins", &b.Origins, nil).

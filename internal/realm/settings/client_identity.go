@@ -19,6 +19,8 @@ const (
 	attributeCreated  = "created"
 )
 
+const attributePasswordGrant = "allowPasswordGrant" //nolint:gosec // an attribute's name
+
 // clientSojournAttributes defines the OAuth client settings that exist only in Sojourn and not in
 // AM. Their decoded values are stored in b.
 func clientSojournAttributes(b *clientBuilder) []attribute {
@@ -29,6 +31,8 @@ func clientSojournAttributes(b *clientBuilder) []attribute {
 	created.secret = true
 	return []attribute{
 		boolAttr(groupSojourn, "requireMfa", &b.RequireMFA).withDescription("Requires MFA for users of this client. Users who have no second factor are asked to enroll one."),
+		boolAttr(groupSojourn, attributePasswordGrant, &b.PasswordGrant).
+			withDescription("Allows the password grant, if `grantTypes` lists `password`. It is only for legacy applications, which then see users' passwords."),
 		roleAttr(groupSojourn, &b.Role).withDescription("The client's own administrative role in its realm and the sub-realms. It applies only to a confidential client with the grant type `client_credentials`."),
 		id, created,
 	}

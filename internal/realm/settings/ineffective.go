@@ -54,9 +54,18 @@ func ineffectiveInGroups(groups map[string]map[string]json.RawMessage) []Ineffec
 	found := documentFromGroups(groups, defaultClientAttributes).ineffective()
 	grantTypes, _ := amjson.Strings(groups[groupClientAdvanced]["grantTypes"]) // an invalid list counts as absent
 	for _, grantType := range grantTypes {
-		if !slices.Contains([]string{"", "authorization_code", "refresh_token", "client_credentials", realm.GrantTypeDeviceCode}, grantType) {
+		if !slices.Contains([]string{"", "authorization_code", "refresh_token", "client_credentials", realm.GrantTypeDeviceCode, realm.GrantTypePassword}, grantType) {
 			found = append(found, Ineffective{Path: groupClientAdvanced + ".grantTypes", Reason: fmt.Sprintf("The grant type %.80q is not supported. The supported grant types in the list still apply.", grantType)})
 		}
+	}
+	switch isListed, isOn := slices.Contains(grantTypes, realm.GrantTypePassword), canonicalValue(groups[groupSojourn][attributePasswordGrant]) == "true"; {
+	case isListed && !isOn:
+		found = append(found, Ineffective{
+			Path:   groupClientAdvanced + ".grantTypes",
+			Reason: `The grant type "password" is off. If the application needs it, run "sojourn clients set ID --password-grant", or set ` + attributePasswordGrant + ". The other grant types in the list still apply.",
+		})
+	case isOn && !isListed:
+		found = append(found, Ineffective{Path: groupSojourn + "." + attributePasswordGrant, Reason: `Add "password" to the client's grantTypes.`})
 	}
 	if !slices.Contains([]string{"", "rs256", "ps256", "es256"}, canonicalValue(groups[groupClientSigning]["idTokenSignedResponseAlg"])) {
 		found = append(found, Ineffective{Path: groupClientSigning + ".idTokenSignedResponseAlg", Reason: "The algorithm is not supported, so ID tokens are signed with RS256."})

@@ -113,8 +113,11 @@ func providerAdvancedAttributes(p *realm.Provider) []attribute {
 			choice[realm.PKCEPolicy]{"false", realm.PKCEPublicClients}, choice[realm.PKCEPolicy]{"true", realm.PKCEAllClients},
 			choice[realm.PKCEPolicy]{"public", realm.PKCEPublicClients}, choice[realm.PKCEPolicy]{"passwordless", realm.PKCEPublicClients},
 		).withDescription("Which clients must use PKCE. `true` requires it of all clients. The other values require it of public clients only."),
-	}, ignoredAttrs(advanced, "The password grant, token exchange, pushed authorization requests (PAR) and request objects are not supported.", map[string]any{
-		"moduleMessageEnabledInPasswordGrant": false, "passwordGrantAuthService": realm.Unset, "allowedAudienceValues": []string{},
+		optionalNameAttr(advanced, "passwordGrantAuthService", "journey name, or `"+realm.Unset+"` for the realm's default", &p.PasswordGrantJourney).
+			withDescription("The journey of the password grant, unless the client or the request selects another."),
+		ignoredAttr(advanced, "moduleMessageEnabledInPasswordGrant", false, "The response to a password grant never includes the journey's failure message."),
+	}, ignoredAttrs(advanced, "Token exchange, pushed authorization requests (PAR) and request objects are not supported.", map[string]any{
+		"allowedAudienceValues": []string{},
 		"parRequestUriLifetime": 90, "requestObjectProcessing": "OIDC",
 		"nbfClaimRequiredInRequestObject": false, "expClaimRequiredInRequestObject": false,
 		"maxAgeOfRequestObjectNbfClaim": 0, "maxDifferenceBetweenRequestObjectNbfAndExp": 0,
@@ -129,7 +132,7 @@ func providerAdvancedAttributes(p *realm.Provider) []attribute {
 			withDescription("Pushed authorization requests (PAR) are not supported. With `true`, Sojourn refuses all clients that have the grant type `authorization_code`."),
 		ignoredAttr(advanced, "grantTypes", amGrantTypes(), "Only the `grantTypes` list of each client applies."),
 		ignoredAttr(advanced, "supportedSubjectTypes", []string{"public", "pairwise"}, "Pairwise subject identifiers are not supported. A user has the same `sub` for all clients."),
-		ignoredAttr(advanced, "authenticationAttributes", []string{"uid"}, "This setting applies to the password grant, which is not supported."),
+		ignoredAttr(advanced, "authenticationAttributes", []string{"uid"}, "The journey of the password grant decides how it finds the user."),
 		ignoredAttr(advanced, "displayNameAttribute", "cn", "The display name is always the full name from the user's profile."),
 		ignoredAttr(advanced, "customLoginUrlTemplate", nil, "OpenID Connect logins always use the built-in login pages."),
 		ignoredSecretAttr(advanced, "hashSalt", "Pairwise subject identifiers are not supported, so no salt is needed."),
