@@ -176,7 +176,7 @@ func NewQuestion(prompt string, questions []string, allowCustom bool) Callback {
 	return Callback{
 		Type:   Question,
 		Output: []Entry{{"prompt", prompt}, {"predefinedQuestions", emptyIfNil(questions)}, {"allowUserDefinedQuestions", allowCustom}},
-		Input:  []Entry{{"question", ""}, {"answer", ""}},
+		Input:  namedInputs(Question),
 	}
 }
 
@@ -231,7 +231,7 @@ func NewDeviceBinding(userID, username, authType, challenge string, p Prompt) Ca
 			{"timeout", p.Timeout},
 			{"attestation", false},
 		},
-		Input: []Entry{{"jws", ""}, {"deviceName", ""}, {"deviceId", ""}, {"clientError", ""}},
+		Input: namedInputs(DeviceBinding),
 	}
 }
 
@@ -248,7 +248,7 @@ func NewDeviceSigning(userID, challenge string, p Prompt) Callback {
 			{"description", p.Description},
 			{"timeout", p.Timeout},
 		},
-		Input: []Entry{{"jws", ""}, {"clientError", ""}},
+		Input: namedInputs(DeviceSigning),
 	}
 }
 
@@ -280,7 +280,7 @@ func NewProvider(name, clientID, redirectURI, nonce string, scopes, acrValues []
 			{"requestUri", ""},
 			{"acceptsJSON", false},
 		},
-		Input: []Entry{{"token", ""}, {"token_type", ""}},
+		Input: namedInputs(Provider),
 	}
 }
 

@@ -40,6 +40,25 @@ func TestDecodeContinuation(t *testing.T) {
 			}}},
 		},
 		{
+			"the iOS SDK sends only the inputs that it has set, in any order",
+			`{"authId":"a","callbacks":[{"input":[{"value":"d","name":"IDToken1deviceId"},{"name":"IDToken1jws","value":"j"}],"type":"DeviceBindingCallback"},` +
+				`{"type":"DeviceSigningVerifierCallback","input":[{"name":"IDToken2clientError","value":"Abort"}]},` +
+				`{"type":"KbaCreateCallback","input":[{"name":"IDToken3answer","value":"a"},{"name":"IDToken3question","value":"q"}]},` +
+				`{"type":"IdPCallback","input":[{"name":"IDToken14token_type","value":"id_token"},{"name":"IDToken14token","value":"t"}]}]}`,
+			wire.Continuation{AuthID: "a", Answers: []callback.Answer{
+				{Type: callback.DeviceBinding, Values: []any{"j", "", "d", ""}},
+				{Type: callback.DeviceSigning, Values: []any{"", "Abort"}},
+				{Type: callback.Question, Values: []any{"q", "a"}},
+				{Type: callback.Provider, Values: []any{"t", "id_token"}},
+			}},
+		},
+		{
+			"unknown or repeated names leave the position to decide",
+			`{"authId":"a","callbacks":[{"type":"KbaCreateCallback","input":[{"name":"IDToken1answer","value":"q"},{"value":"a"}]},` +
+				`{"type":"KbaCreateCallback","input":[{"name":"IDToken2answer","value":"q"},{"name":"IDToken2answer","value":"a"}]}]}`,
+			wire.Continuation{AuthID: "a", Answers: []callback.Answer{{Type: callback.Question, Values: []any{"q", "a"}}, {Type: callback.Question, Values: []any{"q", "a"}}}},
+		},
+		{
 			"no input", `{"authId":"a","callbacks":[{"type":"TextOutputCallback"},{"type":"X","input":null}]}`,
 			wire.Continuation{AuthID: "a", Answers: []callback.Answer{{Type: callback.TextOutput}, {Type: "X"}}},
 		},

@@ -179,6 +179,7 @@ func (s *scanner) readAnswers() ([]callback.Answer, error) {
 // values.
 func (s *scanner) readAnswer() (callback.Answer, error) {
 	var a callback.Answer
+	names := make([][]byte, 0, 4)
 	err := s.readObject(func(name []byte) error {
 		switch string(name) {
 		case "type":
@@ -193,14 +194,15 @@ func (s *scanner) readAnswer() (callback.Answer, error) {
 				if len(a.Values) == MaxEntries {
 					return s.syntaxError("too many inputs")
 				}
-				value, err := s.readInputValue()
+				suffix, value, err := s.readInput()
+				names = append(names, suffix)
 				a.Values = append(a.Values, value)
 				return err
 			})
 		}
 		return s.skipValue()
 	})
-	return a, err
+	return a.InOrder(names), err
 }
 
 // internCallbackType converts name to a callback.Type. It avoids an allocation for the name and
@@ -215,12 +217,13 @@ func internCallbackType(name []byte) callback.Type {
 	return callback.Type(name)
 }
 
-// readInputValue reads a callback input of the form {"name","value"} and returns the value.
-func (s *scanner) readInputValue() (value any, err error) {
+// readInput reads a callback input of the form {"name","value"}. suffix is the part of the name after "IDToken<n>".
+func (s *scanner) readInput() (suffix []byte, value any, err error) {
 	err = s.readObject(func(name []byte) error {
 		switch string(name) {
 		case "name":
-			_, err := s.readStringBytes()
+			full, err := s.readStringBytes()
+			suffix = bytes.TrimLeft(bytes.TrimPrefix(full, []byte("IDToken")), "0123456789")
 			return err
 		case "value":
 			var err error
@@ -229,7 +232,7 @@ func (s *scanner) readInputValue() (value any, err error) {
 		}
 		return s.skipValue()
 	})
-	return value, err
+	return suffix, value, err
 }
 
 // readEntry reads a callback input or output of the form {"name","value"}.

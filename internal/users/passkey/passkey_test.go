@@ -89,6 +89,22 @@ func TestCeremonies(t *testing.T) {
 	}
 }
 
+// Ping's mobile SDKs name the app instead of a site.
+func TestOriginOfAnApp(t *testing.T) {
+	app := passkey.RelyingParty{ID: "login.example", Origins: []string{"android:apk-key-hash:Qk9-_x", "ios:bundle-id:com.example.app"}}
+	for origin, want := range map[string]bool{app.Origins[0]: true, app.Origins[1]: true, "android:apk-key-hash:qk9-_x": false} {
+		a := passkeytest.New(7)
+		a.Origin = origin
+		made, err := app.Register(read(t, a.Register(asked())), challenge, algorithms(t, "ES256"))
+		if err == nil {
+			_, err = app.Authenticate(read(t, a.Authenticate(asked())), challenge, stored(t, made))
+		}
+		if (err == nil) != want {
+			t.Errorf("%s: %v", origin, err)
+		}
+	}
+}
+
 // Each case is a valid ceremony with one defect.
 func TestInvalidCeremoniesAreRejected(t *testing.T) {
 	other := strings.Replace(challenge, "3", "4", 1)
