@@ -327,8 +327,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 		return nil, err
 	}
 	d.clients = d.newClientRegistry(catalog)
-	loginModule := d.loginConfig(transactions)
-	api, err := d.newAPIHandler(catalog, users, loginModule, clientIP)
+	api, err := d.newAPIHandler(catalog, users, transactions, clientIP)
 	if err != nil {
 		return nil, err
 	}
@@ -336,7 +335,7 @@ func New(ctx context.Context, c Config) (_ *Daemon, err error) {
 	if err != nil {
 		return nil, err
 	}
-	oauthHandler, err := d.newOAuthHandler(api, loginModule, catalog, pages, users, scripts, client)
+	oauthHandler, err := d.newOAuthHandler(api, d.loginConfig(transactions), catalog, pages, users, scripts, client)
 	if err != nil {
 		return nil, err
 	}

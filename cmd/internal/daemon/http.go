@@ -171,7 +171,7 @@ func newTransactionIDTrustCheck(catalog *catalog.Catalog) func(context.Context) 
 // newAPIHandler builds the REST API handler, and connects each API module to the components that it
 // needs.
 func (d *Daemon) newAPIHandler(
-	catalog *catalog.Catalog, userStore userstore.ByRealm, loginModule login.Config, clientIP func(*http.Request) string,
+	catalog *catalog.Catalog, userStore userstore.ByRealm, transactions *effect.Transactions, clientIP func(*http.Request) string,
 ) (*api.Handler, error) {
 	c := d.config
 	shared := deploymentSettings(c.Config)
@@ -208,7 +208,7 @@ func (d *Daemon) newAPIHandler(
 			Observer:           d.requestObserver(),
 			Log:                c.componentLog("http"),
 		},
-		loginModule,
+		d.loginConfig(transactions),
 		session.Config{
 			Store:       d.sessions,
 			Users:       d.users,
