@@ -1378,7 +1378,11 @@ paths:
               type: object
               required: [grant_type]
               properties:
-                grant_type: {type: string, enum: [authorization_code, refresh_token, client_credentials, 'urn:ietf:params:oauth:grant-type:device_code']}
+                grant_type: {type: string, enum: [authorization_code, refresh_token, client_credentials, password, 'urn:ietf:params:oauth:grant-type:device_code']}
+                username: {type: string}
+                password: {type: string}
+                auth_chain: {type: string, description: The journey of a password grant.}
+                acr_values: {type: string, description: 'For a password grant, as in an authorization request.'}
                 code: {type: string}
                 device_code: {type: string}
                 redirect_uri: {type: string}
