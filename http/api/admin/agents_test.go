@@ -1,12 +1,14 @@
 package admin_test
 
 import (
+	"log/slog"
 	"net/http"
 	"regexp"
 	"strings"
 	"testing"
 
 	"sojourn/http/api/apitest"
+	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 )
 
@@ -55,6 +57,12 @@ func TestAgentProfiles(t *testing.T) {
 	expect(http.MethodPut, agents+"/RemoteConsentAgent/other", "{}", http.StatusNotImplemented, "WebAgent")
 	expect(http.MethodPut, agents+"/J2EEAgent/gate", "{}", http.StatusConflict, "WebAgent")
 	expect(http.MethodDelete, agents+"/J2EEAgent/gate", "", http.StatusNotFound, "")
+	backup, _ := f.Service.Document(t.Context(), realm.KindAgent, realm.Root, "gate")
 	expect(http.MethodDelete, web, "", http.StatusOK, meta+typ+wrapped)
 	expect(http.MethodGet, web, "", http.StatusNotFound, "")
+
+	_, err := f.Service.Apply(t.Context(), slog.New(slog.DiscardHandler), func(tx *config.Tx) error { return tx.Restore(t.Context(), realm.DocumentWrite{Document: backup}) })
+	if restored := stored(); err != nil || restored.Password != first.Password || restored.Generation == first.Generation {
+		t.Errorf("a restore must bring back the password, but not the sessions: %v", err)
+	}
 }

@@ -130,9 +130,24 @@ func hashAgentPassword(d Draft, value any, active bool) (string, error) {
 	case hash == "":
 		return "", nil
 	case hash != stored.Password || active != stored.Active:
-		return string(hash) + " " + rand.Text(), nil
+		return formatAgentPassword(hash, rand.Text()), nil
 	}
-	return string(hash) + " " + stored.Generation, nil
+	return formatAgentPassword(hash, stored.Generation), nil
+}
+
+func formatAgentPassword(hash realm.SecretHash, generation string) string {
+	return string(hash) + " " + generation
+}
+
+// withNewGeneration returns a profile from a backup such that the sessions which have ended since stay invalid.
+func withNewGeneration(body json.RawMessage) json.RawMessage {
+	agent, _ := realm.DecodeAgent(body) // an invalid profile has no password
+	if agent.Password == "" {
+		return body
+	}
+	fields := DecodeObject(body)
+	fields[realm.AgentPasswordAttribute] = formatAgentPassword(agent.Password, rand.Text())
+	return EncodeValue(fields)
 }
 
 // redactAgent never reveals the password's hash.

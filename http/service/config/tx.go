@@ -215,7 +215,15 @@ func (tx *Tx) Write(ctx context.Context, writes ...realm.DocumentWrite) error {
 // because whatever an earlier release has stored must be accepted again.
 func (tx *Tx) Restore(ctx context.Context, writes ...realm.DocumentWrite) error {
 	tx.isRestore = true
-	return tx.Write(ctx, writes...)
+	for _, w := range writes {
+		if w.Kind == realm.KindAgent && !w.Delete {
+			w.Body = withNewGeneration(w.Body)
+		}
+		if err := tx.Write(ctx, w); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Publish writes a whole journey, which gets one new version. The change fails with realm.ErrConflict if the
