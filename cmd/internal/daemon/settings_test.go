@@ -290,6 +290,8 @@ var elsewhere = map[string][2]string{
 	"sojourn journeys.replicas":                          {"cmd/internal/daemon/settings_cluster_test.go", "TestReplicasOfARealm"},
 	"sojourn webhooks.httpHosts":                         {"cmd/internal/daemon/webhooks_test.go", "TestStoredWebhookHosts"},
 
+	"oauth-oidc advancedOAuth2Config.passwordGrantAuthService": {"cmd/internal/daemon/password_grant_test.go", "TestPasswordGrantIsNoWeakerThanALogin"},
+
 	"sojourn signIn.password":         {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
 	"sojourn signIn.passkey":          {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},
 	"sojourn signIn.authenticatorApp": {"cmd/internal/daemon/sign_in_methods_test.go", "TestSignInMethods"},

@@ -69,6 +69,7 @@ func (g generator) fill() {
 	g.send(http.MethodPut, "/realm-config/forwardAuthApps/wiki", config.Object{"url": "https://wiki.example.com", "requireMfa": g.IntN(2) == 0})
 	g.send(http.MethodPut, "/realm-config/authentication/modules/hotp/Code", config.Object{"authenticationLevel": g.IntN(5), "otpLength": "8"})
 	g.send(http.MethodPut, "/realm-config/authentication/chains/codeService", config.Object{"authChainConfiguration": []config.Object{{"module": "Code", "criteria": "REQUIRED"}}})
+	g.send(http.MethodPut, "/realm-config/agents/WebAgent/gate", config.Object{"globalWebAgentConfig": config.Object{"status": "Inactive", "agentgroup": nil, "fqdnCheck": g.IntN(2) == 0}})
 	g.send(http.MethodPut, "/realm-config/mailServers/default", config.Object{"host": "smtp.example.com", "port": g.IntN(600), "from": "a@example.com"})
 	for _, prefix := range []string{"", "/realms/root/realms/alpha"} {
 		g.send(http.MethodPut, prefix+"/realm-config/ldapDirectories/default", config.Object{"servers": []string{"ldaps://h"}, "baseDN": "o=a", "loginAttributes": []string{}, "nestedGroups": "true"})

@@ -105,6 +105,7 @@ var samples = map[string][]string{
 	"oauth-oidc advancedOAuth2Config.codeVerifierEnforced":                   {`"true"`, `"false"`, "true"},
 	"oauth-oidc coreOIDCConfig.jwtTokenLifetime":                             {"1", "60"},
 	"oauth-oidc coreOIDCConfig.supportedClaims":                              {`["company","email"]`, `[]`},
+	"oauth-oidc advancedOAuth2Config.passwordGrantAuthService":               {`"Second"`, `"[Empty]"`},
 	"oauth-oidc advancedOIDCConfig.loaMapping":                               {`{"mfa":"Second"}`, `{}`},
 	"oauth-oidc advancedOIDCConfig.defaultACR":                               {`["mfa"]`, `[]`},
 	"oauth-oidc advancedOIDCConfig.alwaysAddClaimsToToken":                   {"true", "false"},
