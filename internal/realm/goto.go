@@ -6,10 +6,11 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"sojourn/internal/urlmatch"
 )
 
 // MaxURLBytes is the maximum length of a redirect URL that a client may request (AM:
@@ -104,10 +105,10 @@ func parseTarget(target string) (parsedURL, bool) {
 		parsed.query = "?" + u.RawQuery
 	}
 	if parsed.port == "" && !strings.HasSuffix(u.Host, ":") {
-		parsed.port = defaultPort(u.Scheme)
+		parsed.port = urlmatch.DefaultPort(u.Scheme)
 	}
 	parsed.path = cmp.Or(parsed.path, "/")
-	ok := defaultPort(parsed.scheme) != "" && isValidHost(parsed.host) && isValidPort(parsed.port) && hasNoDotSegments(parsed.path)
+	ok := urlmatch.DefaultPort(parsed.scheme) != "" && isValidHost(parsed.host) && isValidPort(parsed.port) && hasNoDotSegments(parsed.path)
 	return parsed, ok
 }
 
@@ -132,16 +133,6 @@ func CheckURL(s string) error {
 		return fmt.Errorf("%.200q is not a URL of at most %d bytes", s, MaxURLBytes)
 	}
 	return nil
-}
-
-func defaultPort(scheme string) string {
-	switch scheme {
-	case "http":
-		return "80"
-	case "https":
-		return "443"
-	}
-	return ""
 }
 
 // isValidHost reports whether host is a lowercase ASCII host name or an IP address in canonical
@@ -202,29 +193,9 @@ func isSafeRelativeURL(ref string) bool {
 		if strings.Contains(path, "//") || strings.ContainsFunc(path, isUnsafePathRune) {
 			return false
 		}
-		path = percentDecode(path)
+		path = urlmatch.Unescape(path)
 	}
 	return true
-}
-
-// percentDecode decodes the valid percent escapes in s and leaves invalid ones unchanged, as
-// browsers do.
-func percentDecode(s string) string {
-	if !strings.Contains(s, "%") {
-		return s
-	}
-	out := make([]byte, 0, len(s))
-	for i := 0; i < len(s); i++ {
-		if s[i] == '%' && i+2 < len(s) {
-			if c, err := strconv.ParseUint(s[i+1:i+3], 16, 8); err == nil {
-				out = append(out, byte(c))
-				i += 2
-				continue
-			}
-		}
-		out = append(out, s[i])
-	}
-	return string(out)
 }
 
 // isUnsafePathRune reports whether r is a control character, a backslash, or a fullwidth slash or
@@ -250,7 +221,7 @@ func parseGotoPattern(s string) (gotoPattern, error) {
 	}
 	scheme, rest, ok := strings.Cut(s, "://")
 	p := gotoPattern{scheme: strings.ToLower(scheme)}
-	if !ok || !matchGlob(p.scheme, "http") && !matchGlob(p.scheme, "https") {
+	if !ok || !urlmatch.Glob(p.scheme, "http") && !urlmatch.Glob(p.scheme, "https") {
 		return invalid("it must start with http:// or https://")
 	}
 	end := strings.IndexAny(rest, "/?")
@@ -284,38 +255,8 @@ func parseGotoPattern(s string) (gotoPattern, error) {
 func (p gotoPattern) matches(target parsedURL) bool {
 	port := p.port
 	if port == "" {
-		port = defaultPort(target.scheme)
+		port = urlmatch.DefaultPort(target.scheme)
 	}
-	return matchGlob(p.scheme, target.scheme) && matchGlob(p.host, target.host) && matchGlob(port, target.port) &&
-		matchGlob(p.path, target.path) && matchGlob(p.query, target.query)
-}
-
-// matchGlob reports whether s matches pattern, in which "*" matches any string and "-*-" any string
-// without a slash. It does not backtrack, and takes O(len(pattern) * len(s)) time for any input.
-func matchGlob(pattern, s string) bool {
-	// The glob is matched by dynamic programming, one pattern element at a time. matched[i] is true
-	// if the elements processed so far match the first i bytes of the input s.
-	matched := make([]bool, len(s)+1)
-	matched[0] = true
-	for len(pattern) > 0 {
-		switch {
-		case strings.HasPrefix(pattern, "-*-"):
-			pattern = pattern[3:]
-			for i := range len(s) {
-				matched[i+1] = matched[i+1] || matched[i] && s[i] != '/'
-			}
-		case pattern[0] == '*':
-			pattern = pattern[1:]
-			for i := range len(s) {
-				matched[i+1] = matched[i+1] || matched[i]
-			}
-		default:
-			for i := len(s); i > 0; i-- {
-				matched[i] = matched[i-1] && s[i-1] == pattern[0]
-			}
-			matched[0] = false
-			pattern = pattern[1:]
-		}
-	}
-	return matched[len(s)]
+	return urlmatch.Glob(p.scheme, target.scheme) && urlmatch.Glob(p.host, target.host) && urlmatch.Glob(port, target.port) &&
+		urlmatch.Glob(p.path, target.path) && urlmatch.Glob(p.query, target.query)
 }

@@ -20,8 +20,8 @@ func purePackages() []string {
 		"cts/session", "cts/token",
 		"cluster/incarnation", "cluster/placement", "cluster/quorum",
 		"internal/amjson", "internal/cache", "internal/codec", "internal/filter", "internal/keycloak", "internal/language",
-		"internal/mail", "internal/realm", "internal/realm/settings", "internal/redact", "internal/stringprep", "internal/textencoding",
-		"internal/unavailable", "internal/users/factor", "internal/users/identity", "internal/users/passkey", "internal/users/password",
+		"internal/mail", "internal/policy", "internal/realm", "internal/realm/settings", "internal/redact", "internal/stringprep", "internal/textencoding",
+		"internal/unavailable", "internal/urlmatch", "internal/users/factor", "internal/users/identity", "internal/users/passkey", "internal/users/password",
 		"internal/users/userfile",
 	}
 }
