@@ -100,6 +100,20 @@ func ParseUniversalID(id string) (username, realmDN string, ok bool) {
 	return username, realmDN, ok && found && isID && username != ""
 }
 
+// groupOUSeparator separates a group from the realm's DN.
+const groupOUSeparator = ",ou=group,"
+
+// ParseGroupID is like ParseUniversalID, for AM's DN of a group ("id=<name>,ou=group,<realm DN>").
+func ParseGroupID(id string) (name, realmDN string, ok bool) {
+	if !strings.Contains(id, groupOUSeparator) {
+		return "", "", false
+	}
+	return ParseUniversalID(strings.Replace(id, groupOUSeparator, userOUSeparator, 1))
+}
+
+// GroupID is the inverse of ParseGroupID.
+func GroupID(name, realmDN string) string { return "id=" + escapeDN(name) + groupOUSeparator + realmDN }
+
 // ParseDN returns the realm that a distinguished name refers to: /alpha/eu for
 // o=eu,o=alpha,ou=services,dc=am, and / for dc=am. ou=services may follow each realm component or
 // only the last one.

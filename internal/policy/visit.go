@@ -1,0 +1,86 @@
+package policy
+
+import (
+	"fmt"
+	"strings"
+
+	"sojourn/internal/urlmatch"
+)
+
+// Verdict is the decision about a visit, with the method for which it was made.
+type Verdict struct {
+	Decision
+
+	Method    string
+	IsAllowed bool
+}
+
+// Admit decides an HTTP request, whose method is the action. It returns the first refusal among the ways to read the
+// request, or else the decision about the literal one. A deny of GET also covers HEAD, which runs the same code.
+func (s *Set) Admit(req *Request, visit urlmatch.Visit) (first Verdict) {
+	for _, resource := range visit.Resources {
+		d := s.Evaluate(req, resource)
+		for _, method := range visit.Methods {
+			if allowsGet, isDecided := d.Actions["GET"]; method == "HEAD" && isDecided && !allowsGet {
+				method = "GET"
+			}
+			v := Verdict{Decision: d, Method: method, IsAllowed: d.Actions[method]}
+			if !v.IsAllowed {
+				return v
+			}
+			if !first.IsAllowed {
+				first = v
+			}
+		}
+	}
+	return first
+}
+
+// maxExplained limits the policies that an explanation names.
+const maxExplained = 5
+
+// Explain names the policies that have decided, for administrators.
+func (v Verdict) Explain() string {
+	var deciding, others []string
+	for _, e := range v.Effects {
+		text, isDeciding := e.explain(v)
+		if text == "" {
+			continue
+		}
+		if text = fmt.Sprintf("the policy %.100q %s", e.Policy.Name, text); isDeciding {
+			deciding = append(deciding, text)
+		} else {
+			others = append(others, text)
+		}
+	}
+	if len(deciding) == 0 {
+		deciding = append([]string{fmt.Sprintf("no policy allows %.20s", v.Method)}, others...)
+	}
+	if more := len(deciding) - maxExplained; more > 0 {
+		deciding = append(deciding[:maxExplained], fmt.Sprintf("%d more", more))
+	}
+	return strings.Join(deciding, "; ")
+}
+
+// explain describes what a policy means for the verdict's method, or returns "" if it means nothing.
+func (e Effect) explain(v Verdict) (text string, isDeciding bool) {
+	allows, isMentioned := e.Policy.Actions[v.Method]
+	applies := min(e.subject, e.condition)
+	switch {
+	case e.Policy.isBroken:
+		return "is invalid, and refuses everything", true
+	case e.hasAdvice:
+		return "requires another login", true
+	case !isMentioned, !allows && applies == no:
+		return "", false
+	case !allows && applies == unknown:
+		return "denies " + v.Method + ", because it cannot be evaluated for this request", true
+	case !allows:
+		return "denies " + v.Method, true
+	case applies == yes:
+		return "allows " + v.Method, v.IsAllowed
+	case e.subject != yes:
+		return "is for other users", false
+	}
+	return "has a condition that does not hold", false
+}
