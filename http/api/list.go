@@ -19,6 +19,11 @@ func WriteList(r *Request, bodies [][]byte) error {
 	if err != nil {
 		return err
 	}
+	return WriteMatching(r, bodies, queryFilter)
+}
+
+// WriteMatching is like WriteList, with the given filter.
+func WriteMatching(r *Request, bodies [][]byte, queryFilter filter.Filter) error {
 	if queryFilter != filter.Constant(true) {
 		bodies = slices.DeleteFunc(bodies, func(body []byte) bool {
 			var fields jsonFields

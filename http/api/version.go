@@ -25,6 +25,9 @@ type supportedVersion struct {
 // major, oldest first.
 type versions []supportedVersion
 
+// PolicyVersions returns the versions of the endpoint for policies, to which two modules add operations.
+func PolicyVersions() []string { return []string{"1.0", "2.1"} }
+
 // newVersions parses an endpoint's version strings, such as "2.1", and precomputes their response
 // headers.
 func newVersions(names []string) (versions, error) {

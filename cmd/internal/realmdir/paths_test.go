@@ -89,6 +89,18 @@ func specimens() (all []specimen) {
 		return newSpecimen(realm.KindWebhook, "bye", "PUT /realm-config/webhooks/bye", body, "webhooks: {bye: "+body+"}")
 	}, `{"url":"https://example.com/bye"}`, `{"url":"ftp://example.com"}`, `{"url":"https://example.com/bye","heders":{}}`)
 	add(func(more string) specimen {
+		body := `{"name":"Door","uuid":"door",` + more + `}`
+		return newSpecimen(realm.KindResourceType, "door", "POST /resourcetypes?_action=create", body, "resourceTypes: {door: "+body+"}")
+	}, `"patterns":["door://*"]`, `"patterns":[]`, `"patterns":["/*/-*-"]`)
+	add(func(more string) specimen {
+		body := `{"name":"shop",` + more + `}`
+		return newSpecimen(realm.KindPolicySet, "shop", "POST /applications?_action=create", body, "policySets: {shop: "+body+"}")
+	}, `"editable":true`, `"resourceTypeUuids":["door"]`, `"entitlementCombiner":"PermitOverride"`)
+	add(func(more string) specimen {
+		body := `{"active":true,"resources":["https://a.example/*"],` + more + `}`
+		return newSpecimen(realm.KindPolicy, "all", "PUT /policies/all", body, "policies: {all: "+body+"}")
+	}, `"actionValues":{"GET":true}`, `"actionValues":{"get":false}`, `"applicationName":"shop"`, `"condition":{"type":"Script"}`, `"conditon":{}`)
+	add(func(more string) specimen {
 		body := `{"url":"https://wiki.example.com",` + more + `}`
 		return newSpecimen(realm.KindForwardAuthApp, "wiki", "PUT /realm-config/forwardAuthApps/wiki", body, "forwardAuthApps: {wiki: "+body+"}")
 	}, `"allowedGroups":["staff"]`, `"allowedGroups":[""]`, `"requireMfa":"yes"`, `"alowedGroups":["staff"]`)

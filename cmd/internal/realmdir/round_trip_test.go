@@ -66,6 +66,11 @@ func (g generator) fill() {
 		}
 		g.send(http.MethodPatch, "/global-config/"+settings.DocumentPath(s.Document), patch)
 	}
+	g.send(http.MethodPost, "/resourcetypes?_action=create", config.Object{"uuid": "door", "name": "Door", "patterns": []string{"door://*"}, "actions": config.Object{"OPEN": false}})
+	g.send(http.MethodPost, "/applications?_action=create", config.Object{"name": "My house", "resourceTypeUuids": []string{"door"}})
+	g.send(http.MethodPut, "/policies/front", config.Object{
+		"active": g.IntN(2) == 0, "applicationName": "My house", "resourceTypeUuid": "door", "resources": []string{"door://front"}, "actionValues": config.Object{"OPEN": false},
+	})
 	g.send(http.MethodPut, "/realm-config/forwardAuthApps/wiki", config.Object{"url": "https://wiki.example.com", "requireMfa": g.IntN(2) == 0})
 	g.send(http.MethodPut, "/realm-config/authentication/modules/hotp/Code", config.Object{"authenticationLevel": g.IntN(5), "otpLength": "8"})
 	g.send(http.MethodPut, "/realm-config/authentication/chains/codeService", config.Object{"authChainConfiguration": []config.Object{{"module": "Code", "criteria": "REQUIRED"}}})

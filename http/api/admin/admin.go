@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"net/http"
 
 	"sojourn/actors/account"
 	"sojourn/actors/node"
@@ -136,17 +137,20 @@ func (c Config) Mount() (api.RouteTable, error) {
 	realmOps = append(realmOps, c.settingsOperations(false)...)
 	globalOps := append(c.realmOperations(), c.settingsOperations(true)...)
 	return api.RouteTable{
-		Endpoints: []api.Endpoint{
+		Endpoints: append([]api.Endpoint{
 			{Name: "realm-config", Versions: []string{"1.0", "2.0", "3.0"}, LargeBody: true, Operations: realmOps},
 			{Name: "scripts", Versions: []string{"1.1", "2.0"}, LargeBody: true, Operations: c.scriptOperations()},
 			{Name: "global-config", Versions: []string{"1.0", "2.0"}, LargeBody: true, Scope: api.AllRealms, Operations: globalOps},
-		},
+		}, c.policyEndpoints()...),
 		MapError: mapError,
 	}, nil
 }
 
 // mapError converts the errors of the configuration service and the stores to HTTP errors.
 func mapError(err error) (api.Error, bool) {
+	if missing, ok := errors.AsType[*config.MissingError](err); ok {
+		return api.Error{Status: http.StatusNotFound, Message: missing.Error()}, true
+	}
 	switch {
 	case errors.Is(err, config.ErrTooLarge):
 		return api.ErrTooLarge, true

@@ -69,14 +69,21 @@ func (h documentHandler) listAll(r *api.Request) error {
 
 // writeList renders docs and responds with those that match the request's _queryFilter.
 func (h documentHandler) writeList(r *api.Request, docs []realm.Document) error {
-	bodies := make([][]byte, len(docs))
-	for i, d := range docs {
-		var err error
-		if bodies[i], err = h.render(r, d); err != nil {
-			return err
-		}
+	bodies, err := h.renderAll(r, docs)
+	if err != nil {
+		return err
 	}
 	return api.WriteList(r, bodies)
+}
+
+func (h documentHandler) renderAll(r *api.Request, docs []realm.Document) (bodies [][]byte, err error) {
+	bodies = make([][]byte, len(docs))
+	for i, d := range docs {
+		if bodies[i], err = h.render(r, d); err != nil {
+			return nil, err
+		}
+	}
+	return bodies, nil
 }
 
 func (h documentHandler) get(r *api.Request) error {

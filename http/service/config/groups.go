@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"sojourn/cts/record"
@@ -17,9 +18,11 @@ import (
 
 // GroupList is a list of group names in a document.
 type GroupList struct {
-	// Path holds the keys of the JSON objects that lead to the list.
+	// Path holds the keys of the JSON objects, and the positions in arrays, that lead to the list.
 	Path  []string
 	Names []string
+	// Encode, if set, returns the stored list for the given names.
+	Encode func(names []string) []string
 	// Assigns is true if the list puts users into its groups. Otherwise it is a rule for their members.
 	Assigns bool
 }
@@ -77,6 +80,13 @@ func listsIn(body json.RawMessage, object string, keys ...string) (lists []Group
 func withList(object json.RawMessage, path, names []string) (json.RawMessage, error) {
 	if len(path) == 0 {
 		return amjson.Marshal(names)
+	}
+	var elements []json.RawMessage
+	if i, err := strconv.Atoi(path[0]); err == nil && json.Unmarshal(object, &elements) == nil {
+		if elements[i], err = withList(elements[i], path[1:], names); err != nil {
+			return nil, err
+		}
+		return amjson.Marshal(elements)
 	}
 	members, err := amjson.Object(object)
 	if err != nil {
@@ -167,6 +177,9 @@ func (r GroupRename) update(ctx context.Context, tx *Tx, kind Kind, d realm.Docu
 		names := r.apply(list)
 		if slices.Equal(names, list.Names) {
 			continue
+		}
+		if list.Encode != nil {
+			names = list.Encode(names)
 		}
 		if d.Body, err = withList(d.Body, list.Path, names); err != nil {
 			return err

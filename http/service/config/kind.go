@@ -153,6 +153,18 @@ func Kinds() Table {
 			Secrets: fixedSecrets("advancedOAuth2ClientConfig.customProperties", "signEncOAuth2ClientConfig.jwkSet"),
 		},
 		{
+			Name: realm.KindResourceType, Noun: "resource type", Feature: placement.FeaturePolicies, Form: resourceTypeForm(),
+			Prepare: prepareResourceType, Keys: resourceTypeKeys, Minimize: minimizePolicyDocument, DisplayName: readName,
+		},
+		{
+			Name: realm.KindPolicySet, Noun: "policy set", Feature: placement.FeaturePolicies, Form: policySetForm(),
+			Prepare: preparePolicySet, Check: checkPolicySets, Keys: policySetKeys, References: policySetReferences, Minimize: minimizePolicyDocument,
+		},
+		{
+			Name: realm.KindPolicy, Noun: "policy", Feature: placement.FeaturePolicies, Form: authorizationPolicyForm(),
+			Prepare: preparePolicy, Check: checkPolicies, References: policyReferences, Groups: policyGroups, Minimize: minimizePolicyDocument,
+		},
+		{
 			Name: realm.KindForwardAuthApp, Noun: "forward auth application", InFiles: true, GrantsLogin: true, Feature: placement.FeatureForwardAuthApps, Form: forwardAuthForm(),
 			Resource: Resource{Path: "forwardAuthApps", Title: "Forward Auth Applications"},
 			Prepare:  prepareForwardAuthApp, Groups: forwardAuthGroups,

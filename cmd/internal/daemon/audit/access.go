@@ -135,9 +135,11 @@ func componentForRequest(r *api.Request) string {
 		return componentAuthentication
 	case "sessions":
 		return "Session"
+	case "policies":
+		return "Policy"
 	case "users":
 		return "Users"
-	case "realm-config", "global-config", "realms", "scripts":
+	case "realm-config", "global-config", "realms", "scripts", "resourcetypes", "applications":
 		return "Config"
 	}
 	return "Server"
