@@ -86,12 +86,13 @@ func New(documents DocumentStore, types *node.Registry, deployment realm.Deploym
 // separately, and each tree is loaded on demand, so the cost of a change does not grow with the
 // size of the realm.
 type realmCache struct {
-	// These counters invalidate the realm's cached settings, trees and OAuth clients: incrementing
+	// These counters invalidate the realm's cached settings, trees, OAuth clients and policies: incrementing
 	// one makes that part stale. treesGeneration also covers nodes and scripts.
-	settingsGeneration, treesGeneration, clientsGeneration atomic.Uint64
+	settingsGeneration, treesGeneration, clientsGeneration, policiesGeneration atomic.Uint64
 
 	settings   *cached[realm.Settings]
 	clients    *cached[clientSet]
+	policies   *cached[policySets]
 	treeList   *cached[treeList]
 	recipients *cached[account.Recipients]
 
@@ -104,6 +105,7 @@ func newRealmCache() *realmCache {
 	r := &realmCache{trees: map[string]*cached[compiledTree]{}, retired: map[journey.Version]retiredPlan{}}
 	r.settings = newCached[realm.Settings](&r.settingsGeneration)
 	r.clients = newCached[clientSet](&r.clientsGeneration)
+	r.policies = newCached[policySets](&r.policiesGeneration)
 	r.treeList = newCached[treeList](&r.treesGeneration)
 	r.recipients = newCached[account.Recipients](&r.treesGeneration)
 	return r
@@ -129,6 +131,7 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 			cache.invalidateSettings()
 			if kind == "" {
 				cache.clientsGeneration.Add(1)
+				cache.policiesGeneration.Add(1)
 			}
 			return true
 		})
@@ -145,6 +148,9 @@ func (c *Catalog) Invalidate(kind realm.DocumentKind, r realm.Name) {
 			value.(*realmCache).clientsGeneration.Add(1)
 		}
 	case realm.KindResourceType, realm.KindPolicySet, realm.KindPolicy:
+		if value, ok := c.realms.Load(r); ok {
+			value.(*realmCache).policiesGeneration.Add(1)
+		}
 	case realm.KindWebhook, realm.KindLDAPDirectory, realm.KindEmailTemplate, realm.KindGroup, realm.KindRegistration, realm.KindIncarnation, realm.KindBootstrap, realm.KindVersion, realm.KindKeys, realm.KindRealmKeys, realm.KindBackup, realm.KindMigration, realm.KindACME, realm.KindChange: // these kinds are not cached
 	}
 }

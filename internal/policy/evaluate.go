@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -54,6 +55,21 @@ const (
 	TransactionAdvice = "TransactionConditionAdvice"
 )
 
+// Describe names the login that the advice asks for.
+func (a Advice) Describe() string {
+	switch a.Name {
+	case LevelAdvice:
+		return "authentication level " + a.Value
+	case JourneyAdvice:
+		return "the journey " + a.Value
+	case RealmAdvice:
+		return "a login in the realm " + a.Value
+	case TransactionAdvice:
+		return "a transaction"
+	}
+	return "a recent login"
+}
+
 const terminateSession = "terminateSession"
 
 // Decision is the combined result of the policies for one resource.
@@ -74,13 +90,16 @@ type Decision struct {
 type Effect struct {
 	Policy             *Policy
 	subject, condition truth
-	hasAdvice          bool
+	advices            []Advice
 }
 
 // EndsSession reports whether a policy demands that the caller ends the session.
 func (d Decision) EndsSession() bool {
 	return slices.Contains(d.Advices, Advice{Name: SessionAdvice, Value: terminateSession})
 }
+
+// ErrNoSet means that a realm has no policy set of the given name.
+var ErrNoSet = errors.New("no such policy set")
 
 // Set holds the active policies of one policy set. It is safe for concurrent use.
 type Set struct {
@@ -114,7 +133,7 @@ func NewSet(policies []*Policy) *Set {
 // Evaluate combines the policies that match a resource. For each action, a deny overrides an allow. An advice cancels
 // all actions, so that a step-up for one path overrides an allow for the whole site.
 func (s *Set) Evaluate(req *Request, resource urlmatch.Resource) Decision {
-	d := Decision{Actions: map[string]bool{}}
+	d := Decision{Actions: map[string]bool{}, Attributes: map[string][]string{}}
 	isBroken := false
 	for _, i := range s.index.Find(make([]int, 0, 8), resource) {
 		p := s.policies[i]
@@ -129,9 +148,10 @@ func (s *Set) Evaluate(req *Request, resource urlmatch.Resource) Decision {
 		d.Effects = append(d.Effects, effect)
 	}
 	if isBroken {
-		return Decision{Actions: map[string]bool{}, Effects: d.Effects}
+		clear(d.Attributes)
+		d.Advices = nil
 	}
-	if len(d.Advices) > 0 {
+	if isBroken || len(d.Advices) > 0 {
 		clear(d.Actions)
 		d.Approvals = nil
 	}
@@ -143,7 +163,7 @@ func (d *Decision) add(req *Request, effect *Effect) {
 	p := effect.Policy
 	r := p.condition(req)
 	effect.condition = r.truth
-	effect.hasAdvice = len(r.advices) > 0
+	effect.advices = r.advices
 	d.Advices = appendNew(d.Advices, r.advices)
 	d.Expires = earliest(d.Expires, r.changes)
 	applies := min(effect.subject, r.truth)
@@ -163,9 +183,6 @@ func (d *Decision) add(req *Request, effect *Effect) {
 				continue
 			}
 			values = req.Session.Attribute(a.Name)
-		}
-		if d.Attributes == nil {
-			d.Attributes = map[string][]string{}
 		}
 		d.Attributes[a.Name] = appendNew(append([]string{}, d.Attributes[a.Name]...), values)
 	}

@@ -69,8 +69,8 @@ func (e Effect) explain(v Verdict) (text string, isDeciding bool) {
 	switch {
 	case e.Policy.isBroken:
 		return "is invalid, and refuses everything", true
-	case e.hasAdvice:
-		return "requires another login", true
+	case len(e.advices) > 0:
+		return "requires " + e.advices[0].Describe(), true
 	case !isMentioned, !allows && applies == no:
 		return "", false
 	case !allows && applies == unknown:
@@ -81,6 +81,8 @@ func (e Effect) explain(v Verdict) (text string, isDeciding bool) {
 		return "allows " + v.Method, v.IsAllowed
 	case e.subject != yes:
 		return "is for other users", false
+	case e.condition == unknown:
+		return "has a condition that cannot be evaluated for this request", false
 	}
 	return "has a condition that does not hold", false
 }
