@@ -117,6 +117,10 @@ type Transaction struct {
 	// CompletedBy identifies the request that completed the transaction, so that a retry of that
 	// request gets the same result.
 	CompletedBy string `json:"by,omitempty"`
+	// Resource is the hash of the resource for which a policy has demanded the transaction, if one has. ClosedBy
+	// identifies the request that has used up the approval, or has dropped the transaction.
+	Resource string `json:"resource,omitempty"`
+	ClosedBy string `json:"closedBy,omitempty"`
 }
 
 const formatVersion = 1
