@@ -19,7 +19,7 @@ var (
 func (s *Server) recordDenial(r *api.Request, c *realm.Client, username string) {
 	s.recordRefusal(r, c, clientstatus.Refusal{Code: errUserNotAllowed.code, Reason: errUserNotAllowed.description})
 	if s.config.OnAccessDenied != nil {
-		s.config.OnAccessDenied(r, c.ID, username, c.AllowedGroups)
+		s.config.OnAccessDenied(r, c.ID, username, c.AllowedGroups.Refusal())
 	}
 }
 

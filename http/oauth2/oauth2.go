@@ -157,7 +157,7 @@ type Config struct {
 	// Access decides whether the user of an introspected token still has access.
 	Access *access.Cache
 	// OnAccessDenied, if not nil, is called for each user who is in none of a client's allowed groups.
-	OnAccessDenied func(r *api.Request, clientID, username string, allowed realm.AllowedGroups)
+	OnAccessDenied func(r *api.Request, clientID, username, reason string)
 	// OnAuthorized, if not nil, is called for each authorization code, approval of a device and password grant.
 	OnAuthorized func(r realm.Name, clientID, username, grantType string)
 	// LogIn runs the named journey, or the default one, with a username and a password, and creates no session.

@@ -30,8 +30,8 @@ func (s *Server) PreviewClaims(r *api.Request, c *realm.Client, found identity.I
 	if err != nil {
 		return preview, err
 	}
-	outcome, _ := access.Predict(&found, r.Settings, access.ClientRule(c), r.Now)
-	preview.Allowed = outcome == access.Allowed
+	decision, _ := access.Predict(&found, r.Settings, access.ClientRule(c), r.Now)
+	preview.Allowed = decision.Outcome == access.Allowed
 	g := grant.Grant{Realm: r.Realm, Client: c.ID, Username: found.Name, Scopes: preview.Scopes, AuthTime: r.Now, Binding: grant.Binding{UserID: u.id}}
 	err = tr.previewTokens(&preview, g, u)
 	return preview, err
