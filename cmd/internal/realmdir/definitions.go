@@ -46,6 +46,8 @@ type scopeState struct {
 	isIncomplete bool
 	// lacksSettings is true if some settings are invalid, and lacksJourney if some journey is.
 	lacksSettings, lacksJourney bool
+	// lacksPolicy is true if some authorization policy is invalid.
+	lacksPolicy bool
 	// sections holds the sections that its files have, even if empty.
 	sections map[string]bool
 }
@@ -177,6 +179,7 @@ func (d *Directory) keep(def definition) {
 	if state := d.scopes[scopeOf(def.Document)]; state != nil {
 		state.lacksSettings = state.lacksSettings || def.Kind == realm.KindSettings || def.Kind == realm.KindGlobal
 		state.lacksJourney = state.lacksJourney || def.Kind == realm.KindTree
+		state.lacksPolicy = state.lacksPolicy || def.Kind == realm.KindPolicy
 	}
 }
 
@@ -187,9 +190,16 @@ func (d *Directory) lacksSettings(name realm.Name) bool {
 	})
 }
 
+// isHeldBack reports whether a document is a policy of a realm that may have an invalid one. The realm's policies then
+// stay as they are, because leaving out a deny or a step-up would widen access.
+func (d *Directory) isHeldBack(document realm.Document) bool {
+	state := d.scopes[scopeOf(document)]
+	return document.Kind == realm.KindPolicy && state != nil && (state.lacksPolicy || state.isIncomplete)
+}
+
 // mayDelete reports whether a stored document is certainly not meant to be defined by an invalid file.
 func (d *Directory) mayDelete(stored realm.Document) bool {
 	state := d.scopes[scopeOf(stored)]
 	isUsedByJourneys := stored.Kind == realm.KindScript || stored.Kind == realm.KindEmailTemplate
-	return !d.kept[config.AddressOf(stored)] && (state == nil || !state.isIncomplete && (!state.lacksJourney || !isUsedByJourneys))
+	return !d.kept[config.AddressOf(stored)] && !d.isHeldBack(stored) && (state == nil || !state.isIncomplete && (!state.lacksJourney || !isUsedByJourneys))
 }

@@ -80,6 +80,7 @@ func (l *loader) desired() config.Desired {
 			desired.Realms = append(desired.Realms, realm.Name(d.ID))
 		}
 	}
+	desired.Documents = slices.DeleteFunc(desired.Documents, l.dir.isHeldBack)
 	closed := map[realm.Name]bool{}
 	desired.Documents = slices.DeleteFunc(desired.Documents, func(d realm.Document) bool {
 		grantsLogin := l.service.Kinds.Of(d.Kind).GrantsLogin
