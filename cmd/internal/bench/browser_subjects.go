@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"net/http"
+	"strings"
 )
 
 // LoginPageSubject returns a benchmark case that fetches the HTML login page, as a browser does.
@@ -24,18 +25,24 @@ func LoginPageSubject(s Server) Subject {
 // session cookie, as a reverse proxy does.
 func ForwardAuthSubject(s Server, user User) Subject {
 	return s.newSubject("forward-auth", func(ctx context.Context, r *connRing) (func(context.Context) error, error) {
-		_, token, err := recordLogin(ctx, r, s, user)
-		if err != nil {
-			return nil, err
-		}
-		req := request{method: http.MethodGet, path: s.Path + "/forward-auth", headers: "Cookie: iPlanetDirectoryPro=" + token +
-			"\r\nX-Forwarded-Method: GET\r\nX-Forwarded-Proto: http\r\nX-Forwarded-Host: app.example.com\r\nX-Forwarded-Uri: /\r\n"}
-		return func(ctx context.Context) error {
-			status, body, err := r.send(ctx, req)
-			if err == nil && status != http.StatusOK {
-				err = wrongResponseError("forward-auth", status, body)
-			}
-			return err
-		}, nil
+		return prepareForwardAuth(ctx, r, s, user, "", "http://app.example.com/")
 	})
+}
+
+// prepareForwardAuth logs the user in, and returns the operation that asks about page. query is the proxy's.
+func prepareForwardAuth(ctx context.Context, r *connRing, s Server, user User, query, page string) (func(context.Context) error, error) {
+	_, token, err := recordLogin(ctx, r, s, user)
+	if err != nil {
+		return nil, err
+	}
+	host, path, _ := strings.Cut(strings.TrimPrefix(page, "http://"), "/")
+	req := request{method: http.MethodGet, path: s.Path + "/forward-auth" + query, headers: "Cookie: iPlanetDirectoryPro=" + token +
+		"\r\nX-Forwarded-Method: GET\r\nX-Forwarded-Proto: http\r\nX-Forwarded-Host: " + host + "\r\nX-Forwarded-Uri: /" + path + "\r\n"}
+	return func(ctx context.Context) error {
+		status, body, err := r.send(ctx, req)
+		if err == nil && status != http.StatusOK {
+			err = wrongResponseError("forward-auth", status, body)
+		}
+		return err
+	}, nil
 }

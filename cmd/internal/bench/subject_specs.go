@@ -88,7 +88,7 @@ func subjectSpecs() []subjectSpec {
 		s.Concurrency = b.writeConcurrency
 		return s
 	}
-	return append([]subjectSpec{
+	return slices.Concat([]subjectSpec{
 		{
 			name: "echo", defaultSets: setStandalone | setExternal | setCluster | setStores, help: "the baseline: a request to the echo server",
 			build: func(b *subjectBuilder, _ *benchTarget, name string) Subject {
@@ -207,7 +207,7 @@ session write. Its rate is compared with fsync`},
 		{name: "held-validate", defaultSets: setManySessions, cpuBaseline: "validate", build: validate},
 		{name: "held-login-light", defaultSets: setManySessions, cpuBaseline: "login-light", build: loginLight},
 		{name: "held-login-argon2", defaultSets: setManySessions, cpuBaseline: "login-argon2", oneThread: true, build: login},
-	}, storeSubjectSpecs()...)
+	}, policySubjectSpecs(), storeSubjectSpecs())
 }
 
 // findSpec returns the spec of the named subject, or nil if there is none.
