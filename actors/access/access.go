@@ -7,6 +7,7 @@
 package access
 
 import (
+	"slices"
 	"time"
 
 	"sojourn/actors/account"
@@ -20,6 +21,8 @@ import (
 type Rule struct {
 	Groups realm.AllowedGroups
 	MFA    account.Requirement
+	// Paths holds the rules of a forward auth application that apply to the request.
+	Paths []*realm.PathRule
 	// Journey must be among a session's journeys. If HasLevel is set, Level is its lowest authentication
 	// level. Neither applies to a grant, whose session met them when the grant was issued.
 	Journey  string
@@ -65,7 +68,7 @@ const (
 	Replaced                   // the username now belongs to another account
 	Revoked                    // a change such as a new password has revoked the session or grant
 	MissingRole                // the user does not have the rule's role
-	NotInGroup                 // the user is in none of the rule's groups
+	NotInGroup                 // the user is in none of the groups of the rule, or of Decision.Path
 
 	NeedsFreshLogin // the user must authenticate again despite the session
 	NeedsJourney    // the session has not completed Decision.Journey
@@ -83,11 +86,21 @@ type Decision struct {
 	Outcome Outcome
 	// Role is the user's role, if the rule asks for one and access is allowed.
 	Role realm.Role
+	// Path is the one of Rule.Paths that refuses the user, if any.
+	Path *realm.PathRule
 	// Journey, MFA and Progress describe the login that the outcome needs. MFA is zero if no factor is
 	// missing. Progress belongs in the Marker of that login.
 	Journey  string
 	MFA      account.Requirement
 	Progress Progress
+}
+
+// Refusal explains the outcome NotInGroup to administrators, given the rule that was checked.
+func (d Decision) Refusal(rule Rule) string {
+	if d.Path != nil {
+		return d.Path.Refusal()
+	}
+	return rule.Groups.Refusal()
 }
 
 // Decide checks the account's state, the role, the login, the groups and the factors, in that order.
@@ -107,6 +120,11 @@ func Decide(req *Request, user *identity.Identity) Decision {
 	isSameUser := d.Outcome == Allowed || d.Outcome == NeedsMFA // any other login may change the user or the groups
 	if isSameUser && len(req.Rule.Groups) > 0 && !req.Rule.Groups.Allows(user.GroupsAndDNs()) {
 		return Decision{Outcome: NotInGroup}
+	}
+	for _, path := range req.Rule.Paths {
+		if path.Deny || isSameUser && !path.AllowedGroups.Allows(user.GroupsAndDNs()) {
+			return Decision{Outcome: NotInGroup, Path: path}
+		}
 	}
 	if d.Outcome != Allowed {
 		return d
@@ -133,7 +151,7 @@ func (req *Request) role(user *identity.Identity) realm.Role {
 // login can be older than the policy, or than its user's role, group or authenticator.
 func (req *Request) missingMFA(user *identity.Identity) account.Requirement {
 	need := req.Rule.MFA
-	need.MFA = need.MFA || account.PolicyRequiresMFA(req.Settings, *user)
+	need.MFA = need.MFA || account.PolicyRequiresMFA(req.Settings, *user) || slices.ContainsFunc(req.Rule.Paths, func(p *realm.PathRule) bool { return p.RequireMFA })
 	need.Enrolled = need.Enrolled || req.Settings.MFA.Mode == realm.MFAEnrolled
 	isTrivial := need == account.Requirement{} || need == account.Requirement{Enrolled: true} && !account.HasSecondFactor(*user) // saves parsing the methods
 	if isTrivial || req.MethodsUnknown || account.CheckLogin(req.Settings, *user, req.methods(user), need) == account.Satisfied {
@@ -154,7 +172,7 @@ func (req *Request) methods(user *identity.Identity) account.Methods {
 func (req *Request) dependsOnAccount() bool {
 	rule := &req.Rule
 	policy := &req.Settings.MFA
-	return len(rule.Groups) > 0 || rule.MFA != account.Requirement{} || rule.Role > realm.User || rule.RefusesLocked ||
+	return len(rule.Groups) > 0 || len(rule.Paths) > 0 || rule.MFA != account.Requirement{} || rule.Role > realm.User || rule.RefusesLocked ||
 		policy.IsRequiredForAnyUser() || policy.Mode == realm.MFAEnrolled ||
 		req.Session == nil || isLDAPSession(req.Session) || req.Session.Properties[session.PropertyAccount] == ""
 }

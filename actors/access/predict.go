@@ -9,9 +9,9 @@ import (
 	"sojourn/internal/users/identity"
 )
 
-// Predict returns the outcome for a user who logs in now, through the rule's journey and with every factor that is
+// Predict returns the decision for a user who logs in now, through the rule's journey and with every factor that is
 // required. needsMFA is true if a password would not be enough.
-func Predict(user *identity.Identity, settings *realm.Settings, rule Rule, now time.Time) (outcome Outcome, needsMFA bool) {
+func Predict(user *identity.Identity, settings *realm.Settings, rule Rule, now time.Time) (d Decision, needsMFA bool) {
 	sess := session.Session{
 		Trees:      []string{rule.Journey},
 		Properties: map[string]string{session.PropertyMethods: account.Methods{}.With(account.Password, now).String()},
@@ -19,5 +19,5 @@ func Predict(user *identity.Identity, settings *realm.Settings, rule Rule, now t
 	req := Request{Session: &sess, Settings: settings, Rule: rule, Now: now}
 	needsMFA = Decide(&req, user).Outcome == NeedsMFA
 	req.MethodsUnknown = true
-	return Decide(&req, user).Outcome, needsMFA
+	return Decide(&req, user), needsMFA
 }

@@ -16,9 +16,10 @@ func (c *Client) UserTimeline(ctx context.Context, realm, name string, limit int
 	return fetchResults[logbook.Event](ctx, c, request{method: http.MethodGet, path: realmPath(realm) + "/realm-config/sojourn/timeline", query: query})
 }
 
-// UserAccess reports whether a user can open the OAuth clients whose ID or name contains search.
-func (c *Client) UserAccess(ctx context.Context, realm, name, search string) (wire.AccessList, error) {
+// UserAccess reports whether a user can open the applications that a query selects.
+func (c *Client) UserAccess(ctx context.Context, realm, name string, q wire.AccessQuery) (wire.AccessList, error) {
+	query := url.Values{"application": {q.Application}, "method": {q.Method}, "policySet": {q.PolicySet}}
 	return doJSON[wire.AccessList](ctx, c, request{
-		method: http.MethodGet, path: userPath(realm, name) + "/access", query: url.Values{"application": {search}}, version: usersVersion, admin: true,
+		method: http.MethodGet, path: userPath(realm, name) + "/access", query: query, version: usersVersion, admin: true,
 	})
 }

@@ -1,6 +1,7 @@
 package forwardauth
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -8,55 +9,54 @@ import (
 
 	"sojourn/actors/access"
 	"sojourn/actors/journey"
-	"sojourn/cts/session"
-	"sojourn/http/api"
 	"sojourn/internal/realm"
+	"sojourn/internal/users/identity"
 )
 
-// decide returns the access decision, and the result of listGroups if a custom header needs it.
-func (g *Guard) decide(ctx context.Context, req *access.Request) (d access.Decision, groups string, err error) {
-	if !slices.ContainsFunc(req.Settings.ForwardHeaders, func(m realm.AttributeMapping) bool { return mapsGroups(m, *req.Session, req.Settings) }) {
-		d, err = g.Access.Decide(ctx, req)
-		return d, "", err
+// decide returns the access decision, and also the account if needsAccount is true or a custom header has its groups.
+func (g *Guard) decide(ctx context.Context, req *access.Request, needsAccount bool) (d access.Decision, user identity.Identity, err error) {
+	if needsAccount || slices.ContainsFunc(req.Settings.ForwardHeaders, func(m realm.AttributeMapping) bool { return mapsGroups(m, *req.Session, req.Settings) }) {
+		return g.Access.Check(ctx, req)
 	}
-	d, user, err := g.Access.Check(ctx, req)
-	return d, listGroups(user), err
+	d, err = g.Access.Decide(ctx, req)
+	return d, user, err
 }
 
-// refuse responds to a decision other than access.Allowed. settings are those of the session's realm.
-func (g *Guard) refuse(r *api.Request, orig originalRequest, sess session.Session, settings *realm.Settings, d access.Decision) error {
-	parameters := orig.loginParameters()
+// refuse responds to a decision about a rule other than access.Allowed.
+func (g *Guard) refuse(v *visitor, rule access.Rule, d access.Decision) error {
+	parameters := v.orig.loginParameters()
 	switch d.Outcome {
 	case access.NotInGroup:
-		g.denyAccess(r, orig, sess, settings)
+		g.denyAccess(v, d.Refusal(rule))
 		return nil
 	case access.NeedsJourney, access.NeedsLevel:
 	case access.NeedsMFA:
-		root, err := r.RealmSettings(realm.Root)
+		root, err := v.RealmSettings(realm.Root)
 		if err != nil {
 			return err
 		}
-		parameters = url.Values{"realm": {string(sess.Principal.Realm)}, journey.ParameterRequireMFA: {journey.RequireMFAValue(d.MFA)}}
-		if root.LoginPage != "" || settings.LoginPage != "" { // a custom page may ignore requireMfa and send the user straight back
+		parameters = url.Values{"realm": {string(v.sess.Principal.Realm)}, journey.ParameterRequireMFA: {journey.RequireMFAValue(d.MFA)}}
+		if root.LoginPage != "" || v.settings.LoginPage != "" { // a custom page may ignore requireMfa and send the user straight back
 			parameters.Set("ForceAuth", "true")
 		}
 	default: // the session is void, but still exists, so the login page would accept it
-		parameters.Set("realm", string(sess.Principal.Realm))
+		parameters.Set("realm", string(v.sess.Principal.Realm))
 		parameters.Set("ForceAuth", "true")
 	}
-	requireLogin(r, orig, parameters)
+	requireLogin(v.Request, v.orig, parameters)
 	return nil
 }
 
-// denyAccess responds with 403 to a user who is in none of the allowed groups. A browser's page
-// navigation also gets a page. settings are those of the session's realm.
-func (g *Guard) denyAccess(r *api.Request, orig originalRequest, sess session.Session, settings *realm.Settings) {
-	r.Realm, r.Settings = sess.Principal.Realm, settings
-	g.OnAccessDenied(r, orig.host(), sess.Principal.Username, orig.groups)
-	if orig.nginx || !orig.isPageNavigation(r.HTTP.Header) { // nginx discards the body
-		r.Writer.WriteHeader(http.StatusForbidden)
+// denyAccess records a refusal, and responds with 403. A browser's page navigation also gets a page.
+func (g *Guard) denyAccess(v *visitor, reason string) {
+	v.Realm = v.sess.Principal.Realm
+	v.Settings = v.settings
+	host := cmp.Or(v.orig.app.Host(), v.orig.host())
+	g.OnAccessDenied(v.Request, host, v.sess.Principal.Username, reason)
+	if v.orig.nginx || !v.orig.isPageNavigation(v.HTTP.Header) { // nginx discards the body
+		v.Writer.WriteHeader(http.StatusForbidden)
 		return
 	}
-	logoutURL := siteURL(r, settings) + r.Base + "/XUI/logout?" + url.Values{"realm": {string(r.Realm)}, "goto": {orig.url}}.Encode()
-	g.ShowAccessDenied(r, orig.host(), sess.Principal.Username, logoutURL)
+	logoutURL := siteURL(v.Request, v.settings) + v.Base + "/XUI/logout?" + url.Values{"realm": {string(v.Realm)}, "goto": {v.orig.url}}.Encode()
+	g.ShowAccessDenied(v.Request, host, v.sess.Principal.Username, logoutURL)
 }

@@ -9,14 +9,13 @@ import (
 	"sojourn/actors/account"
 	"sojourn/cts/session"
 	"sojourn/http/api"
-	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
 
 func TestGroupRule(t *testing.T) {
 	s := newFixture(t)
 	guard, denials := s.guard(), 0
-	guard.OnAccessDenied = func(*api.Request, string, string, realm.AllowedGroups) { denials++ }
+	guard.OnAccessDenied = func(*api.Request, string, string, string) { denials++ }
 	guard.ShowAccessDenied = func(r *api.Request, _, _, _ string) { r.Writer.WriteHeader(http.StatusForbidden) }
 	s.http = s.MountPage(api.AllRealms, guard.Serve)
 	s.Users.All["/alpha"] = map[string]identity.Identity{"ann": {Realm: "/alpha", Name: "ann", Attributes: map[string][]string{"isMemberOf": {"staff", ""}}}}

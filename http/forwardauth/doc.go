@@ -12,4 +12,7 @@
 // names a stored application that has them, as in "?realm=/&application=wiki". Envoy
 // forwards the application's query, so its requirements precede the original path instead:
 // "/forward-auth/envoy;realm=root;acr=2/...".
+//
+// An application's path rules add to the access decision, and the policy set in "?realm=/&policySet=NAME" or in the
+// application is evaluated after it. Both need the original method and URL, and refuse a request without them.
 package forwardauth

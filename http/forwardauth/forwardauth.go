@@ -16,7 +16,10 @@ import (
 	"sojourn/actors/journey"
 	"sojourn/cts/session"
 	"sojourn/http/api"
+	"sojourn/internal/policy"
 	"sojourn/internal/realm"
+	"sojourn/internal/urlmatch"
+	"sojourn/internal/users/identity"
 )
 
 // Constant header values that all responses share. This is safe because net/http only reads them.
@@ -30,9 +33,12 @@ var (
 // Guard serves forward auth requests from reverse proxies. Its exported fields are required.
 type Guard struct {
 	// Access decides whether a session may use the application.
-	Access *access.Cache
-	// OnAccessDenied is called for each request whose user is in none of the allowed groups.
-	OnAccessDenied func(r *api.Request, host, username string, allowed realm.AllowedGroups)
+	Access   *access.Cache
+	Policies access.Policies
+	// EndSession ends a session that a policy finds too old.
+	EndSession func(*api.Request, session.Session) error
+	// OnAccessDenied is called for each request whose user is refused, with the reason for administrators.
+	OnAccessDenied func(r *api.Request, host, username, reason string)
 	// ShowAccessDenied renders the 403 page for such a user, with a link to logoutURL.
 	ShowAccessDenied func(r *api.Request, host, username, logoutURL string)
 
@@ -55,7 +61,7 @@ func (g *Guard) Serve(r *api.Request, routeErr error) {
 		return
 	}
 	if orig.invalid != "" {
-		const message = "the forward auth URL has an invalid parameter: use realm, acr, requireMfa, and either group or application, and correct the proxy's configuration"
+		const message = "the forward auth URL has an invalid parameter: use realm, acr, requireMfa, policySet, allowAmbiguousPaths, and either group or application, and correct the proxy's configuration"
 		r.Logger().LogAttrs(r.Context(), r.WarnLevel(), message, slog.String("parameter", parameterName(orig.invalid)), slog.String("application", orig.host()))
 		r.WriteError(api.BadRequest("The forward auth URL has an invalid parameter: " + parameterName(orig.invalid)))
 		return
@@ -77,20 +83,38 @@ func (g *Guard) Serve(r *api.Request, routeErr error) {
 	}
 }
 
-// serveSession responds with 200 and the user's identity headers if the access decision allows it.
+// serveSession responds with 200 and the user's identity headers if the access decision and then the policies allow it.
 func (g *Guard) serveSession(r *api.Request, orig originalRequest, sess session.Session) error {
 	settings, err := r.RealmSettings(sess.Principal.Realm)
 	if err != nil {
 		return err
 	}
-	d, groups, err := g.decide(r.Context(), &access.Request{Session: &sess, Settings: settings, Rule: orig.accessRule(), Now: r.Now})
+	v := &visitor{Request: r, orig: orig, sess: sess, settings: settings}
+	sets, needsAccount, err := g.loadPolicySets(v)
+	if err != nil {
+		return err
+	}
+	rule := orig.accessRule()
+	var visit urlmatch.Visit
+	if len(sets) > 0 || orig.app.DependsOnPath() {
+		if visit, err = orig.visit(r.HTTP.Header); err != nil {
+			g.denyAccess(v, err.Error())
+			return nil
+		}
+		rule.Paths = orig.app.RulesFor(visit)
+	}
+	d, user, err := g.decide(r.Context(), &access.Request{Session: &sess, Settings: settings, Rule: rule, Now: r.Now}, needsAccount)
 	if err != nil {
 		return err
 	}
 	if d.Outcome != access.Allowed {
-		return g.refuse(r, orig, sess, settings, d)
+		return g.refuse(v, rule, d)
 	}
-	setIdentityHeaders(r, sess, settings, groups)
+	attributes, isAllowed, err := g.enforce(v, sets, visit, user)
+	if !isAllowed {
+		return err
+	}
+	setIdentityHeaders(r, sess, settings, user, attributes)
 	if orig.realm == "" && g.mixesRealms(sess.Principal.Realm) {
 		r.WarnOnce("forward auth of all realms", "forward auth accepts users of all realms, so applications may confuse users with the same name: add ?realm=/ or another realm to the URL in the proxy's configuration")
 	}
@@ -107,8 +131,11 @@ func (orig originalRequest) loginParameters() url.Values {
 		parameters.Set("realm", orig.realm)
 	}
 	if orig.acr != "" {
-		parameters.Set("authIndexType", "composite_advice")
-		parameters.Set("authIndexValue", compositeAdvice(orig.acr))
+		advice := policy.Advice{Name: policy.JourneyAdvice, Value: orig.acr}
+		if orig.accessRule().HasLevel {
+			advice.Name = policy.LevelAdvice
+		}
+		addAdvice(parameters, advice)
 	}
 	if value := journey.RequireMFAValue(orig.mfa); value != "" && len(orig.groups) == 0 { // nobody should enroll a factor only to be refused
 		parameters.Set(journey.ParameterRequireMFA, value)
@@ -126,15 +153,19 @@ func (g *Guard) mixesRealms(userRealm realm.Name) bool {
 // setIdentityHeaders sets the response headers that the proxy passes to the application: the
 // username, the realm, the realm's custom headers, and the request's cookies without Sojourn's own.
 // Empty headers are sent too, because some proxies would otherwise pass on a value forged by the
-// client. groups is the result of listGroups.
-func setIdentityHeaders(r *api.Request, sess session.Session, settings *realm.Settings, groups string) {
+// client. attributes are those of the policies that have allowed the request.
+func setIdentityHeaders(r *api.Request, sess session.Session, settings *realm.Settings, user identity.Identity, attributes map[string][]string) {
 	h := r.Writer.Header()
 	h["Remote-User"] = []string{escapeHeaderValue(sess.Principal.Username)}
 	h["Remote-Realm"] = []string{escapeHeaderValue(string(sess.Principal.Realm))}
 	h["Cookie"] = []string{r.CookiesWithoutCredentials()}
 	for _, m := range settings.ForwardHeaders {
+		if values, isSet := attributes[m.Attribute]; isSet {
+			h[http.CanonicalHeaderKey(m.Property)] = []string{joinHeaderValues(values)}
+			continue
+		}
 		if mapsGroups(m, sess, settings) {
-			h[http.CanonicalHeaderKey(m.Property)] = []string{groups}
+			h[http.CanonicalHeaderKey(m.Property)] = []string{listGroups(user)}
 			continue
 		}
 		value := trustedProperty(sess, settings, m.Attribute)
@@ -254,14 +285,10 @@ func isLoopbackHost(host string) bool {
 	return host == "localhost" || err == nil && addr.IsLoopback()
 }
 
-// compositeAdvice returns the XML with which PingAM's agents request a login. A numeric acr
-// requests an authentication level, and any other value requests the journey of that name.
-func compositeAdvice(acr string) string {
-	name := "AuthenticateToServiceConditionAdvice"
-	if _, err := strconv.Atoi(acr); err == nil {
-		name = "AuthLevelConditionAdvice"
-	}
+// addAdvice adds the parameters with which PingAM's agents request a login that satisfies an advice.
+func addAdvice(parameters url.Values, advice policy.Advice) {
 	var value strings.Builder
-	_ = xml.EscapeText(&value, []byte(acr))
-	return `<Advices><AttributeValuePair><Attribute name="` + name + `"/><Value>` + value.String() + `</Value></AttributeValuePair></Advices>`
+	_ = xml.EscapeText(&value, []byte(advice.Value))
+	parameters.Set("authIndexType", "composite_advice")
+	parameters.Set("authIndexValue", `<Advices><AttributeValuePair><Attribute name="`+advice.Name+`"/><Value>`+value.String()+`</Value></AttributeValuePair></Advices>`)
 }

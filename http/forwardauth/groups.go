@@ -14,16 +14,22 @@ func mapsGroups(m realm.AttributeMapping, sess session.Session, settings *realm.
 	return m.Attribute == "groups" && trustedProperty(sess, settings, m.Attribute) == ""
 }
 
-// listGroups returns the user's groups as a comma-separated header value, in which a comma
-// within a name is percent-encoded. For a user who is in no group, it returns the attribute "groups",
+// listGroups returns the user's groups as a header value.
+// For a user who is in no group, it returns the attribute "groups",
 // as release 0.3.0 did.
 func listGroups(user identity.Identity) string {
 	groups := user.Groups()
 	if len(groups) == 0 {
 		return escapeHeaderValue(strings.Join(user.Attributes["groups"], ","))
 	}
-	for n, group := range groups {
-		groups[n] = strings.ReplaceAll(escapeHeaderValue(group), ",", "%2C")
+	return joinHeaderValues(groups)
+}
+
+// joinHeaderValues returns a comma-separated header value, in which a comma within an element is percent-encoded.
+func joinHeaderValues(values []string) string {
+	escaped := make([]string, len(values))
+	for i, value := range values {
+		escaped[i] = strings.ReplaceAll(escapeHeaderValue(value), ",", "%2C")
 	}
-	return strings.Join(groups, ",")
+	return strings.Join(escaped, ",")
 }

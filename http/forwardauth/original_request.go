@@ -18,6 +18,7 @@ type originalRequest struct {
 
 	method string
 	url    string // absolute URL, or empty if the proxy sent none
+	target string // the path and query of url, if the proxy sent them separately
 	nginx  bool   // nginx's auth_request cannot pass on redirects
 	envoy  bool   // with Envoy, the query string belongs to the application
 }
@@ -33,10 +34,11 @@ func parseOriginalRequest(r *http.Request, q api.Query) (originalRequest, bool) 
 	switch proxyType {
 	case "":
 		orig.method = cmp.Or(h.Get("X-Forwarded-Method"), http.MethodGet)
-		orig.url = absoluteURL(h.Get("X-Forwarded-Proto"), h.Get("X-Forwarded-Host"), h.Get("X-Forwarded-Uri"))
+		orig.target = h.Get("X-Forwarded-Uri")
+		orig.url = absoluteURL(h.Get("X-Forwarded-Proto"), h.Get("X-Forwarded-Host"), orig.target)
 		// Caddy appends the visitor's query to a URL that has none. That excuses only a query without
 		// any requirement, because a visitor can also imitate the proxy's query.
-		if _, visitors, _ := strings.Cut(h.Get("X-Forwarded-Uri"), "?"); visitors == string(q) && !orig.hasRequirement {
+		if _, visitors, _ := strings.Cut(orig.target, "?"); visitors == string(q) && !orig.hasRequirement {
 			orig.invalid = ""
 		}
 		return orig, requirements == ""
@@ -53,7 +55,7 @@ func parseOriginalRequest(r *http.Request, q api.Query) (originalRequest, bool) 
 		if r.URL.RawQuery != "" {
 			uri += "?" + r.URL.RawQuery
 		}
-		orig = originalRequest{rule: parseRule(api.Query(query)), method: r.Method, url: absoluteURL(h.Get("X-Forwarded-Proto"), r.Host, uri), envoy: true}
+		orig = originalRequest{rule: parseRule(api.Query(query)), method: r.Method, url: absoluteURL(h.Get("X-Forwarded-Proto"), r.Host, uri), target: uri, envoy: true}
 		return orig, err == nil
 	}
 	return originalRequest{}, false

@@ -22,6 +22,10 @@ type rule struct {
 	mfa        account.Requirement
 	// application is the ID of a stored application, whose requirements addApplication adds.
 	application string
+	app         realm.ForwardAuthApp
+	// policySet must allow the request.
+	policySet            string
+	allowsAmbiguousPaths bool
 
 	// invalid is a parameter that is no requirement. Ignoring it could admit users whom the operator wants
 	// to keep out. hasRequirement is true if another parameter is valid.
@@ -29,7 +33,10 @@ type rule struct {
 	hasRequirement bool
 }
 
-const parameterApplication = "application"
+const (
+	parameterApplication = "application"
+	parameterPolicySet   = "policySet"
+)
 
 // parseRule reads a rule. If it has groups but no realm, they are those of the top-level realm, because
 // any realm can have a group of the same name.
@@ -49,6 +56,10 @@ func parseRule(q api.Query) (r rule) {
 		case name == parameterApplication && value != "" && (r.application == "" || r.application == value):
 			r.application = value
 			continue // it counts only together with a realm, because visitors' queries often have this name
+		case name == parameterPolicySet && value != "" && (r.policySet == "" || r.policySet == value):
+			r.policySet = value
+		case name == "allowAmbiguousPaths" && value == "true":
+			r.allowsAmbiguousPaths = true
 		case name == "group":
 			r.groups = append(r.groups, value)
 		case name == journey.ParameterRequireMFA && (value == journey.RequireMFA || value == journey.RequireEnrolled || value == "false"):
@@ -63,6 +74,9 @@ func parseRule(q api.Query) (r rule) {
 	if r.application != "" && (r.realm == "" || len(r.groups) > 0) {
 		r.application = ""
 		r.invalid = parameterApplication
+	}
+	if r.policySet != "" && r.realm == "" {
+		r.invalid = parameterPolicySet
 	}
 	if len(r.groups) > 0 {
 		r.realm = cmp.Or(r.realm, string(realm.Root))
@@ -90,6 +104,7 @@ func (r *rule) addApplication(req *api.Request) error {
 		req.Logger().LogAttrs(req.Context(), req.WarnLevel(), message, slog.String("application", api.Shorten(r.application)))
 		return api.Error{Status: http.StatusForbidden, Message: "The forward auth application does not exist"}
 	}
+	r.app = app
 	r.groups = app.AllowedGroups
 	r.mfa.MFA = r.mfa.MFA || app.RequireMFA
 	return nil

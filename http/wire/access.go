@@ -1,5 +1,7 @@
 package wire
 
+import "slices"
+
 // MaxAccessChecks limits the applications in an AccessList.
 const MaxAccessChecks = 10
 
@@ -11,11 +13,26 @@ type AccessList struct {
 	LacksMethod bool `json:"lacksMethod,omitempty"`
 }
 
-// Access is the access decision for one OAuth client.
+// AccessQuery selects the applications of an AccessList.
+type AccessQuery struct {
+	// Application is a part of an ID or name, or the URL of a page behind forward auth.
+	Application string
+	// Method and PolicySet apply only to a URL. The defaults are GET, and the applications on the URL's host.
+	Method, PolicySet string
+}
+
+// Access is the access decision for one application.
 type Access struct {
 	ID      string `json:"_id"`
 	Name    string `json:"name"`
 	Allowed bool   `json:"allowed"`
 	// Reason says why access is refused, or what the login must include.
 	Reason string `json:"reason,omitempty"`
+	// DependsOnPage is true if the application has rules or policies, and the check was not about one of its URLs.
+	DependsOnPage bool `json:"dependsOnPage,omitempty"`
+}
+
+// HasPages reports whether access to one of the applications depends on the page.
+func (l AccessList) HasPages() bool {
+	return slices.ContainsFunc(l.Applications, func(a Access) bool { return a.DependsOnPage })
 }

@@ -18,6 +18,12 @@ func (a AllowedGroups) Allows(groups []string) bool {
 	})
 }
 
+const invalidGroupName = "has a name that is empty, or starts or ends with a space"
+
+func (a AllowedGroups) hasInvalidName() bool {
+	return slices.ContainsFunc(a, func(name string) bool { return name == "" || strings.TrimSpace(name) != name })
+}
+
 // Filter returns those of the groups that a allows. The result is never nil, so that it encodes as a list.
 func (a AllowedGroups) Filter(groups []string) []string {
 	return slices.DeleteFunc(append([]string{}, groups...), func(group string) bool { return !a.Allows([]string{group}) })

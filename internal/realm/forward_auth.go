@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"unicode"
+
+	"sojourn/internal/urlmatch"
 )
 
 // ForwardAuthApp is an application that a reverse proxy protects with forward auth. Its JSON is the body of a
@@ -21,6 +24,14 @@ type ForwardAuthApp struct {
 	URL           string        `json:"url"`
 	AllowedGroups AllowedGroups `json:"allowedGroups,omitempty"`
 	RequireMFA    bool          `json:"requireMfa,omitempty"`
+	Rules         []PathRule    `json:"rules,omitempty"`
+	// PolicySet, if set, must also allow each request.
+	PolicySet string `json:"policySet,omitempty"`
+	// AllowAmbiguousPaths accepts the paths of urlmatch.ErrAmbiguous although there are rules or a policy set.
+	AllowAmbiguousPaths bool `json:"allowAmbiguousPaths,omitempty"`
+
+	origin string
+	paths  urlmatch.Index // of Rules
 }
 
 const maxForwardAuthNameBytes = 100
@@ -44,11 +55,27 @@ func DecodeForwardAuthApp(id string, body []byte) (ForwardAuthApp, error) {
 		return invalid("name", "must be one line of at most 100 bytes")
 	case app.Host() == "":
 		return invalid("url", "must be a web URL with an ASCII host name, such as https://wiki.example.com")
-	case slices.ContainsFunc(app.AllowedGroups, func(name string) bool { return name == "" || strings.TrimSpace(name) != name }):
-		return invalid("allowedGroups", "has a name that is empty, or starts or ends with a space")
+	case app.AllowedGroups.hasInvalidName():
+		return invalid("allowedGroups", invalidGroupName)
 	}
+	for i := range app.Rules {
+		patterns, field, err := app.Rules[i].compile()
+		if err != nil {
+			return invalid(fmt.Sprintf("rules.%d.%s", i, field), err.Error())
+		}
+		for _, pattern := range patterns {
+			app.paths.Add(pattern, i)
+		}
+	}
+	app.origin = WebOrigin(app.URL)
 	return app, nil
 }
+
+// Origin returns the scheme, host and port of a decoded application.
+func (a ForwardAuthApp) Origin() string { return a.origin }
+
+// DependsOnPath reports whether access to the application depends on a request's path and method.
+func (a ForwardAuthApp) DependsOnPath() bool { return len(a.Rules) > 0 || a.PolicySet != "" }
 
 // DisplayName returns the name that users see.
 func (a ForwardAuthApp) DisplayName() string { return cmp.Or(a.Name, a.ID) }
@@ -102,15 +129,24 @@ func (all ForwardAuthApps) contains(target string) bool {
 	return len(all.origins) > 0 && all.origins[originOf(target)]
 }
 
-// AsClients describes the applications as OAuth clients with the same access rules, sorted by ID, for the lists that
-// show both kinds. No request can authenticate as such a client.
+// Sorted returns the applications in the order of their IDs.
+func (all ForwardAuthApps) Sorted() []ForwardAuthApp {
+	return slices.SortedFunc(maps.Values(all.byID), func(a, b ForwardAuthApp) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+// AsClients returns the result of AsClient for each application, sorted by ID.
 func (all ForwardAuthApps) AsClients() (clients []*Client) {
-	for _, id := range slices.Sorted(maps.Keys(all.byID)) {
-		app := all.byID[id]
-		clients = append(clients, &Client{
-			ID: id, ForwardAuth: true, Name: map[string]string{"": app.DisplayName()}, HomeURL: map[string]string{"": app.URL},
-			AllowedGroups: app.AllowedGroups, RequireMFA: app.RequireMFA,
-		})
+	for _, app := range all.Sorted() {
+		clients = append(clients, app.AsClient())
 	}
 	return clients
+}
+
+// AsClient describes the application as an OAuth client with the same groups and MFA requirement, for the lists that
+// show both kinds. No request can authenticate as such a client.
+func (a ForwardAuthApp) AsClient() *Client {
+	return &Client{
+		ID: a.ID, ForwardAuth: true, Name: map[string]string{"": a.DisplayName()}, HomeURL: map[string]string{"": a.URL},
+		AllowedGroups: a.AllowedGroups, RequireMFA: a.RequireMFA,
+	}
 }

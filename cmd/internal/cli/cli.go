@@ -62,7 +62,7 @@ To try it, run "sojourn serve --dev". To set up a real server, run "sojourn init
 Administrative commands connect to a running server. On the server's machine, pass its
 configuration file with --config. Elsewhere, run "sojourn login --server URL" first.`,
 	},
-		newInitCommand(env), newServeCommand(env), newDoctorCommand(env), newLDAPCommand(env), newLoginCommand(env), newLogoutCommand(env), newUsersCommand(env), newGroupsCommand(env), newClientsCommand(env), newForwardAuthCommand(env), newSignInMethodsCommand(env), newMFACommand(env), newProvidersCommand(env), newEmailsCommand(env), newWebhooksCommand(env), newAgentsCommand(env), newJourneysCommand(env), newScriptsCommand(env), newSessionsCommand(env), newRealmsCommand(env), newMembersCommand(env), newStandbyCommand(env), newLoginsCommand(env), newChangesCommand(env), newJobsCommand(env),
+		newInitCommand(env), newServeCommand(env), newDoctorCommand(env), newLDAPCommand(env), newLoginCommand(env), newLogoutCommand(env), newUsersCommand(env), newGroupsCommand(env), newClientsCommand(env), newForwardAuthCommand(env), newPoliciesCommand(env), newSignInMethodsCommand(env), newMFACommand(env), newProvidersCommand(env), newEmailsCommand(env), newWebhooksCommand(env), newAgentsCommand(env), newJourneysCommand(env), newScriptsCommand(env), newSessionsCommand(env), newRealmsCommand(env), newMembersCommand(env), newStandbyCommand(env), newLoginsCommand(env), newChangesCommand(env), newJobsCommand(env),
 		newBackupCommand(env), newRestoreCommand(env), newNewClusterCommand(env), newKeysCommand(env), newConfigCommand(env, newReferenceCommand(env, newRootCommand)), bench.Command(env), chaos.Command(env), newCompletionCommand(env), newVersionCommand(env),
 	)
 	root.SetIn(env.Stdin)

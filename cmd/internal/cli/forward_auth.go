@@ -20,6 +20,7 @@ func newForwardAuthCommand(env Env) *cobra.Command {
 	cmd := &cobra.Command{Use: "forward-auth", Short: "Manage the applications that a reverse proxy protects"}
 	member := command.AddRealmFlags(env, cmd)
 	return command.Group(cmd, newForwardAuthListCommand(env, member), newForwardAuthSetCommand(env, member),
+		newForwardAuthRulesCommand(env, member), newForwardAuthSetRuleCommand(env, member), newForwardAuthRemoveRuleCommand(env, member),
 		newForwardAuthConfigCommand(env, member), newForwardAuthRemoveCommand(env, member))
 }
 
@@ -43,8 +44,8 @@ func newForwardAuthListCommand(env Env, member *command.Member) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("list the forward auth applications of realm %s: %w", realmPath, err)
 			}
-			return command.WriteList(env, *asJSON, apps, []string{"ID", "URL", "GROUPS", "MFA"}, func(app wire.ForwardAuthApp) []string {
-				return []string{app.ID, app.URL, quoteGroups(app.AllowedGroups), strconv.FormatBool(app.RequireMFA)}
+			return command.WriteList(env, *asJSON, apps, []string{"ID", "URL", "GROUPS", "MFA", "RULES", "POLICY SET"}, func(app wire.ForwardAuthApp) []string {
+				return []string{app.ID, app.URL, quoteGroups(app.AllowedGroups), strconv.FormatBool(app.RequireMFA), strconv.Itoa(len(app.Rules)), app.PolicySet}
 			})
 		})
 	}
@@ -64,6 +65,8 @@ list of applications. "sojourn forward-auth config" prints the proxy's configura
 	groups := fs.StringArray("group", nil, "allow only members of the group with this `name`; repeatable")
 	allUsers := fs.Bool("all-users", false, "allow every user of the realm, as is the default for a new application")
 	requireMFA := fs.Bool("require-mfa", false, "require a login with two factors; --require-mfa=false removes the requirement")
+	policySet := fs.String("policy-set", "", "`name` of a policy set that must also allow each request; an empty name removes it")
+	allowAmbiguous := fs.Bool("allow-ambiguous-paths", false, "accept paths such as /a%2Fb or /a;b although the application has rules or a policy set")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *allUsers && len(*groups) > 0 {
 			return command.UsageErrorf("pass either --group or --all-users")
@@ -77,6 +80,12 @@ list of applications. "sojourn forward-auth config" prints the proxy's configura
 			}
 			if fs.Changed("require-mfa") {
 				app.RequireMFA = *requireMFA
+			}
+			if fs.Changed("policy-set") {
+				app.PolicySet = *policySet
+			}
+			if fs.Changed("allow-ambiguous-paths") {
+				app.AllowAmbiguousPaths = *allowAmbiguous
 			}
 			if *allUsers || len(*groups) > 0 {
 				app.AllowedGroups = slices.Clone(*groups)

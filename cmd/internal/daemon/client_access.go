@@ -8,6 +8,7 @@ import (
 
 	"sojourn/actors/catalog"
 	"sojourn/cmd/internal/daemon/audit"
+	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/logbook"
 	"sojourn/http/wire"
@@ -18,18 +19,24 @@ import (
 
 // recordAccessDenied returns a function that writes a refusal by an application's access rule to the
 // log, the user's timeline and the audit log. component is the audit log's name for the endpoint.
-func (d *Daemon) recordAccessDenied(component string) func(*api.Request, string, string, realm.AllowedGroups) {
-	return func(r *api.Request, application, username string, allowed realm.AllowedGroups) {
-		r.Logger().LogAttrs(r.Context(), slog.LevelInfo, "denied access to an application, because the user is in none of its allowed groups",
-			slog.String("application", api.Shorten(application)), slog.String("user", username), slog.Any("groups", allowed))
+func (d *Daemon) recordAccessDenied(component string) func(r *api.Request, application, username, reason string) {
+	return func(r *api.Request, application, username, reason string) {
+		r.Logger().LogAttrs(r.Context(), slog.LevelInfo, "denied access to an application",
+			slog.String("application", api.Shorten(application)), slog.String("user", username), slog.String("reason", reason))
 		d.logins.Events.Add(logbook.Event{
-			Kind: logbook.RefusalEvent, Realm: string(r.Realm), User: username, Application: application, Text: allowed.Refusal(), Failed: true,
+			Kind: logbook.RefusalEvent, Realm: string(r.Realm), User: username, Application: application, Text: reason, Failed: true,
 		})
 		d.audit.LogAccessDenied(audit.AccessDenied{
 			Transaction: r.TransactionID(), User: r.Realm.UniversalID(username, d.config.UserSuffix), Application: application,
-			Component: component, ClientIP: r.ClientIP(), Realm: r.Realm,
+			Component: component, ClientIP: r.ClientIP(), Realm: r.Realm, Reason: reason,
 		})
 	}
+}
+
+// endSessionByPolicy ends a session that a policy finds too old.
+func (d *Daemon) endSessionByPolicy(r *api.Request, sess session.Session) error {
+	_, err := d.sessions.EndByHandle(r.AuditContext(r.Context()), session.Cause{Reason: session.Destroyed, By: r.CallerID}, sess.Handle())
+	return err
 }
 
 // newAllowedClientsLookup returns a function that lists the applications that a user may

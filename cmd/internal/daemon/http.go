@@ -23,6 +23,7 @@ import (
 	"sojourn/cmd/internal/secret"
 	"sojourn/http/api"
 	"sojourn/http/api/admin"
+	"sojourn/http/api/authz"
 	"sojourn/http/api/groups"
 	"sojourn/http/api/login"
 	"sojourn/http/api/session"
@@ -65,7 +66,8 @@ func (d *Daemon) serverConfig(
 		return server.Config{}, err
 	}
 	guard := &forwardauth.Guard{
-		Access: d.access, OnAccessDenied: d.recordAccessDenied("ForwardAuth"), ShowAccessDenied: pages.ShowProxyAccessDenied,
+		Access: d.access, Policies: catalog, EndSession: d.endSessionByPolicy,
+		OnAccessDenied: d.recordAccessDenied("ForwardAuth"), ShowAccessDenied: pages.ShowProxyAccessDenied,
 	}
 	forward := handler.MountPage(api.AllRealms, guard.Serve)
 	sandbox := journeytest.NewRunner(d.scripts.Run, c.Limits.RequestTime/2) // the rest of the time is for API calls
@@ -223,6 +225,7 @@ func (d *Daemon) newAPIHandler(
 			Grants:   d.grants,
 			Client:   d.clients.Client,
 			Clients:  catalog.ActiveClients,
+			Policies: catalog,
 			Rand:     rand.Reader,
 			Stream:   server.Stream,
 			Exported: d.audit.LogUserExport,
@@ -230,6 +233,7 @@ func (d *Daemon) newAPIHandler(
 			Invitations:   d.invitationsConfig(),
 			PreviewClaims: d.previewClaims,
 		},
+		authz.Config{Policies: catalog, User: userStore.Lookup, Transactions: transactions, EndSession: d.endSessionByPolicy},
 		groups.Config{Groups: d.groups, User: d.users.Identity, Clients: catalog.ActiveClients},
 		admin.Config{
 			InvalidFiles:       d.realmsDir.Errors,

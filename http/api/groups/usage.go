@@ -45,7 +45,9 @@ func (c Config) writeUsage(r *api.Request, groups []string) error {
 		usage.Role = role.String()
 	}
 	for _, client := range append(clients, r.Settings.ForwardAuthApps.AsClients()...) {
-		if !namesGroup(client.AllowedGroups) {
+		app, _ := r.Settings.ForwardAuthApps.Find(client.ID)
+		isInRule := client.ForwardAuth && slices.ContainsFunc(app.Rules, func(rule realm.PathRule) bool { return namesGroup(rule.AllowedGroups) })
+		if !namesGroup(client.AllowedGroups) && !isInRule {
 			continue
 		}
 		if usage.ApplicationCount++; len(usage.Applications) < maxListedApplications {

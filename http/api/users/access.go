@@ -14,7 +14,8 @@ import (
 )
 
 // listAccess responds with whether the user in the path can open the applications whose ID or name contains the
-// parameter "application". A client with exactly that ID comes first.
+// parameter "application". A client with exactly that ID comes first. If the parameter is a URL, the response is also
+// about that page of the forward auth applications on its host, or of the policy set in the parameter "policySet".
 func (c Config) listAccess(r *api.Request) error {
 	user, err := c.Service.Identity(r.Context(), r.Realm, r.Path[0])
 	if err != nil {
@@ -31,6 +32,22 @@ func (c Config) listAccess(r *api.Request) error {
 	switches := r.Settings.SignIn
 	result.LacksMethod = switches.IsDisabled(realm.MethodPassword) && !account.HasFirstFactor(user, r.Settings, c.Invitations.canEmail(), realm.ByJourneys)
 	lacksFactor := switches.IsDisabled(realm.MethodPasskey) && switches.IsDisabled(realm.MethodAuthenticatorApp) && !account.HasSecondFactor(user)
+	insert := func(position int, verdict wire.Access, needsMFA bool) {
+		if verdict.Allowed && (result.LacksMethod || needsMFA && lacksFactor) {
+			verdict.Allowed = false
+			verdict.Reason = "the realm has disabled the sign-in methods that the user needs"
+		}
+		result.Applications = slices.Insert(result.Applications, position, verdict)
+	}
+	if p := parsePage(wanted, r.Query.Get("method")); p.origin != "" {
+		for _, app := range p.findApplications(r) {
+			verdict, needsMFA, err := c.checkPage(r, user, app, p)
+			if err != nil {
+				return err
+			}
+			insert(len(result.Applications), verdict, needsMFA)
+		}
+	}
 	for _, client := range append(clients, r.Settings.ForwardAuthApps.AsClients()...) {
 		name := cmp.Or(node.Localize(client.Name, locales, ""), client.ID)
 		hasUsers := client.ForwardAuth || len(client.RedirectURIs) > 0 || client.AllowsDeviceFlow()
@@ -42,13 +59,14 @@ func (c Config) listAccess(r *api.Request) error {
 			position = 0
 		}
 		if position <= wire.MaxAccessChecks {
-			outcome, needsMFA := access.Predict(&user, r.Settings, access.ClientRule(client), r.Now)
-			verdict := wire.Access{ID: client.ID, Name: name, Allowed: outcome == access.Allowed, Reason: explainAccess(client, outcome, needsMFA)}
-			if verdict.Allowed && (result.LacksMethod || needsMFA && lacksFactor) {
-				verdict.Allowed = false
-				verdict.Reason = "the realm has disabled the sign-in methods that the user needs"
+			rule := access.ClientRule(client)
+			d, needsMFA := access.Predict(&user, r.Settings, rule, r.Now)
+			verdict := wire.Access{ID: client.ID, Name: name, Allowed: d.Outcome == access.Allowed, Reason: explainAccess(rule, d, needsMFA)}
+			if app, _ := r.Settings.ForwardAuthApps.Find(client.ID); client.ForwardAuth && verdict.Allowed && app.DependsOnPath() {
+				verdict.Reason = strings.TrimPrefix(verdict.Reason+"; access also depends on the page: check its URL", "; ")
+				verdict.DependsOnPage = true
 			}
-			result.Applications = slices.Insert(result.Applications, position, verdict)
+			insert(position, verdict, needsMFA)
 		}
 	}
 	result.More = len(result.Applications) > wire.MaxAccessChecks
@@ -57,16 +75,16 @@ func (c Config) listAccess(r *api.Request) error {
 }
 
 // explainAccess returns the reason for a refusal, or what an admitted user must do.
-func explainAccess(client *realm.Client, outcome access.Outcome, needsMFA bool) string {
-	if outcome == access.NotInGroup {
-		return client.AllowedGroups.Refusal()
+func explainAccess(rule access.Rule, d access.Decision, needsMFA bool) string {
+	if d.Outcome == access.NotInGroup {
+		return d.Refusal(rule)
 	}
-	if outcome != access.Allowed {
+	if d.Outcome != access.Allowed {
 		return "the account is disabled, locked or expired"
 	}
 	var needs []string
-	if client.Journey != "" {
-		needs = append(needs, "the journey "+client.Journey)
+	if rule.Journey != "" {
+		needs = append(needs, "the journey "+rule.Journey)
 	}
 	if needsMFA {
 		needs = append(needs, "a second factor")

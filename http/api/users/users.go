@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/url"
 
+	"sojourn/actors/access"
 	"sojourn/cts/session"
 	"sojourn/http/api"
 	"sojourn/http/service/users"
@@ -29,7 +30,7 @@ type Sessions interface {
 	ReissueToken(ctx context.Context, sess session.Session) (session.TokenID, error)
 }
 
-// Config holds the dependencies of the users API module. Every field is required.
+// Config holds the dependencies of the users API module. Every field but Policies is required.
 type Config struct {
 	Service  *users.Service
 	Sessions Sessions
@@ -39,6 +40,8 @@ type Config struct {
 	Client func(ctx context.Context, r realm.Name, id string) (*realm.Client, error)
 	// Clients returns the active OAuth clients of a realm.
 	Clients func(context.Context, realm.Name) ([]*realm.Client, error)
+	// Policies is needed only to check access by a policy set.
+	Policies access.Policies
 	// PreviewClaims returns what an OAuth client that requests scope would learn about a user.
 	PreviewClaims func(r *api.Request, c *realm.Client, user identity.Identity, scope string) (wire.ClaimsPreview, error)
 	// Rand is the random source for password attempt IDs and recovery codes. It must be safe for

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"sojourn/http/client"
@@ -116,7 +117,7 @@ func editProxied(r *ui.Request) (err error) {
 		return r.RenderDialog(dialog, err)
 	}
 	isNew := app.ID == ""
-	app = readProxied(r, app.ID)
+	app = readProxied(r, app)
 	if err := r.Client.PutForwardAuthApp(r.Context(), r.RealmPath(), app); err != nil {
 		return r.RenderDialog(dialog, explainProxied(r, err, isNew))
 	}
@@ -145,16 +146,26 @@ func newProxiedDialog(r *ui.Request, app wire.ForwardAuthApp) (ui.Dialog, error)
 		dialog.Form.Submit = "Add application"
 		dialog.Form.Cancel = r.URL(listPath)
 		dialog.Form.Fields = append(dialog.Form.Fields, ui.Field{Name: "id", Label: "ID", Code: true, Help: "Optional. The proxy's configuration names it. The default is the host name."})
+		return dialog, err
 	}
+	dialog.Form.Fields = append(dialog.Form.Fields,
+		ui.Field{Name: "policy-set", Label: "Policy set", Value: app.PolicySet, Code: true, Help: "Optional. A set of PingAM policies that must also allow each request."},
+		ui.Field{
+			Type: ui.Checkbox, Name: "allow-ambiguous-paths", Label: "Allow ambiguous paths", Checked: app.AllowAmbiguousPaths,
+			Help: "With rules or a policy set, paths such as /a%2Fb or /a;b are refused, because servers read them differently. Allow them only if the application needs them.",
+		})
 	return dialog, err
 }
 
-// readProxied returns the application that the submitted form describes. id is empty for a new one.
-func readProxied(r *ui.Request, id string) wire.ForwardAuthApp {
-	app := wire.ForwardAuthApp{
-		ID: id, Name: r.Field("name"), URL: r.Field("url"), AllowedGroups: ui.SplitLines(r.Fields("group")...), RequireMFA: r.Checked("require-mfa"),
-	}
-	if id != "" {
+// readProxied returns the stored application, or the zero value for a new one, with the values of the submitted form.
+func readProxied(r *ui.Request, app wire.ForwardAuthApp) wire.ForwardAuthApp {
+	app.Name = r.Field("name")
+	app.URL = r.Field("url")
+	app.AllowedGroups = ui.SplitLines(r.Fields("group")...)
+	app.RequireMFA = r.Checked("require-mfa")
+	app.PolicySet = r.Field("policy-set")
+	app.AllowAmbiguousPaths = r.Checked("allow-ambiguous-paths")
+	if app.ID != "" {
 		app.Rev = submittedRevision(r)
 		return app
 	}
@@ -170,12 +181,19 @@ func explainProxied(r *ui.Request, err error, isNew bool) error {
 	}
 	problem := r.Explain(err)
 	problem.Field = map[string]string{"_id": "id", "url": "url", "name": "name", "allowedGroups": "group"}[problem.Cause.Field]
+	if client.IsStatus(err, http.StatusNotFound) && r.Field("policy-set") != "" {
+		return ui.Invalid("policy-set", "The realm has no policy set with this name.")
+	}
 	return problem
 }
 
 func proxiedCommand(r *ui.Request, app wire.ForwardAuthApp) string {
 	options := clients.Options{URL: &app.URL, Name: &app.Name, Groups: append([]string{}, app.AllowedGroups...), RequireMFA: &app.RequireMFA}
-	return r.CommandOn("forward-auth set", []string{app.ID}, options.Flags("")...)
+	flags := options.Flags("")
+	if r.Query("name") != "" {
+		flags = append(flags, "--policy-set="+app.PolicySet, "--allow-ambiguous-paths="+strconv.FormatBool(app.AllowAmbiguousPaths))
+	}
+	return r.CommandOn("forward-auth set", []string{app.ID}, flags...)
 }
 
 // deleteProxied asks for a confirmation, and then deletes a forward auth application.

@@ -32,6 +32,7 @@ const (
 
 	proxiedPath       = "/applications/forward-auth"
 	editProxiedPath   = "/applications/forward-auth/edit"
+	proxiedRulePath   = "/applications/forward-auth/rule"
 	deleteProxiedPath = "/applications/forward-auth/delete"
 
 	registeredPath       = "/applications/registered"
@@ -50,7 +51,8 @@ func Screen() ui.Screen {
 		{Path: redirectPath, Get: reviewRedirect, Post: reviewRedirect},
 		{Path: rotatePath, Get: rotateSecret, Post: rotateSecret},
 		{Path: deletePath, Get: deleteApplication, Post: deleteApplication},
-		{Path: proxiedPath, Get: showProxied},
+		{Path: proxiedPath, Get: showProxied, Post: removePathRule},
+		{Path: proxiedRulePath, Get: editPathRule, Post: editPathRule},
 		{Path: editProxiedPath, Get: editProxied, Post: editProxied},
 		{Path: deleteProxiedPath, Get: deleteProxied, Post: deleteProxied},
 		{Path: registeredPath, Get: showRegistered},

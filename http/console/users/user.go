@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"sojourn/cts/session"
@@ -59,6 +60,9 @@ func showUser(r *ui.Request) error {
 	})
 }
 
+// Methods returns the HTTP methods that the access check offers.
+func (*userDetails) Methods() []string { return realm.RuleMethods() }
+
 // loadLists fetches the lists of the user's page. A list that the viewer may not see stays empty.
 func (u *userDetails) loadLists(r *ui.Request) {
 	check := func(list string, err error) {
@@ -70,7 +74,7 @@ func (u *userDetails) loadLists(r *ui.Request) {
 	var err error
 	u.Timeline, err = fetchTimeline(r, u.Name)
 	check("timeline", err)
-	u.Access, err = c.UserAccess(ctx, realmPath, u.Name, r.Query("application"))
+	u.Access, err = c.UserAccess(ctx, realmPath, u.Name, wire.AccessQuery{Application: strings.TrimSpace(r.Query("application")), Method: r.Query("method")})
 	check("access", err)
 	u.Groups, err = c.UserGroups(ctx, realmPath, u.Name)
 	if check("groups", err); len(u.Groups) > 0 {

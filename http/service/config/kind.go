@@ -167,7 +167,7 @@ func Kinds() Table {
 		{
 			Name: realm.KindForwardAuthApp, Noun: "forward auth application", InFiles: true, GrantsLogin: true, Feature: placement.FeatureForwardAuthApps, Form: forwardAuthForm(),
 			Resource: Resource{Path: "forwardAuthApps", Title: "Forward Auth Applications"},
-			Prepare:  prepareForwardAuthApp, Groups: forwardAuthGroups,
+			Prepare:  prepareForwardAuthApp, Check: checkForwardAuthApps, References: forwardAuthReferences, Groups: forwardAuthGroups,
 		},
 		{
 			Name: realm.KindIdentityProvider, Noun: "identity provider", InFiles: true, GrantsLogin: true, ResolvesPlaceholders: true, Form: providerForm(),

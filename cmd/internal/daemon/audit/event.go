@@ -29,6 +29,8 @@ type Event struct {
 	Result    string   `json:"result,omitempty"`
 	Principal []string `json:"principal,omitempty"`
 	Entries   []Entry  `json:"entries,omitempty"`
+	// Reason names the groups, the rule or the policies that have refused access to an application.
+	Reason string `json:"reason,omitempty"`
 
 	Before        map[string]any `json:"before,omitempty"`
 	After         map[string]any `json:"after,omitempty"`
