@@ -48,7 +48,10 @@ func ParseSubtree(path string) ([]Pattern, error) {
 	if reading, _, err := readLoosely(path); err != nil || strings.TrimSpace(path) != path || strings.Contains(reading, "//") {
 		return nil, errors.New("must have no empty segment, dot segment or control character, and must not end with a space")
 	}
-	p, err := ParsePattern(strings.TrimSuffix(strings.TrimSuffix(path, "/*"), "/") + "/")
+	if directory := strings.TrimRight(path, "*"); strings.HasSuffix(directory, "/") {
+		path = directory
+	}
+	p, err := ParsePattern(strings.TrimSuffix(path, "/") + "/")
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func ParseVisit(origin, target string, methods []string, allowsAmbiguous bool) (
 	v := Visit{Resources: []Resource{r}}
 	if reading != path {
 		other := r
-		other.path = cleanPath(foldCase(decode(strings.NewReplacer("%", "%25", "?", "%3f", "#", "%23").Replace(reading), "?#", false)))
+		other.path = cleanPath(foldCase(decode(reading, "", false)))
 		if other != r {
 			v.Resources = append(v.Resources, other)
 		}
@@ -71,8 +71,8 @@ func (v *Visit) addMethod(method string) {
 const maxDecodings = 3
 
 // readLoosely returns a path as the most lenient server reads it: fully decoded, in Unicode's compatibility form, with
-// slashes for backslashes, and without matrix parameters and trailing dots and spaces. ambiguity names what only some
-// servers read in that way. The error is for a path that no browser sends.
+// slashes for backslashes, and without matrix parameters, trailing dots and spaces, and what follows a decoded "?" or "#".
+// ambiguity names what only some servers read in that way. The error is for a path that no browser sends.
 func readLoosely(path string) (reading, ambiguity string, err error) {
 	if isPlain(path) {
 		return path, "", nil
@@ -109,7 +109,8 @@ func readLoosely(path string) (reading, ambiguity string, err error) {
 			ambiguity = "a segment that ends with a dot or a space"
 		}
 	}
-	return strings.Join(segments, "/"), ambiguity, nil
+	reading = strings.Join(segments, "/")
+	return reading[:strings.IndexAny(reading+"?", "?#")], ambiguity, nil
 }
 
 // isPlain reports whether readLoosely has nothing to do, as for most paths.
