@@ -26,6 +26,18 @@ export default async ({ page, open, check, press, api, expect }) => {
   await press('Caddy');
   await shows('application=wiki.example.com');
   await check('forward auth');
+  await press('Add rule');
+  await fill('Path', '/admin/*');
+  await page.getByLabel('Require MFA').check();
+  await check('add path rule');
+  await press('Save rule');
+  await shows('All users with MFA');
+  await check('path rules');
+  await open('?user=anna');
+  await fill('Name or URL of the application', 'https://wiki.example.com/admin');
+  await press('Check');
+  await shows('the rule for /admin/* admits the user');
+  await check('access to a page');
   await open('/applications');
   await check('list with forward auth');
 

@@ -12,14 +12,13 @@ import (
 	"sojourn/http/client"
 	"sojourn/http/manage/clients"
 	"sojourn/http/wire"
-	"sojourn/internal/realm"
 )
 
 func newForwardAuthRulesCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{Use: "rules ID", Short: "List an application's rules by path and method", Args: command.RequireArgs("ID")}
 	asJSON := command.JSONFlag(cmd)
 	cmd.RunE = runOnFound(member, findForwardAuthApp, func(_ context.Context, _ *client.Client, _ string, app wire.ForwardAuthApp) error {
-		return command.WriteList(env, *asJSON, append([]realm.PathRule{}, app.Rules...), []string{"PATH", "METHODS", "GROUPS", "MFA", "DENY"}, func(rule realm.PathRule) []string {
+		return command.WriteList(env, *asJSON, append([]wire.PathRule{}, app.Rules...), []string{"PATH", "METHODS", "GROUPS", "MFA", "DENY"}, func(rule wire.PathRule) []string {
 			return []string{rule.Path, strings.Join(rule.Methods, ","), quoteGroups(rule.AllowedGroups), strconv.FormatBool(rule.RequireMFA), strconv.FormatBool(rule.Deny)}
 		})
 	})
@@ -27,10 +26,10 @@ func newForwardAuthRulesCommand(env Env, member *command.Member) *cobra.Command 
 }
 
 // addRuleScope adds the flag --method, and returns a function that reads a rule's path and methods after parsing.
-func addRuleScope(cmd *cobra.Command) func() realm.PathRule {
+func addRuleScope(cmd *cobra.Command) func() wire.PathRule {
 	methods := cmd.Flags().StringSlice("method", nil, "HTTP `methods` that the rule covers, such as POST,PUT (default: all)")
-	return func() realm.PathRule {
-		rule := realm.PathRule{Path: cmd.Flags().Arg(1)}
+	return func() wire.PathRule {
+		rule := wire.PathRule{Path: cmd.Flags().Arg(1)}
 		for _, method := range *methods {
 			rule.Methods = append(rule.Methods, strings.ToUpper(method))
 		}

@@ -41,3 +41,17 @@ func TestForwardAuthApplication(t *testing.T) {
 	f.chief.Get("/applications/forward-auth/delete?name=wiki.example.com").Submit("Delete application", nil).Expect(http.StatusOK, "was deleted")
 	f.chief.Get(editWiki).Expect(http.StatusNotFound)
 }
+
+func TestPathRules(t *testing.T) {
+	f := newFixture(t)
+	f.chief.Get("/applications/forward-auth/edit").Submit("Add application", url.Values{"url": {"https://wiki.example.com"}, "id": {"wiki"}})
+	form := f.chief.Get("/applications/forward-auth/rule?name=wiki")
+	form.Submit("Save rule", url.Values{"path": {"/admin/*"}}).Expect(http.StatusBadRequest, "can only restrict access")
+	form.Submit("Save rule", url.Values{"path": {"/admin/*"}, "group": {"ops"}, "require-mfa": {"true"}}).Expect(http.StatusOK, "/admin/* ops with MFA")
+	form.Submit("Save rule", url.Values{"path": {"/Admin"}, "deny": {"true"}}).Expect(http.StatusBadRequest, "already exists")
+	edit := f.chief.Get("/applications/forward-auth/edit?name=wiki")
+	edit.Submit("Save changes", url.Values{"policy-set": {"shop"}}).Expect(http.StatusBadRequest, "no policy set")
+	edit.Submit("Save changes", url.Values{"name": {"Wiki"}}).Expect(http.StatusOK, "/admin/* ops with MFA")
+	page := f.chief.Get("/applications/forward-auth/rule?name=wiki&rule=/admin/*").Submit("Save rule", url.Values{"method": {"POST"}})
+	page.Expect(http.StatusOK, "POST /admin/* ops with MFA").Submit("Remove rule", nil).Expect(http.StatusOK, "The rule was removed", "A rule restricts a part")
+}

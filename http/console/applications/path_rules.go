@@ -14,7 +14,7 @@ import (
 
 // findPathRule returns the position of the application's rule whose String is scope, or -1.
 func findPathRule(app wire.ForwardAuthApp, scope string) int {
-	return slices.IndexFunc(app.Rules, func(rule realm.PathRule) bool { return rule.String() == scope })
+	return slices.IndexFunc(app.Rules, func(rule wire.PathRule) bool { return rule.String() == scope })
 }
 
 // editPathRule adds a rule to a forward auth application, or changes the one that the request names.
@@ -26,7 +26,7 @@ func editPathRule(r *ui.Request) error {
 	if err != nil {
 		return err
 	}
-	var old realm.PathRule
+	var old wire.PathRule
 	if i := findPathRule(app, r.Query("rule")); i >= 0 {
 		old = app.Rules[i]
 		app.Rules = slices.Delete(app.Rules, i, i+1)
@@ -38,7 +38,7 @@ func editPathRule(r *ui.Request) error {
 	if err := dialog.Form.Merge(r); err != nil || !r.IsPost() {
 		return r.RenderDialog(dialog, err)
 	}
-	rule := realm.PathRule{
+	rule := wire.PathRule{
 		Path: r.Field("path"), Methods: r.Fields("method"), AllowedGroups: ui.SplitLines(r.Fields("group")...), RequireMFA: r.Checked("require-mfa"), Deny: r.Checked("deny"),
 	}
 	if slices.ContainsFunc(app.Rules, rule.HasSameScope) {
@@ -56,7 +56,7 @@ func editPathRule(r *ui.Request) error {
 	return r.Redirect(r.URL(proxiedPath, "name", app.ID), notice)
 }
 
-func newPathRuleDialog(r *ui.Request, app wire.ForwardAuthApp, rule realm.PathRule) (ui.Dialog, error) {
+func newPathRuleDialog(r *ui.Request, app wire.ForwardAuthApp, rule wire.PathRule) (ui.Dialog, error) {
 	groups, err := newGroupField(r, rule.AllowedGroups)
 	groups.Help = "Without a group, the path is open to everybody who can use the application."
 	if groups.Type != ui.Checkboxes {
@@ -78,14 +78,14 @@ func newPathRuleDialog(r *ui.Request, app wire.ForwardAuthApp, rule realm.PathRu
 	}, err
 }
 
-func methodFlags(rule realm.PathRule) []string {
+func methodFlags(rule wire.PathRule) []string {
 	if len(rule.Methods) == 0 {
 		return nil
 	}
 	return []string{"--method", strings.Join(rule.Methods, ",")}
 }
 
-func setRuleCommand(r *ui.Request, app wire.ForwardAuthApp, rule realm.PathRule) string {
+func setRuleCommand(r *ui.Request, app wire.ForwardAuthApp, rule wire.PathRule) string {
 	flags := methodFlags(rule)
 	for _, group := range rule.AllowedGroups {
 		flags = append(flags, "--group", group)
