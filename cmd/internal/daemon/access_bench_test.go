@@ -62,6 +62,9 @@ func benchmarkAccess(b *testing.B, m *member, store string) {
 	configure("services/oauth-oidc", `{`+skipConsentSetting+`}`)
 	configure("agents/OAuth2Client/app", `{"coreOAuth2ClientConfig":{"userpassword":"`+appSecret+`","redirectionUris":["`+appRedirectURI+`"],"scopes":["openid","profile"]},`+
 		`"advancedOAuth2ClientConfig":{"isConsentImplied":true}}`)
+	configure("forwardAuthApps/app", `{"url":"http://app.example.com","rules":[{"path":"/items","allowedGroups":["staff"]}]}`)
+	m.mustOperate(b, http.MethodPut, "/json"+alphaPath+"/policies/items",
+		`{"active":true,"resources":["http://app.example.com/items/*?*"],"actionValues":{"GET":true},`+inStaff+`}`, http.StatusCreated)
 	var tokens struct {
 		Session string `json:"tokenId"`
 		Access  string `json:"access_token"`
@@ -77,6 +80,8 @@ func benchmarkAccess(b *testing.B, m *member, store string) {
 		r := httptest.NewRequestWithContext(b.Context(), http.MethodGet, m.base+path, body)
 		r.Header.Set("Cookie", "iPlanetDirectoryPro="+tokens.Session)
 		r.Header.Set("X-Forwarded-Host", "app.example.com")
+		r.Header.Set("X-Forwarded-Method", http.MethodGet)
+		r.Header.Set("X-Forwarded-Uri", "/items/1?tab=2")
 		if form != "" {
 			r.Method = http.MethodPost
 			r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -98,6 +103,8 @@ func benchmarkAccess(b *testing.B, m *member, store string) {
 		for _, request := range []struct{ name, path, form string }{
 			{name: "forward-auth", path: "/forward-auth?realm=/alpha"},
 			{name: "forward-auth-group", path: "/forward-auth?realm=/alpha&group=staff"},
+			{name: "forward-auth-rule", path: "/forward-auth?realm=/alpha&application=app"},
+			{name: "forward-auth-policy", path: "/forward-auth?realm=/alpha" + stockSetQuery},
 			{name: "introspect", path: "/oauth2/alpha/introspect", form: "token=" + tokens.Access},
 		} {
 			b.Run(store+"/"+mode+"/"+request.name, func(b *testing.B) {

@@ -144,6 +144,10 @@ func (in *installation) decode(d realm.Document) (value any) {
 		value, _ = realm.DecodeIdentityProvider(d.ID, d.Body)
 	case realm.KindGroup:
 		return fmt.Sprint(config.DecodeObject(d.Body)["name"], config.DecodeObject(d.Body)["description"])
+	case realm.KindResourceType, realm.KindPolicySet, realm.KindPolicy: // YAML has no authors or dates
+		fields := config.DecodeObject(d.Body)
+		maps.DeleteFunc(fields, func(key string, _ any) bool { return strings.HasSuffix(key, "By") || strings.HasSuffix(key, "Date") })
+		return fields
 	case realm.KindScript:
 		s, _ := tree.DecodeScript(d.Body)
 		definition := catalog.ScriptDefinition(s)
