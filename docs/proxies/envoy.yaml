@@ -21,7 +21,8 @@ http_filters:
       # Return 503 if Sojourn is unavailable. Envoy's default is 403.
       status_on_error: {code: ServiceUnavailable}
       allowed_headers:
-        patterns: [{exact: cookie}, {exact: accept}, {exact: x-requested-with}, {exact: x-forwarded-proto}]
+        patterns: [{exact: cookie}, {exact: accept}, {exact: x-requested-with}, {exact: x-forwarded-proto},
+          {prefix: x-http-method}, {exact: x-method-override}, {exact: x-original-url}, {exact: x-rewrite-url}]
       http_service:
         server_uri: {uri: sojourn:8080, cluster: sojourn, timeout: 1s}
         # Envoy appends the path and query of the original request.

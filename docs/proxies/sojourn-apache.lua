@@ -21,6 +21,10 @@ function check(r)
     ["Accept"] = from["Accept"],
     ["X-Requested-With"] = from["X-Requested-With"],
   }
+  -- Rules by path and method must see the headers that override those.
+  for _, name in ipairs({ "x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url" }) do
+    headers[name] = from[name]
+  end
   -- Remove forged identity headers, in every spelling that an application may read
   -- as Remote-User.
   for name in pairs(r:headers_in_table()) do

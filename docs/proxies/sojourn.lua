@@ -20,7 +20,8 @@ core.register_action("sojourn", { "http-req" }, function(txn)
     ["x-forwarded-for"] = { txn.f:src() },
   }
   if has["cookie"] then headers["cookie"] = { joined(has["cookie"], "; ") } end
-  for _, name in ipairs({ "accept", "x-requested-with" }) do
+  -- Rules by path and method must see the headers that override those.
+  for _, name in ipairs({ "accept", "x-requested-with", "x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url" }) do
     if has[name] then headers[name] = { joined(has[name], ", ") } end
   end
   local status, answer = 503, nil

@@ -36,6 +36,7 @@ tags:
   - {name: Authentication chains, description: Manage authentication chains and their modules. These operations require the administrator role.}
   - {name: Scripts, description: Manage scripts. These operations require the administrator role.}
   - {name: OAuth clients, description: Register applications. These operations require the administrator role.}
+  - {name: Authorization policies, description: Manage and evaluate the policies of PingAM's model. These operations require the administrator role.}
   - {name: Forward auth applications, description: Register applications that a reverse proxy protects. These operations require the administrator role.}
   - name: Identity providers
     description: Configure social login and other external identity providers. These operations require the administrator role.
@@ -944,7 +945,10 @@ paths:
       tags: [Users]
       operationId: checkUserAccess
       summary: Check which applications a user can open
-      parameters: [{name: application, in: query, description: Part of an application's ID or name., schema: {type: string}}]
+      parameters:
+        - {name: application, in: query, description: "Part of an application's ID or name, or the URL of a page behind forward auth.", schema: {type: string}}
+        - {name: method, in: query, description: The HTTP method for a URL., schema: {type: string, default: GET}}
+        - {name: policySet, in: query, description: Checks a URL against this policy set instead of the applications on its host., schema: {type: string}}
       responses:
         '200':
           description: The access decisions for up to 10 applications.
@@ -1687,6 +1691,8 @@ paths:
       parameters:
         - {name: realm, in: query, description: 'Accept only sessions of this realm, such as `/`.', schema: {type: string}}
         - {name: application, in: query, description: 'A stored application of `realm`, whose rules apply.', schema: {type: string}}
+        - {name: policySet, in: query, description: 'A policy set of `realm` that must allow the request.', schema: {type: string}}
+        - {name: allowAmbiguousPaths, in: query, description: Accept paths such as /a%2Fb despite rules or a policy set., schema: {type: string, enum: ['true']}}
         - {name: acr, in: query, description: Required authentication level or journey name., schema: {type: string}}
         - {name: X-Forwarded-Method, in: header, schema: {type: string}}
         - {name: X-Forwarded-Proto, in: header, schema: {type: string}}
@@ -1717,6 +1723,8 @@ paths:
       parameters:
         - {name: realm, in: query, description: 'Accept only sessions of this realm, such as `/`.', schema: {type: string}}
         - {name: application, in: query, description: 'A stored application of `realm`, whose rules apply.', schema: {type: string}}
+        - {name: policySet, in: query, description: 'A policy set of `realm` that must allow the request.', schema: {type: string}}
+        - {name: allowAmbiguousPaths, in: query, description: Accept paths such as /a%2Fb despite rules or a policy set., schema: {type: string, enum: ['true']}}
         - {name: acr, in: query, description: Required authentication level or journey name., schema: {type: string}}
         - {name: X-Original-URL, in: header, schema: {type: string}}
         - {name: X-Original-Method, in: header, schema: {type: string}}
@@ -3938,6 +3946,236 @@ paths:
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         default: {$ref: '#/components/responses/Error'}
 
+  /json/realms/{realm}/resourcetypes:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Authorization policies]
+      operationId: listResourceTypes
+      summary: List resource types
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The resource types, sorted by name.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/PolicyResourceType'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Authorization policies]
+      operationId: createResourceType
+      summary: Create a resource type
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/PolicyResourceType'}}}}
+      responses:
+        '201': {description: The resource type was created., content: {application/json: {schema: {$ref: '#/components/schemas/PolicyResourceType'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/resourcetypes/{id}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: id, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Authorization policies]
+      operationId: getResourceType
+      summary: Get a resource type
+      responses:
+        '200': {description: The resource type., content: {application/json: {schema: {$ref: '#/components/schemas/PolicyResourceType'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Authorization policies]
+      operationId: putResourceType
+      summary: Replace a resource type
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/PolicyResourceType'}}}}
+      responses:
+        '200': {description: The resource type was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/PolicyResourceType'}}}}
+        '201': {description: The resource type was created with If-None-Match., content: {application/json: {schema: {$ref: '#/components/schemas/PolicyResourceType'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Authorization policies]
+      operationId: deleteResourceType
+      summary: Delete a resource type
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted resource type., content: {application/json: {schema: {$ref: '#/components/schemas/PolicyResourceType'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/applications:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Authorization policies]
+      operationId: listPolicySets
+      summary: List policy sets
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The policy sets, sorted by name.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/PolicySet'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Authorization policies]
+      operationId: createPolicySet
+      summary: Create a policy set
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create]}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/PolicySet'}}}}
+      responses:
+        '201': {description: The policy set was created., content: {application/json: {schema: {$ref: '#/components/schemas/PolicySet'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/applications/{id}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: id, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Authorization policies]
+      operationId: getPolicySet
+      summary: Get a policy set
+      responses:
+        '200': {description: The policy set., content: {application/json: {schema: {$ref: '#/components/schemas/PolicySet'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Authorization policies]
+      operationId: putPolicySet
+      summary: Replace a policy set
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/PolicySet'}}}}
+      responses:
+        '200': {description: The policy set was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/PolicySet'}}}}
+        '201': {description: The policy set was created with If-None-Match., content: {application/json: {schema: {$ref: '#/components/schemas/PolicySet'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Authorization policies]
+      operationId: deletePolicySet
+      summary: Delete a policy set
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted policy set., content: {application/json: {schema: {$ref: '#/components/schemas/PolicySet'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/policies:
+    parameters: [{$ref: '#/components/parameters/Realm'}]
+    get:
+      tags: [Authorization policies]
+      operationId: listPolicies
+      summary: List policies
+      parameters: [{$ref: '#/components/parameters/QueryFilter'}]
+      responses:
+        '200':
+          description: The policies, sorted by name.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Page', properties: {result: {items: {$ref: '#/components/schemas/Policy'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      tags: [Authorization policies]
+      operationId: createOrEvaluatePolicies
+      summary: Create a policy, or evaluate policies
+      description: The action evaluate is also open to the realm's agents.
+      parameters: [{name: _action, in: query, required: true, schema: {type: string, enum: [create, evaluate]}}]
+      requestBody: {content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Policy'}, {$ref: '#/components/schemas/PolicyRequest'}]}}}}
+      responses:
+        '200': {description: One decision for each resource., content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/PolicyDecision'}}}}}
+        '201': {description: The policy was created., content: {application/json: {schema: {$ref: '#/components/schemas/Policy'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        default: {$ref: '#/components/responses/Error'}
+
+  /json/realms/{realm}/policies/{id}:
+    parameters: [{$ref: '#/components/parameters/Realm'}, {name: id, in: path, required: true, schema: {type: string}}]
+    get:
+      tags: [Authorization policies]
+      operationId: getPolicy
+      summary: Get a policy
+      responses:
+        '200': {description: The policy., content: {application/json: {schema: {$ref: '#/components/schemas/Policy'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        default: {$ref: '#/components/responses/Error'}
+    put:
+      tags: [Authorization policies]
+      operationId: putPolicy
+      summary: Create or replace a policy
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IfNoneMatch'}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Policy'}}}}
+      responses:
+        '200': {description: The policy was replaced., content: {application/json: {schema: {$ref: '#/components/schemas/Policy'}}}}
+        '201': {description: The policy was created., content: {application/json: {schema: {$ref: '#/components/schemas/Policy'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      tags: [Authorization policies]
+      operationId: deletePolicy
+      summary: Delete a policy
+      parameters: [{$ref: '#/components/parameters/IfMatch'}]
+      responses:
+        '200': {description: The deleted policy., content: {application/json: {schema: {$ref: '#/components/schemas/Policy'}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        default: {$ref: '#/components/responses/Error'}
+
   /json/realms/{realm}/realm-config/forwardAuthApps:
     parameters: [{$ref: '#/components/parameters/Realm'}]
     get:
@@ -5239,6 +5477,83 @@ components:
         _providers: {type: array, items: {type: string}, description: The identity providers that grant the membership.}
         _fullName: {type: string, description: The member's full name.}
         _email: {type: string, description: The member's first email address.}
+    PolicyResourceType:
+      type: object
+      required: [name, patterns]
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        description: {type: [string, 'null']}
+        createdBy: {type: string}
+        creationDate: {type: integer}
+        lastModifiedBy: {type: string}
+        lastModifiedDate: {type: integer}
+        uuid: {type: string}
+        name: {type: string}
+        patterns: {type: array, items: {type: string}}
+        actions: {type: object, additionalProperties: {type: boolean}}
+    PolicySet:
+      type: object
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        description: {type: [string, 'null']}
+        createdBy: {type: string}
+        creationDate: {type: integer}
+        lastModifiedBy: {type: string}
+        lastModifiedDate: {type: integer}
+        name: {type: string}
+        displayName: {type: [string, 'null']}
+        resourceTypeUuids: {type: array, items: {type: string}}
+        applicationType: {type: string}
+        entitlementCombiner: {type: string, description: Only DenyOverride is supported.}
+        editable: {type: boolean}
+        attributeNames: {type: array, items: {type: string}}
+        subjects: {type: array, items: {type: string}, description: 'Stored, but not enforced.'}
+        conditions: {type: array, items: {type: string}, description: 'Stored, but not enforced.'}
+    Policy:
+      type: object
+      required: [resources]
+      properties:
+        _id: {type: string}
+        _rev: {type: string, description: 'Revision, for the If-Match header.'}
+        description: {type: [string, 'null']}
+        createdBy: {type: string}
+        creationDate: {type: string}
+        lastModifiedBy: {type: string}
+        lastModifiedDate: {type: string}
+        name: {type: string}
+        active: {type: boolean, default: false}
+        applicationName: {type: string, default: iPlanetAMWebAgentService, description: The policy set.}
+        resourceTypeUuid: {type: string, description: The default is the built-in type URL.}
+        resources: {type: array, items: {type: string}}
+        actionValues: {type: object, additionalProperties: {type: boolean}}
+        subject: {type: object, additionalProperties: true}
+        condition: {type: object, additionalProperties: true}
+        resourceAttributes: {type: array, items: {type: object, additionalProperties: true}}
+    PolicyRequest:
+      type: object
+      required: [resources]
+      properties:
+        resources: {type: array, maxItems: 1000, items: {type: string}}
+        application: {type: string, default: iPlanetAMWebAgentService, description: The policy set.}
+        subject:
+          type: object
+          description: The default is the caller.
+          properties:
+            ssoToken: {type: string}
+            claims: {type: object, additionalProperties: true}
+            jwt: {type: string, description: Its signature is not checked.}
+        environment: {type: object, additionalProperties: {type: array, items: {type: string}}}
+    PolicyDecision:
+      type: object
+      required: [resource, actions, attributes, advices, ttl]
+      properties:
+        resource: {type: string}
+        actions: {type: object, additionalProperties: {type: boolean}, description: An action that is missing is not allowed.}
+        attributes: {type: object, additionalProperties: {type: array, items: {type: string}}}
+        advices: {type: object, additionalProperties: {type: array, items: {type: string}}}
+        ttl: {type: integer, format: int64, description: The Unix time in milliseconds until which the decision may be cached.}
     ForwardAuthApp:
       type: object
       required: [url]
@@ -5250,6 +5565,20 @@ components:
         name: {type: string, description: The name that users see.}
         allowedGroups: {type: array, items: {type: string}, description: 'Without it, every user of the realm may use the application.'}
         requireMfa: {type: boolean}
+        rules:
+          type: array
+          description: A request must meet every rule that covers it.
+          items:
+            type: object
+            required: [path]
+            properties:
+              path: {type: string, description: It covers itself and everything below it.}
+              methods: {type: array, items: {type: string, enum: [GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS]}}
+              allowedGroups: {type: array, items: {type: string}}
+              requireMfa: {type: boolean}
+              deny: {type: boolean}
+        policySet: {type: string, description: A policy set that must also allow each request.}
+        allowAmbiguousPaths: {type: boolean}
     GroupUsage:
       type: object
       required: [requiresMfa, applicationCount]
@@ -5493,6 +5822,7 @@ components:
               _id: {type: string}
               name: {type: string}
               allowed: {type: boolean}
+              dependsOnPage: {type: boolean, description: Whether rules or policies may refuse some of the application's pages.}
               reason: {type: string, description: 'Why access is refused, or what the login must include.'}
     UserEvent:
       type: object

@@ -31,13 +31,6 @@ func (r PathRule) String() string {
 	return strings.TrimPrefix(strings.Join(r.Methods, ", ")+" "+r.Path, " ")
 }
 
-// HasSameScope reports whether two rules cover the same paths and methods.
-func (r PathRule) HasSameScope(other PathRule) bool {
-	own, _ := urlmatch.ParseSubtree(r.Path) // an invalid path covers nothing
-	others, _ := urlmatch.ParseSubtree(other.Path)
-	return slices.Equal(own, others) && slices.Equal(slices.Sorted(slices.Values(r.Methods)), slices.Sorted(slices.Values(other.Methods)))
-}
-
 // Refusal explains to administrators why the rule has refused a user.
 func (r PathRule) Refusal() string {
 	if r.Deny {

@@ -90,7 +90,7 @@ func providerCoreAttributes(p *realm.Provider) []attribute {
 				"invalidates the old one. Refresh tokens of public clients are always rotated."),
 	}, ignoredAttrs(core, "Macaroons and token exchange are not supported.", map[string]any{
 		"macaroonTokensEnabled": false, "accessTokenMayActScript": realm.Unset, "oidcMayActScript": realm.Unset,
-	}), ignoredAttrs(core, "Sojourn has no policy engine.", map[string]any{"usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes"}))
+	}), ignoredAttrs(core, "Sojourn does not grant scopes by policies.", map[string]any{"usePolicyEngineForScope": false, "scopesPolicySet": "oauth2Scopes"}))
 }
 
 // providerAdvancedAttributes defines the OpenID provider settings in the advancedOAuth2Config
