@@ -24,19 +24,38 @@ type Policies interface {
 
 // DescribeSession returns a session as policies see it. settings are those of its realm.
 func DescribeSession(sess session.Session, user identity.Identity, settings *realm.Settings) *policy.Session {
-	return &policy.Session{
-		Realm: sess.Principal.Realm, Username: sess.Principal.Username, Level: sess.AuthLevel, Journeys: sess.Trees, AuthTime: sess.AuthTime(), Account: &user,
-		Property: func(name string) (string, bool) {
-			return sess.Property(name), !session.IsWritableProperty(name, settings)
-		},
-		Attribute: func(name string) []string {
-			if strings.EqualFold(name, "uid") {
-				name = realm.SourceUsername
-			}
-			return account.MappedValues(user, user.StableID(), name, nil)
-		},
-	}
+	d := &sessionDetails{sess: sess, user: user, settings: settings}
+	d.described = policy.Session{Realm: sess.Principal.Realm, Username: sess.Principal.Username, Level: sess.AuthLevel, Journeys: sess.Trees, Details: d}
+	return &d.described
 }
+
+// sessionDetails implements policy.Details.
+type sessionDetails struct {
+	described policy.Session // held here to save an allocation for each request
+	sess      session.Session
+	user      identity.Identity
+	settings  *realm.Settings
+}
+
+func (d *sessionDetails) AuthTime() time.Time { return d.sess.AuthTime() }
+
+func (d *sessionDetails) Property(name string) (value string, isTrusted bool) {
+	return d.sess.Property(name), !session.IsWritableProperty(name, d.settings)
+}
+
+func (d *sessionDetails) InGroup(name string) bool { return d.user.InGroup(name) }
+
+func (d *sessionDetails) Attribute(name string) []string {
+	if strings.EqualFold(name, "uid") {
+		name = realm.SourceUsername
+	}
+	return account.MappedValues(d.user, d.user.StableID(), name, nil)
+}
+
+// futureLogin describes a session whose properties are not known yet.
+type futureLogin struct{ policy.Details }
+
+func (futureLogin) Property(string) (value string, isTrusted bool) { return "", false }
 
 // PredictPolicies returns the verdict of a policy set for a user who logs in now, and then follows each advice that a
 // login can satisfy. It also returns those advices. The client IP and the properties that journeys set are unknown.
@@ -50,7 +69,7 @@ func PredictPolicies(
 	sess := session.New(session.Policy{}, session.Principal{Realm: user.Realm, Username: user.Name}, now)
 	sess.AuthLevel = settings.DefaultAuthLevel
 	s := DescribeSession(sess, user, settings)
-	s.Property = func(string) (string, bool) { return "", false }
+	s.Details = futureLogin{Details: s.Details}
 	for {
 		v = set.Admit(&policy.Request{Realm: user.Realm, Session: s, Now: now}, visit)
 		advice, err := policies.ChooseAdvice(ctx, user.Realm, v.Advices)

@@ -62,8 +62,11 @@ func (g *Guard) enforce(v *visitor, sets []namedSet, visit urlmatch.Visit, user 
 		if !verdict.IsAllowed {
 			return nil, false, g.refuseByPolicy(v, verdict)
 		}
-		maps.Copy(verdict.Attributes, attributes)
-		attributes = verdict.Attributes
+		if attributes == nil {
+			attributes = verdict.Attributes
+		} else {
+			maps.Copy(attributes, verdict.Attributes)
+		}
 	}
 	return attributes, true, nil
 }

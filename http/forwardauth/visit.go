@@ -47,8 +47,16 @@ func (orig originalRequest) visit(h http.Header) (urlmatch.Visit, error) {
 // isOrigin reports whether s is a scheme with a host and an optional port, and nothing else.
 func isOrigin(s string) bool {
 	scheme, authority, _ := strings.Cut(s, "://")
-	const symbols = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:[]"
-	return scheme != "" && authority != "" && strings.Trim(scheme, symbols) == "" && strings.Trim(authority, symbols) == ""
+	return isHostText(scheme) && isHostText(authority)
+}
+
+func isHostText(s string) bool {
+	for _, c := range []byte(s) {
+		if isLetter := 'a' <= c|0x20 && c|0x20 <= 'z'; !isLetter && (c < '0' || c > ':') && c != '.' && c != '-' && c != '_' && c != '[' && c != ']' {
+			return false
+		}
+	}
+	return s != ""
 }
 
 // isHeader reports whether name is one of the given names. As in CGI, other characters can stand for their dashes.

@@ -171,7 +171,7 @@ func (c compiler) sessionAge(f sessionFields) (test, error) {
 		if !req.hasOwnSession() {
 			return result{truth: unknown, advices: advices[:1]}
 		}
-		end := req.Session.AuthTime.Add(time.Duration(min(minutes, maxSessionMinutes)) * time.Minute)
+		end := req.Session.AuthTime().Add(time.Duration(min(minutes, maxSessionMinutes)) * time.Minute)
 		if req.Now.Before(end) {
 			return result{truth: yes, changes: end}
 		}

@@ -7,7 +7,6 @@ import (
 
 	"sojourn/internal/realm"
 	"sojourn/internal/urlmatch"
-	"sojourn/internal/users/identity"
 )
 
 // Request is who asks for access, and under which circumstances.
@@ -31,13 +30,18 @@ type Session struct {
 	Username string
 	Level    int
 	Journeys []string
-	AuthTime time.Time
+	Details
+}
+
+// Details provides what few policies need to know about a session.
+type Details interface {
+	AuthTime() time.Time
 	// Property returns a session property. isTrusted is false if the user could have written it.
-	Property func(name string) (value string, isTrusted bool)
-	// Account is the session's account. It must be set if Set.NeedsAccount is true.
-	Account *identity.Identity
-	// Attribute returns the values of the account's attribute that applications may receive.
-	Attribute func(name string) []string
+	Property(name string) (value string, isTrusted bool)
+	// InGroup and Attribute describe the account, and are called only if Set.NeedsAccount is true. Attribute returns
+	// the values that applications may receive.
+	InGroup(name string) bool
+	Attribute(name string) []string
 }
 
 func (req *Request) hasOwnSession() bool { return req.Session != nil && req.Session.Realm == req.Realm }
@@ -133,7 +137,7 @@ func NewSet(policies []*Policy) *Set {
 // Evaluate combines the policies that match a resource. For each action, a deny overrides an allow. An advice cancels
 // all actions, so that a step-up for one path overrides an allow for the whole site.
 func (s *Set) Evaluate(req *Request, resource urlmatch.Resource) Decision {
-	d := Decision{Actions: map[string]bool{}, Attributes: map[string][]string{}}
+	d := Decision{Actions: map[string]bool{}}
 	isBroken := false
 	for _, i := range s.index.Find(make([]int, 0, 8), resource) {
 		p := s.policies[i]
@@ -148,7 +152,7 @@ func (s *Set) Evaluate(req *Request, resource urlmatch.Resource) Decision {
 		d.Effects = append(d.Effects, effect)
 	}
 	if isBroken {
-		clear(d.Attributes)
+		d.Attributes = nil
 		d.Advices = nil
 	}
 	if isBroken || len(d.Advices) > 0 {
@@ -183,6 +187,9 @@ func (d *Decision) add(req *Request, effect *Effect) {
 				continue
 			}
 			values = req.Session.Attribute(a.Name)
+		}
+		if d.Attributes == nil {
+			d.Attributes = map[string][]string{}
 		}
 		d.Attributes[a.Name] = appendNew(append([]string{}, d.Attributes[a.Name]...), values)
 	}

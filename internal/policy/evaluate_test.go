@@ -8,7 +8,6 @@ import (
 
 	"sojourn/internal/realm"
 	"sojourn/internal/urlmatch"
-	"sojourn/internal/users/identity"
 )
 
 const everybody = `{"type":"NOT","subject":{"type":"NONE"}}`
@@ -22,11 +21,16 @@ func decode(fields string) (*Policy, error) {
 func newRequest() *Request {
 	now := time.Date(2030, time.January, 2, 10, 30, 0, 0, time.UTC)
 	return &Request{Realm: "/shop", Now: now, IP: "::ffff:192.0.2.9", Session: &Session{
-		Realm: "/shop", Username: "ann", Level: 3, Journeys: []string{"Plain"}, AuthTime: now.Add(-5 * time.Minute),
-		Account:  &identity.Identity{Attributes: map[string][]string{"isMemberOf": {"Staff"}}},
-		Property: func(name string) (string, bool) { return "a|Gold", name != "writable" },
+		Realm: "/shop", Username: "ann", Level: 3, Journeys: []string{"Plain"}, Details: details{authTime: now.Add(-5 * time.Minute)},
 	}}
 }
+
+type details struct{ authTime time.Time }
+
+func (d details) AuthTime() time.Time               { return d.authTime }
+func (details) Property(name string) (string, bool) { return "a|Gold", name != "writable" }
+func (details) InGroup(name string) bool            { return name == "staff" }
+func (details) Attribute(string) []string           { return nil }
 
 // evaluate decides a page with one policy for each of the given fields, which may be invalid.
 func evaluate(req *Request, fields ...string) Decision {

@@ -115,7 +115,7 @@ func (c compiler) identities(f identityFields) (test, error) {
 }
 
 func (s *Session) isMember(m Member) bool {
-	if m.IsGroup && !s.Account.InGroup(m.Name) || !m.IsGroup && !identity.SameName(m.Name, s.Username) {
+	if m.IsGroup && !s.InGroup(m.Name) || !m.IsGroup && !identity.SameName(m.Name, s.Username) {
 		return false
 	}
 	return m.Realm == s.Realm || m.Realm.Key() == s.Realm.Key()

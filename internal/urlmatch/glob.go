@@ -20,6 +20,9 @@ func literalPrefix(glob string) string {
 // Glob reports whether s matches pattern, in which "*" matches any string and "-*-" any string
 // without a slash. It does not backtrack, and takes O(len(pattern) * len(s)) time for any input.
 func Glob(pattern, s string) bool {
+	if pattern == s || pattern == "*" {
+		return true
+	}
 	prefix := literalPrefix(pattern)
 	pattern = pattern[len(prefix):]
 	s, hasPrefix := strings.CutPrefix(s, prefix)

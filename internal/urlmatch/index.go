@@ -56,7 +56,7 @@ func addLength(lengths []int, key string) []int {
 
 // Find adds the numbers of the patterns that match r to ids. The result is sorted and has no duplicates.
 func (x *Index) Find(ids []int, r Resource) []int {
-	target := r.path + r.query
+	target := append(append(make([]byte, 0, 256), r.path...), r.query...)
 	for _, hostLength := range x.hostLengths {
 		if hostLength > len(r.host) {
 			continue
@@ -69,7 +69,7 @@ func (x *Index) Find(ids []int, r Resource) []int {
 			if length > len(target) {
 				continue
 			}
-			for _, entry := range h.entries[target[:length]] {
+			for _, entry := range h.entries[string(target[:length])] {
 				if entry.pattern.Matches(r) {
 					ids = append(ids, entry.ids...)
 				}

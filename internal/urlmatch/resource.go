@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // MaxBytes limits the length of a resource, and with it the cost of a match.
@@ -70,7 +71,7 @@ func (r *Resource) normalizePort() bool {
 		return true
 	}
 	number, err := strconv.ParseUint(r.port, 10, 16)
-	if err == nil {
+	if err == nil && r.port[0] == '0' {
 		r.port = strconv.FormatUint(number, 10)
 	}
 	return err == nil
@@ -93,10 +94,11 @@ func (r *Resource) normalize(isPattern bool) {
 		r.path = cmp.Or(r.path, "/")
 	}
 	r.path = cleanPath(foldCase(decode(r.path, "/?#", isPattern)))
-	if len(r.query) <= 1 {
+	r.query = foldCase(decode(strings.ReplaceAll(r.query, "+", " "), "&=+#", isPattern))
+	if !strings.Contains(r.query, "&") {
 		return
 	}
-	parameters := strings.Split(foldCase(decode(strings.ReplaceAll(r.query[1:], "+", " "), "&=+#", isPattern)), "&")
+	parameters := strings.Split(r.query[1:], "&")
 	slices.SortFunc(parameters, func(a, b string) int {
 		nameA, _, _ := strings.Cut(a, "=")
 		nameB, _, _ := strings.Cut(b, "=")
@@ -108,7 +110,7 @@ func (r *Resource) normalize(isPattern bool) {
 // decode decodes the percent escapes of all bytes but the given separators. It encodes "%" and "*", except for
 // the wildcards of a pattern.
 func decode(s, separators string, isPattern bool) string {
-	if !strings.ContainsAny(s, "%*") {
+	if !strings.Contains(s, "%") && !strings.Contains(s, "*") {
 		return s
 	}
 	out := make([]byte, 0, len(s))
@@ -154,13 +156,13 @@ func Unescape(s string) string {
 
 // foldCase returns s in lower case. It also folds letters that only have a common upper case, such as "ı" and "i".
 func foldCase(s string) string {
-	if isASCII(s) {
-		return strings.ToLower(s)
+	for _, c := range []byte(s) {
+		if c >= utf8.RuneSelf {
+			return strings.ToLower(strings.ToUpper(s))
+		}
 	}
-	return strings.ToLower(strings.ToUpper(s))
+	return strings.ToLower(s)
 }
-
-func isASCII(s string) bool { return !strings.ContainsFunc(s, func(r rune) bool { return r > '~' }) }
 
 // cleanPath merges slashes and resolves dot segments in a path that starts with a slash. A trailing slash stays.
 func cleanPath(p string) string {

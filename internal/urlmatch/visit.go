@@ -52,6 +52,9 @@ func ParseVisit(origin, target string, methods []string, allowsAmbiguous bool) (
 	for _, method := range methods {
 		v.addMethod(method)
 	}
+	if !strings.Contains(r.query, "method=") {
+		return v, nil
+	}
 	for parameter := range strings.FieldsFuncSeq(r.query, func(c rune) bool { return c == '?' || c == '&' || c == ';' }) {
 		name, value, _ := strings.Cut(parameter, "=")
 		if name = strings.TrimLeft(name, " "); name == "_method" || name == ".method" { // PHP reads a dot as an underscore
@@ -115,6 +118,10 @@ func readLoosely(path string) (reading, ambiguity string, err error) {
 
 // isPlain reports whether readLoosely has nothing to do, as for most paths.
 func isPlain(path string) bool {
-	return !strings.ContainsFunc(path, func(c rune) bool { return c <= ' ' || c > '~' || c == '%' || c == ';' || c == '\\' }) &&
-		!strings.Contains(path, "./") && !strings.HasSuffix(path, ".")
+	for i, c := range []byte(path) {
+		if c <= ' ' || c > '~' || c == '%' || c == ';' || c == '\\' || c == '.' && (i == len(path)-1 || path[i+1] == '/') {
+			return false
+		}
+	}
+	return true
 }

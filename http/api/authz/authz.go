@@ -5,6 +5,7 @@ package authz
 import (
 	"context"
 	"errors"
+	"maps"
 	"math"
 	"net/http"
 	"slices"
@@ -135,7 +136,8 @@ func isTransaction(a policy.Advice) bool { return a.Name == policy.TransactionAd
 
 // respond converts a decision, and starts the first transaction that it demands, because a login approves only one.
 func (e *evaluation) respond(ctx context.Context, resource string, d policy.Decision) (decision, error) {
-	response := decision{Resource: resource, Actions: d.Actions, Attributes: d.Attributes, Advices: map[string][]string{}, TTL: math.MaxInt64}
+	response := decision{Resource: resource, Actions: d.Actions, Attributes: map[string][]string{}, Advices: map[string][]string{}, TTL: math.MaxInt64}
+	maps.Copy(response.Attributes, d.Attributes)
 	switch {
 	case len(d.Approvals) > 0 || slices.ContainsFunc(d.Advices, isTransaction):
 		response.TTL = 0
