@@ -61,7 +61,7 @@ func showUser(r *ui.Request) error {
 }
 
 // Methods returns the HTTP methods that the access check offers.
-func (*userDetails) Methods() []string { return realm.RuleMethods() }
+func (userDetails) Methods() []string { return realm.RuleMethods() }
 
 // loadLists fetches the lists of the user's page. A list that the viewer may not see stays empty.
 func (u *userDetails) loadLists(r *ui.Request) {
