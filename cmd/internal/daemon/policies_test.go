@@ -119,6 +119,10 @@ func TestForwardAuthWithAPolicySet(t *testing.T) {
 	s.wantForward(s.forward(token, stockSetQuery, "GET /high"), http.StatusForbidden, "")
 	s.wantForward(s.forward(token, stockSetQuery, "GET /pay"), http.StatusUnauthorized, "<Value>/alpha:Strong</Value>")
 	s.wantForward(s.forward(token, "&policySet=missing", "GET /x"), http.StatusForbidden, "")
+	for original, status := range map[string]int{"GET /x": http.StatusOK, " /x": http.StatusForbidden, "GET ?/archive": http.StatusForbidden} { // the last has "?" in its Host header
+		method, rest, _ := strings.Cut(original, " ")
+		s.wantForward(s.getPath("/forward-auth/nginx?realm=/alpha"+stockSetQuery, "iPlanetDirectoryPro", token, "X-Original-Method", method, "X-Original-URL", policySite+rest), status, "")
+	}
 	s.expect(s.checkAccess("/pay"+stockSetQuery), http.StatusOK, `"allowed":true`, "requires the journey /alpha:Strong", `\"pay\" allows GET`)
 	s.expect(s.checkAccess("/archive"+stockSetQuery), http.StatusOK, `"allowed":false`, `\"archive\" denies GET`)
 
