@@ -7,13 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/internal/amexport"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
-
-// emailTemplateIDPrefix precedes an email template's name in its _id, both in PingIDM and in
-// frodo's exports.
-const emailTemplateIDPrefix = "emailTemplate/"
 
 // addEmailTemplates adds the templates in an export's "emailTemplates" object to the journey,
 // unchanged. ValidateImport checks their content later.
@@ -29,7 +26,7 @@ func (j *Journey) addEmailTemplates(raw json.RawMessage) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", amjson.Pointer(name), err)
 		}
-		j.EmailTemplates[strings.TrimPrefix(name, emailTemplateIDPrefix)] = fields[name]
+		j.EmailTemplates[strings.TrimPrefix(name, amexport.EmailTemplatePrefix)] = fields[name]
 	}
 	return nil
 }
@@ -45,7 +42,7 @@ func (j Journey) encodeEmailTemplates() (map[string]json.RawMessage, error) {
 		}
 		delete(fields, "_rev")
 		delete(fields, "_type")
-		if fields["_id"], err = json.Marshal(emailTemplateIDPrefix + name); err != nil {
+		if fields["_id"], err = json.Marshal(amexport.EmailTemplatePrefix + name); err != nil {
 			return nil, err
 		}
 		if out[name], err = amjson.Marshal(fields); err != nil {

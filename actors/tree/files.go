@@ -7,35 +7,26 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
+	"sojourn/internal/amexport"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
 
 // File is an exported file that contains journeys or parts of journeys.
-type File struct {
-	// Name is the slash-separated path within the import directory. It is empty for a standalone
-	// file.
-	Name string
-	// Realm is the realm that the file's path implies, in any notation such as "/alpha" or
-	// "root-alpha". It is empty if the path implies no realm.
-	Realm string
-	Text  []byte // the file's content, in UTF-8
-}
+type File = amexport.File
 
 // Files assembles journeys from an export directory, in which trees, nodes, scripts and email
-// templates may be separate files. It supports the layouts of frodo, fr-config-manager, Amster and
-// PingAM's file-based configuration. A standalone export file is treated as a directory with one
-// file.
+// templates may be separate files, in any format of package amexport. A standalone export file is
+// treated as a directory with one file.
 type Files struct {
 	// Read returns the UTF-8 content of a file in the import directory, given its slash-separated
 	// path, or fs.ErrNotExist. Read is nil for a standalone file.
 	Read func(name string) ([]byte, error)
 
-	realms      map[string]*realmFiles // keyed by realmKey; the empty key holds the parts that all realms share
+	realms      map[string]*realmFiles // keyed by amexport.RealmKey; the empty key holds the parts that all realms share
 	isDirectory bool
 }
 
@@ -70,63 +61,103 @@ func (e *AmbiguousRealmError) Error() string {
 // errNoJourneys reports that an import directory contains no journey.
 var errNoJourneys = errors.New("no journeys found")
 
-// Add detects the format of an exported file, and records the journeys, nodes, scripts and
-// templates in it for a later call to Export. When a directory is imported, files that are
-// unrelated to journeys are skipped. An error concerns only this file.
+// Add records the journeys, nodes, scripts and templates in an exported file for a later call to
+// Export. When a directory is imported, files that are unrelated to journeys are skipped. An error
+// concerns only this file.
 func (f *Files) Add(file File) error {
-	file.Text = bytes.TrimPrefix(file.Text, []byte("\ufeff"))
 	standalone := file.Name == ""
 	f.isDirectory = f.isDirectory || !standalone
-	if err := amjson.Check(file.Text, MaxFileSize); err != nil {
+	objects, err := amexport.Split(file, MaxFileSize)
+	if err != nil {
 		if standalone || looksLikeJourneyData(file.Text) {
 			return err
 		}
 		return nil // skip unrelated invalid JSON, such as editor settings with comments
 	}
-	fields, err := amjson.Object(file.Text)
-	if err != nil {
-		if standalone {
-			return err
-		}
-		return nil // skip JSON that is not an object: it cannot be part of a journey
-	}
-	switch {
-	case !standalone && fields["trees"] != nil && amjson.DescribeType(fields["trees"]) != "an object":
-		return nil // skip an unrelated file that happens to have the key "trees"
-	case fields["data"] != nil && fields["metadata"] != nil:
-		if standalone {
+	journeyCounts := map[string]int{} // by realm
+	others := map[string][]string{}   // the other sections, by realm
+	for _, o := range objects {
+		if standalone && o.IsEntity {
 			return errors.New("this file is only one part of an Amster or file-based export: specify the export's directory instead")
 		}
-		return f.addAmsterEntity(file, fields)
-	case fields["tree"] != nil && fields["trees"] == nil:
-		if id, _ := optionalString(fields["_id"]); IsUUID(NodeID(id)) && !standalone {
-			return f.addRESTObject(file, id, file.Text, fields) // an inner tree node, whose "tree" attribute names the tree to call
+		if o.Kind == amexport.KindJourney || o.Kind == realm.KindTree {
+			journeyCounts[o.Realm]++
 		}
-		f.forRealm(file.Realm, true).addJourney(journeySource{file: file.Name, sections: fields})
-		return nil
-	case fields["trees"] == nil && fields["entryNodeId"] != nil, fields["_id"] != nil && !standalone:
-		id, err := optionalString(fields["_id"])
-		if err != nil {
-			return nil //nolint:nilerr // skip the file: journey data always has a string as its _id
+		if !f.AddObject(o) && o.Section != "" && !o.IsGlobal {
+			others[o.Realm] = append(others[o.Realm], o.Section)
 		}
-		return f.addRESTObject(file, id, file.Text, fields)
 	}
-	handled, err := f.addSections(file, file.Realm, fields)
-	if err != nil {
-		return err
-	}
-	if fields["trees"] != nil {
-		r := f.forRealm(file.Realm, true)
-		for _, section := range unhandledSections(fields, handled...) {
-			r.ignored = append(r.ignored, fmt.Sprintf("section %q", section))
+	for _, count := range journeyCounts {
+		if count > MaxJourneys {
+			return fmt.Errorf("/trees: %d journeys exceed the limit of %d", count, MaxJourneys)
 		}
+	}
+	if len(journeyCounts) == 0 && !standalone {
 		return nil
 	}
-	found, err := f.addDeployment(file, fields)
-	if err == nil && !found && standalone {
-		err = fmt.Errorf("expected the key trees, tree or entryNodeId, but found only %s", strings.Join(slices.Sorted(maps.Keys(fields)), ", "))
+	top, _ := amjson.Object(bytes.TrimPrefix(file.Text, []byte("\ufeff"))) // a list has no keys
+	if len(journeyCounts) == 0 && top[amexport.SectionTrees] == nil {
+		return fmt.Errorf("expected the key trees, tree or entryNodeId, but found only %s", strings.Join(slices.Sorted(maps.Keys(top)), ", "))
 	}
-	return err
+	for name, sections := range others {
+		f.forRealm(name, true).ignoreSections(slices.Compact(sections), top[amexport.SectionTrees] == nil)
+	}
+	return nil
+}
+
+// ignoreSections records the sections of a frodo export that have nothing for journeys. isDeployment is true if
+// the file holds whole realms.
+func (r *realmFiles) ignoreSections(sections []string, isDeployment bool) {
+	if isDeployment {
+		r.ignored = append(r.ignored, fmt.Sprintf("of realm %s: %s", r.name, strings.Join(sections, ", ")))
+		return
+	}
+	for _, section := range sections {
+		r.ignored = append(r.ignored, fmt.Sprintf("section %q", section))
+	}
+}
+
+// AddObject records a journey, tree, node, node type, script or email template. It returns false for other objects.
+func (f *Files) AddObject(o amexport.Object) bool {
+	p := &part{file: o.File, raw: o.Body, err: o.Err}
+	if o.IsGlobal && o.Kind == realm.KindScript {
+		o.Realm = ""
+	}
+	switch o.Kind { //nolint:exhaustive // the other kinds are no parts of journeys
+	case amexport.KindJourney:
+		s := journeySource{file: o.File, name: o.ID}
+		if o.Section != "" {
+			s.pointer = amjson.Pointer(o.Section, o.ID)
+		}
+		s.sections, s.err = amjson.Object(o.Body)
+		f.forRealm(o.Realm, true).addJourney(s)
+	case realm.KindTree:
+		f.forRealm(o.Realm, true).addJourney(journeySource{file: o.File, name: o.ID, sections: map[string]json.RawMessage{"tree": o.Body}})
+	case amexport.KindNodeType:
+		f.forRealm("", false).addPart(o.Kind, serviceNameOf(o.ID), p)
+	case realm.KindNode:
+		p.node, p.err = decodeConfig(o.Body)
+		p.node.ID = NodeID(o.ID)
+		fallthrough
+	case realm.KindScript, realm.KindEmailTemplate:
+		f.forRealm(o.Realm, false).addPart(o.Kind, o.ID, p)
+	default:
+		return false
+	}
+	return true
+}
+
+// Script parses an exported script, whose source code may be in a separate file.
+func (f *Files) Script(o amexport.Object) (Script, error) {
+	s, err := partIndex{readFile: f.Read}.decodeScript(o.Body, o.File)
+	s.ID = o.ID
+	return s, err
+}
+
+// Inline returns the JSON of an exported object, such as an email template, with the content of the files that it
+// refers to.
+func (f *Files) Inline(o amexport.Object) (json.RawMessage, error) {
+	return partIndex{readFile: f.Read}.inlineFileReferences(&part{file: o.File, raw: o.Body})
 }
 
 // looksLikeJourneyData reports whether a file with invalid JSON contains keys that are typical of
@@ -147,8 +178,8 @@ func (f *Files) forRealm(name string, forJourneys bool) *realmFiles {
 	if name == "" && forJourneys {
 		name = string(realm.Root)
 	}
-	parsed := parseRealmName(name)
-	key := realmKey(parsed)
+	parsed := amexport.ParseRealm(name)
+	key := amexport.RealmKey(parsed)
 	if f.realms[key] == nil {
 		if f.realms == nil {
 			f.realms = map[string]*realmFiles{}
@@ -159,154 +190,6 @@ func (f *Files) forRealm(name string, forJourneys bool) *realmFiles {
 }
 
 func (r *realmFiles) addJourney(s journeySource) { r.journeys = append(r.journeys, s) }
-
-// parseRealmName parses a realm name as exports write it: "/alpha", "alpha", or frodo's
-// "root-alpha".
-func parseRealmName(s string) realm.Name {
-	if s == "" {
-		return ""
-	}
-	if rest, ok := strings.CutPrefix(s, "root-"); ok {
-		s = rest
-	}
-	if name, err := realm.Parse(s); err == nil {
-		return name
-	}
-	return realm.Name("/" + strings.Trim(s, "/"))
-}
-
-// realmKey normalizes a realm name for comparison. PingAM's realm names are case-insensitive, and
-// frodo replaces their slashes with dashes.
-func realmKey(name realm.Name) string {
-	return strings.ToLower(strings.ReplaceAll(string(name), "/", "-"))
-}
-
-// addSections records the journeys, scripts and email templates in an export of one realm by the
-// tool frodo. fields holds the export's top-level JSON sections, and the result names the sections
-// that were handled.
-func (f *Files) addSections(file File, realmName string, fields map[string]json.RawMessage) (handled []string, err error) {
-	trees, err := amjson.Object(fields["trees"])
-	if err != nil {
-		return nil, fmt.Errorf("/trees: %w", err)
-	}
-	if len(trees) > MaxJourneys {
-		return nil, fmt.Errorf("/trees: %d journeys exceed the limit of %d", len(trees), MaxJourneys)
-	}
-	for _, name := range slices.Sorted(maps.Keys(trees)) {
-		journeySections, err := amjson.Object(trees[name])
-		f.forRealm(realmName, true).addJourney(journeySource{file.Name, name, amjson.Pointer("trees", name), journeySections, err})
-	}
-	handled = []string{"meta", "trees"}
-	for section, kind := range map[string]realm.DocumentKind{
-		"script": realm.KindScript, "emailTemplate": realm.KindEmailTemplate, "nodeTypes": kindNodeType, "nodeType": kindNodeType,
-	} {
-		items, err := amjson.Object(fields[section])
-		if err != nil || !allValuesAreObjects(items) {
-			continue
-		}
-		handled = append(handled, section)
-		for id, raw := range items {
-			if kind == kindNodeType {
-				f.addNodeType(file, id, raw)
-				continue
-			}
-			f.forRealm(realmName, false).addPart(kind, id, &part{file: file.Name, raw: raw})
-		}
-	}
-	return handled, nil
-}
-
-// allValuesAreObjects reports whether fields is not empty and all its values are JSON objects.
-func allValuesAreObjects(fields map[string]json.RawMessage) bool {
-	for _, raw := range fields {
-		if amjson.DescribeType(raw) != "an object" {
-			return false
-		}
-	}
-	return len(fields) > 0
-}
-
-// addDeployment records the content of frodo's export of a whole deployment: {"global": {...},
-// "realm": {"root-alpha": {...}}}. It reports whether any realm had a "trees" section.
-func (f *Files) addDeployment(file File, fields map[string]json.RawMessage) (found bool, err error) {
-	realms, err := amjson.Object(fields["realm"])
-	if err != nil || !allValuesAreObjects(realms) {
-		return false, nil //nolint:nilerr // the key "realm" belongs to an unrelated kind of file
-	}
-	if global, err := amjson.Object(fields["global"]); err == nil {
-		delete(global, "trees")
-		if _, err := f.addSections(file, "", global); err != nil {
-			return false, fmt.Errorf("/global%w", err)
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(realms)) {
-		content, err := amjson.Object(realms[name])
-		if err != nil || content["trees"] == nil {
-			continue
-		}
-		handled, err := f.addSections(file, name, content)
-		if err != nil {
-			return true, fmt.Errorf("%s%w", amjson.Pointer("realm", name), err)
-		}
-		found = true
-		if others := unhandledSections(content, handled...); len(others) > 0 {
-			r := f.forRealm(name, true)
-			r.ignored = append(r.ignored, fmt.Sprintf("of realm %s: %s", r.name, strings.Join(others, ", ")))
-		}
-	}
-	return found, nil
-}
-
-// addAmsterEntity records one configuration object, such as a tree or node, from PingAM's export
-// tool Amster or from its file-based configuration. The file has the form {"metadata": {"realm",
-// "entityType", "entityId"}, "data": {...}}.
-func (f *Files) addAmsterEntity(file File, fields map[string]json.RawMessage) error {
-	metadata, err := amjson.Object(fields["metadata"])
-	if err != nil {
-		return fmt.Errorf("/metadata: %w", err)
-	}
-	data, err := amjson.Object(fields["data"])
-	if err != nil {
-		return fmt.Errorf("/data: %w", err)
-	}
-	if name, err := optionalString(metadata["realm"]); err == nil && name != "" {
-		file.Realm = name
-	}
-	id, err := optionalString(data["_id"])
-	if err == nil && id == "" {
-		id, err = optionalString(metadata["entityId"])
-	}
-	if err != nil {
-		return fmt.Errorf("/data/_id: %w", err)
-	}
-	return f.addRESTObject(file, strings.TrimPrefix(id, "default/"), fields["data"], data)
-}
-
-// addRESTObject records a tree, node, node type, script or email template in the format of PingAM's
-// or PingIDM's REST API. It infers the kind from the object's ID and fields, and ignores other
-// objects.
-func (f *Files) addRESTObject(file File, id string, raw json.RawMessage, fields map[string]json.RawMessage) error {
-	baseID := path.Base(id) // strip a prefix such as "scriptConfigurations/"
-	name, isTemplate := strings.CutPrefix(id, emailTemplateIDPrefix)
-	switch {
-	case fields["entryNodeId"] != nil:
-		if id == "" && file.Name != "" {
-			id = strings.TrimSuffix(path.Base(file.Name), path.Ext(file.Name))
-		}
-		f.forRealm(file.Realm, true).addJourney(journeySource{file: file.Name, name: id, sections: map[string]json.RawMessage{"tree": raw}})
-	case fields["serviceName"] != nil && fields["script"] != nil:
-		f.addNodeType(file, id, raw)
-	case isTemplate:
-		f.forRealm(file.Realm, false).addPart(realm.KindEmailTemplate, name, &part{file: file.Name, raw: raw})
-	case fields["script"] != nil && fields["context"] != nil && fields["name"] != nil:
-		f.forRealm(file.Realm, false).addPart(realm.KindScript, baseID, &part{file: file.Name, raw: raw})
-	case IsUUID(NodeID(baseID)):
-		c, err := decodeConfig(raw)
-		c.ID = NodeID(baseID)
-		f.forRealm(file.Realm, false).addPart(realm.KindNode, baseID, &part{file: file.Name, raw: raw, node: c, err: err})
-	}
-	return nil
-}
 
 // Realms returns the sorted names of the realms for which journeys were found.
 func (f *Files) Realms() []realm.Name {
@@ -327,7 +210,7 @@ func (f *Files) Realms() []realm.Name {
 func (f *Files) Export(wanted realm.Name, names ...string) (Export, error) {
 	realms := f.Realms()
 	if len(realms) > 1 {
-		i := slices.IndexFunc(realms, func(name realm.Name) bool { return realmKey(name) == realmKey(wanted) })
+		i := slices.IndexFunc(realms, func(name realm.Name) bool { return amexport.RealmKey(name) == amexport.RealmKey(wanted) })
 		if i < 0 {
 			return Export{}, &AmbiguousRealmError{realms}
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/internal/amexport"
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
 )
@@ -52,14 +53,6 @@ func serviceNameOf(id string) string {
 	return service
 }
 
-// kindNodeType is the kind of a part that holds the definition of a Node Designer type. All realms
-// share these definitions.
-const kindNodeType realm.DocumentKind = "node type"
-
-func (f *Files) addNodeType(file File, id string, raw json.RawMessage) {
-	f.forRealm("", false).addPart(kindNodeType, serviceNameOf(id), &part{file: file.Name, raw: raw})
-}
-
 // addNodeTypes completes the journey's custom nodes (from PingAM's Node Designer) that lack the
 // definition of their type, using definitions that were exported separately.
 func (p partIndex) addNodeTypes(j *Journey) error {
@@ -68,7 +61,7 @@ func (p partIndex) addNodeTypes(j *Journey) error {
 		if _, exists := c.Attributes[TypeDefinitionAttribute]; exists || !IsDesignerType(c.Type) {
 			continue
 		}
-		found, err := p.findValid(kindNodeType, strings.TrimPrefix(c.Type, DesignerTypePrefix))
+		found, err := p.findValid(amexport.KindNodeType, strings.TrimPrefix(c.Type, DesignerTypePrefix))
 		if err != nil {
 			return err
 		}

@@ -19,7 +19,7 @@ func purePackages() []string {
 		"cts/clientside", "cts/internal/latency", "cts/internal/lease", "cts/internal/roster", "cts/internal/site", "cts/record",
 		"cts/session", "cts/token",
 		"cluster/incarnation", "cluster/placement", "cluster/quorum",
-		"internal/amjson", "internal/cache", "internal/codec", "internal/filter", "internal/keycloak", "internal/language",
+		"internal/amexport", "internal/amjson", "internal/cache", "internal/codec", "internal/filter", "internal/keycloak", "internal/language",
 		"internal/mail", "internal/policy", "internal/realm", "internal/realm/settings", "internal/redact", "internal/stringprep", "internal/textencoding",
 		"internal/unavailable", "internal/urlmatch", "internal/users/factor", "internal/users/identity", "internal/users/passkey", "internal/users/password",
 		"internal/users/userfile",

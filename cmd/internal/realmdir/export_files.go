@@ -94,7 +94,7 @@ func declaresRealm(name string) bool {
 // removeDeletedRealms removes what an earlier export wrote for the realms whose directory is not in exported.
 // Other files stay, and so do their directories.
 func removeDeletedRealms(dir string, exported map[string]bool, kinds config.Table) error {
-	finder := fileFinder{files: os.DirFS(dir), isRealmsDir: true}
+	finder := fileFinder{files: os.DirFS(dir)}
 	if err := finder.walk(".", 0); err != nil {
 		return err
 	}

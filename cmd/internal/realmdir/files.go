@@ -15,14 +15,8 @@ import (
 	"slices"
 	"strings"
 
+	"sojourn/internal/amexport"
 	"sojourn/internal/realm"
-)
-
-// These limits apply to a directory of realm or journey files.
-const (
-	maxFiles = 20_000    // counts JSON and YAML files in a realms directory, and all entries in a journey directory
-	maxBytes = 256 << 20 // total size of the files that are read
-	maxDepth = 32
 )
 
 // isYAML reports whether name has the extension .yaml or .yml, in any case.
@@ -31,16 +25,13 @@ func isYAML(name string) bool {
 	return strings.EqualFold(ext, ".yaml") || strings.EqualFold(ext, ".yml")
 }
 
-// fileFinder recursively lists the JSON and YAML files in a directory.
+func isConfigFile(name string) bool { return amexport.IsJSON(name) || isYAML(name) }
+
+// fileFinder recursively lists the JSON and YAML files in a realms directory. That directory may hold any number of
+// unrelated files, and its symbolic links are followed, because Kubernetes updates a volume by swapping a link.
 type fileFinder struct {
 	files fs.FS
-	// isRealmsDir is true when scanning the directory from which the server loads its realms (the
-	// realmsDir setting). That directory may hold any number of unrelated files, and its symbolic
-	// links are followed, because Kubernetes updates a volume by swapping a link. Other scans skip
-	// links to directories, but list links to files.
-	isRealmsDir bool
-	found       []string
-	entryCount  int
+	found []string
 }
 
 // walk adds the JSON and YAML files below dir to f.found. It skips hidden entries and all other
@@ -50,18 +41,15 @@ func (f *fileFinder) walk(dir string, depth int) error {
 	if err != nil {
 		return fmt.Errorf("read directory: %w", err)
 	}
-	if depth > maxDepth {
-		return fmt.Errorf("%s: directories are nested deeper than %d levels", dir, maxDepth)
-	}
-	if f.entryCount += len(entries); f.entryCount > maxFiles && !f.isRealmsDir {
-		return errTooManyFiles
+	if depth > amexport.MaxDepth {
+		return fmt.Errorf("%s: directories are nested deeper than %d levels", dir, amexport.MaxDepth)
 	}
 	for _, entry := range entries {
 		name, kind := path.Join(dir, entry.Name()), entry.Type()
 		if strings.HasPrefix(entry.Name(), ".") {
 			continue
 		}
-		if f.isRealmsDir && kind&fs.ModeSymlink != 0 {
+		if kind&fs.ModeSymlink != 0 {
 			info, err := fs.Stat(f.files, name)
 			if errors.Is(err, fs.ErrNotExist) {
 				continue // the link's target was removed during the scan
@@ -76,9 +64,9 @@ func (f *fileFinder) walk(dir string, depth int) error {
 			if err := f.walk(name, depth+1); err != nil {
 				return err
 			}
-		case strings.EqualFold(path.Ext(name), ".json"), isYAML(name):
-			if f.found = append(f.found, name); len(f.found) > maxFiles {
-				return errTooManyFiles
+		case isConfigFile(name):
+			if f.found = append(f.found, name); len(f.found) > amexport.MaxFiles {
+				return amexport.ErrTooManyFiles
 			}
 		}
 	}
@@ -92,7 +80,7 @@ type realmFile struct {
 
 // readRealmFiles reads the JSON and YAML files of a realms directory.
 func readRealmFiles(fsys fs.FS) ([]realmFile, error) {
-	finder := fileFinder{files: fsys, isRealmsDir: true}
+	finder := fileFinder{files: fsys}
 	if err := finder.walk(".", 0); err != nil {
 		return nil, err
 	}
@@ -105,8 +93,8 @@ func readRealmFiles(fsys fs.FS) ([]realmFile, error) {
 		}
 		var raw []byte
 		if err == nil {
-			if size += info.Size(); size > maxBytes {
-				return nil, errTooLarge
+			if size += info.Size(); size > amexport.MaxBytes {
+				return nil, amexport.ErrTooLarge
 			}
 			raw, err = fs.ReadFile(fsys, name)
 		}
@@ -123,15 +111,10 @@ func readRealmFiles(fsys fs.FS) ([]realmFile, error) {
 
 // readReference returns the text of a file that a configuration file refers to, which may be outside the directory.
 func readReference(name string) ([]byte, error) {
-	return (&fileReader{files: os.DirFS(filepath.Dir(name))}).read(filepath.Base(name))
+	return newDir(os.DirFS(filepath.Dir(name))).Read(filepath.Base(name))
 }
 
-// These errors concern a directory as a whole.
-var (
-	errNoFiles      = errors.New("the directory must contain at least one JSON file, realm.yaml or YAML journey file")
-	errTooManyFiles = fmt.Errorf("the directory contains more than %d files: specify the subdirectory with the configuration", maxFiles)
-	errTooLarge     = fmt.Errorf("the files are larger than %d MiB in total", maxBytes>>20)
-)
+var errNoFiles = errors.New("the directory must contain at least one JSON file, realm.yaml or YAML journey file")
 
 // hashFiles returns a SHA-256 hash of the paths and contents of the files, which is used to detect
 // changes.

@@ -9,10 +9,10 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"sojourn/actors/shortform"
 	"sojourn/actors/tree"
+	"sojourn/internal/amexport"
 	"sojourn/internal/realm"
 	"sojourn/internal/textencoding"
 )
@@ -43,7 +43,7 @@ func ReadJourneyFile(data []byte, path string, filter JourneyFilter) (tree.Expor
 		// then fails.
 		if root, err := os.OpenRoot(filepath.Dir(path)); err == nil {
 			defer root.Close() //nolint:errcheck // the directory is only read
-			files.Read = (&fileReader{files: root.FS()}).read
+			files.Read = newDir(root.FS()).Read
 		}
 	}
 	if _, isShortForm, err := shortform.Expand(data); isShortForm || err != nil {
@@ -79,21 +79,24 @@ func ReadJourneyDir(dir string, filter JourneyFilter) (tree.Export, error) {
 }
 
 // readJourneyFS loads the journeys from the JSON and YAML files in fsys. absDir is the absolute
-// path of fsys, which can contain the realm's name (see realmFromPath).
+// path of fsys, which can contain the realm's name.
 func readJourneyFS(fsys fs.FS, absDir string, filter JourneyFilter) (tree.Export, error) {
-	reader, finder := fileReader{files: fsys}, fileFinder{files: fsys}
-	if err := finder.walk(".", 0); err != nil {
+	dir := newDir(fsys)
+	dir.Path = absDir
+	names, err := dir.List()
+	if err != nil {
 		return tree.Export{}, err
 	}
-	if len(finder.found) == 0 {
+	names = slices.DeleteFunc(names, func(name string) bool { return !isConfigFile(name) })
+	if len(names) == 0 {
 		return tree.Export{}, errors.New("the directory contains no JSON or YAML file")
 	}
-	files := tree.Files{Read: reader.read}
+	files := tree.Files{Read: dir.Read}
 	var errs []error
-	for _, name := range finder.found {
-		text, skip, err := reader.readExport(name)
+	for _, name := range names {
+		text, skip, err := readExport(dir, name)
 		if err == nil && !skip {
-			err = files.Add(tree.File{Name: name, Realm: realmFromPath(path.Join(absDir, name)), Text: text})
+			err = files.Add(dir.Locate(name, text))
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", name, err))
@@ -108,29 +111,15 @@ func readJourneyFS(fsys fs.FS, absDir string, filter JourneyFilter) (tree.Export
 	return files.Export(filter.Realm, filter.Names...)
 }
 
-// realmFromPath returns the realm name in the path of an exported file, or "" if there is none. The
-// name is the directory below "realm" (frodo, PingAM) or "realms" (fr-config-manager, Amster).
-func realmFromPath(file string) string {
-	dirs := strings.Split(path.Dir(file), "/")
-	for i := len(dirs) - 2; i >= 0; i-- {
-		if strings.EqualFold(dirs[i], "realm") || strings.EqualFold(dirs[i], "realms") {
-			return dirs[i+1]
-		}
-	}
-	return ""
-}
-
-// fileReader reads text files from a directory, with limits on their individual and total size.
-type fileReader struct {
-	files     fs.FS
-	bytesRead int64 // total size of the files read so far
-	dirCache  map[string][]fs.DirEntry
+// newDir returns a reader for a directory of realm or journey files.
+func newDir(files fs.FS) *amexport.Dir {
+	return &amexport.Dir{FS: files, MaxFileBytes: tree.MaxFileSize}
 }
 
 // readExport returns the named JSON or YAML file as JSON. skip is true for a YAML file without
 // journeys, which belongs to another application.
-func (r *fileReader) readExport(name string) (export []byte, skip bool, err error) {
-	raw, err := r.readRaw(name)
+func readExport(dir *amexport.Dir, name string) (export []byte, skip bool, err error) {
+	raw, err := dir.ReadRaw(name)
 	if err != nil || isYAML(name) && !mayHoldJourneys(realmFile{path: name, raw: raw}) {
 		return nil, err == nil, err
 	}
@@ -141,7 +130,7 @@ func (r *fileReader) readExport(name string) (export []byte, skip bool, err erro
 	if _, isShortForm, _ := shortform.Expand(text); !isShortForm {
 		return text, isYAML(name), nil
 	}
-	export, err = readJourneyYAML(text, func(other string) ([]byte, error) { return r.read(path.Join(path.Dir(name), other)) })
+	export, err = readJourneyYAML(text, func(other string) ([]byte, error) { return dir.Read(path.Join(path.Dir(name), other)) })
 	return export, false, err
 }
 
@@ -149,61 +138,4 @@ func (r *fileReader) readExport(name string) (export []byte, skip bool, err erro
 func mayHoldJourneys(f realmFile) bool {
 	letters := bytes.ReplaceAll(f.raw, []byte{0}, nil) // UTF-16 adds a zero byte to each ASCII letter
 	return bytes.Contains(letters, []byte(keyJourneys))
-}
-
-// read returns the content of the named file as UTF-8.
-func (r *fileReader) read(name string) ([]byte, error) {
-	raw, err := r.readRaw(name)
-	if err != nil {
-		return nil, err
-	}
-	return textencoding.Decode(raw)
-}
-
-// readRaw returns the bytes of the named file. If no file has exactly that name, it falls back to a
-// case-insensitive match, because the export may come from a case-insensitive file system.
-func (r *fileReader) readRaw(name string) ([]byte, error) {
-	info, err := fs.Stat(r.files, name)
-	if errors.Is(err, fs.ErrNotExist) {
-		if name, err = r.findIgnoringCase(name); err != nil {
-			return nil, err
-		}
-		info, err = fs.Stat(r.files, name)
-	}
-	switch {
-	case err != nil:
-		return nil, err
-	case !info.Mode().IsRegular():
-		return nil, errors.New("not a regular file")
-	case info.Size() > tree.MaxFileSize:
-		return nil, fmt.Errorf("larger than %d MiB", tree.MaxFileSize>>20)
-	}
-	if r.bytesRead += info.Size(); r.bytesRead > maxBytes {
-		return nil, errTooLarge
-	}
-	return fs.ReadFile(r.files, name)
-}
-
-// findIgnoringCase returns the actual path of the file that matches name case-insensitively.
-func (r *fileReader) findIgnoringCase(name string) (string, error) {
-	found := "."
-	for part := range strings.SplitSeq(name, "/") {
-		entries, known := r.dirCache[found]
-		if !known {
-			var err error
-			if entries, err = fs.ReadDir(r.files, found); err != nil {
-				return "", err
-			}
-			if r.dirCache == nil {
-				r.dirCache = map[string][]fs.DirEntry{}
-			}
-			r.dirCache[found] = entries
-		}
-		i := slices.IndexFunc(entries, func(e fs.DirEntry) bool { return strings.EqualFold(e.Name(), part) })
-		if i < 0 {
-			return "", &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
-		}
-		found = path.Join(found, entries[i].Name())
-	}
-	return found, nil
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"sojourn/actors/tree"
+	"sojourn/internal/amexport"
 )
 
 const (
@@ -137,11 +138,11 @@ func TestDirectorySymlinks(t *testing.T) {
 
 func TestDirectoryLimits(t *testing.T) {
 	many, large, deep := fstest.MapFS{}, fstest.MapFS{}, fstest.MapFS{}
-	for i := range maxFiles + 1 {
+	for i := range amexport.MaxFiles + 1 {
 		many[strconv.Itoa(i)] = &fstest.MapFile{}
 	}
 	large["a.json"] = &fstest.MapFile{Data: make([]byte, tree.MaxFileSize+1)}
-	deep[strings.Repeat("a/", maxDepth+2)+"a.json"] = &fstest.MapFile{}
+	deep[strings.Repeat("a/", amexport.MaxDepth+2)+"a.json"] = &fstest.MapFile{}
 	broken := fstest.MapFS{"good.json": {Data: []byte(gateJourney)}, "old.json": {Data: []byte("{\n\"\xe4\":1}")}, "half.json": {Data: []byte(`{"_id":`)}}
 	for _, tt := range []struct {
 		name   string
@@ -165,14 +166,10 @@ func TestDirectoryLimits(t *testing.T) {
 	if found, err := readRealmFiles(many); err != nil || len(found) != 1 { // a checkout may contain many unrelated files
 		t.Errorf("a realms directory with many unrelated files: %d found, %v", len(found), err)
 	}
-	for i := range maxFiles {
+	for i := range amexport.MaxFiles {
 		many[strconv.Itoa(i)+".json"] = &fstest.MapFile{}
 	}
 	if _, err := readRealmFiles(many); err == nil || !strings.Contains(err.Error(), "more than 20000") {
 		t.Errorf("a realms directory with too many files: %v", err)
-	}
-	all := fileReader{files: fstest.MapFS{"a.json": {Data: []byte("{}")}}, bytesRead: maxBytes}
-	if _, err := all.read("a.json"); err == nil || !strings.Contains(err.Error(), "larger than 256 MiB in total") {
-		t.Errorf("files that exceed the total size limit: %v", err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"sojourn/actors/tree"
 	"sojourn/http/service/config"
+	"sojourn/internal/amexport"
 	"sojourn/internal/realm"
 	"sojourn/internal/textencoding"
 	"sojourn/internal/textfile"
@@ -57,7 +58,7 @@ type reader struct {
 	*Directory
 	ReadOptions
 
-	files   fileReader
+	files   *amexport.Dir
 	shapes  map[bool]*config.Shape // by scope.global
 	defined map[config.Address]definition
 	exports map[realm.Name][]journeyFile
@@ -66,7 +67,7 @@ type reader struct {
 func readFiles(dir string, fsys fs.FS, files []realmFile, o ReadOptions) (*Directory, error) {
 	r := reader{
 		Directory:   &Directory{name: dir, kinds: o.Kinds, scopes: map[scope]*scopeState{}, texts: map[string][]byte{}, kept: map[config.Address]bool{}},
-		ReadOptions: o, files: fileReader{files: fsys}, defined: map[config.Address]definition{}, exports: map[realm.Name][]journeyFile{},
+		ReadOptions: o, files: newDir(fsys), defined: map[config.Address]definition{}, exports: map[realm.Name][]journeyFile{},
 		shapes: map[bool]*config.Shape{false: fileShape(o.Kinds, false), true: fileShape(o.Kinds, true)},
 	}
 	files = slices.DeleteFunc(slices.Clone(files), func(f realmFile) bool { return isYAML(f.path) && !isOurYAML(f, r.shapes[false]) })

@@ -28,7 +28,7 @@ func (r *reader) readJourneys(f parsedFile) {
 		location := filepath.Join(r.name, name)
 		watched, _ := readReference(location) // the next call reports the error
 		r.references = append(r.references, realmFile{path: location, raw: watched})
-		return r.files.read(name)
+		return r.files.Read(name)
 	}}
 	err := files.Add(tree.File{Text: f.export})
 	var export tree.Export
