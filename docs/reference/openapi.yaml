@@ -2269,6 +2269,7 @@ paths:
         - {name: dryRun, in: query, schema: {type: boolean}, description: Only computes the outcome.}
         - {name: keepAccess, in: query, schema: {type: boolean}, description: Refuses a change that would lock administrators out.}
         - {name: prune, in: query, schema: {type: boolean}, description: 'Deletes the documents that are left over, except for realms and groups.'}
+        - {name: tryLogins, in: query, schema: {type: boolean}, description: Makes a dry run try the default login of each realm in `realms` in the sandbox.}
       requestBody:
         required: true
         content:
@@ -2294,6 +2295,16 @@ paths:
                   leftOver: {$ref: '#/components/schemas/Remarks'}
                   warnings: {$ref: '#/components/schemas/Remarks'}
                   refused: {$ref: '#/components/schemas/Remarks'}
+                  logins:
+                    type: array
+                    items:
+                      type: object
+                      required: [realm, journey, result]
+                      properties:
+                        realm: {type: string}
+                        journey: {type: string}
+                        result: {type: string, enum: [works, fails, unknown]}
+                        reason: {type: string, description: Absent if a user who has only a password is admitted.}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '422':

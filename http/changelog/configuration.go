@@ -35,6 +35,8 @@ type Outcome struct {
 	Warnings []Remark `json:"warnings"`
 	// Refused lists the invalid documents. If there is one, nothing has changed.
 	Refused []Remark `json:"refused"`
+	// Logins has the default login of each realm in Configuration.Realms, if a dry run was asked to try them.
+	Logins []LoginTrial `json:"logins,omitempty"`
 }
 
 // RealmChange holds the changed objects of one realm.
@@ -49,4 +51,23 @@ type Remark struct {
 	// Attribute is the dotted path of the value concerned, if there is one.
 	Attribute string `json:"attribute,omitempty"`
 	Message   string `json:"message"`
+}
+
+// LoginResult says whether a login admits the sandbox's test users.
+type LoginResult string
+
+// A result is unknown if it depends on something that the sandbox does not have, such as an LDAP directory.
+const (
+	LoginWorks   LoginResult = "works"
+	LoginFails   LoginResult = "fails"
+	LoginUnknown LoginResult = "unknown"
+)
+
+// LoginTrial is the result of trying a realm's default login in the sandbox.
+type LoginTrial struct {
+	Realm   string      `json:"realm"`
+	Journey string      `json:"journey"`
+	Result  LoginResult `json:"result"`
+	// Reason is empty if a user who has only a password is admitted.
+	Reason string `json:"reason,omitempty"`
 }

@@ -28,6 +28,8 @@ type ApplyOptions struct {
 	Prune bool
 	// KeepAccess refuses a change that would lock administrators out.
 	KeepAccess bool
+	// TryLogins makes a dry run try the default login of each realm in the sandbox.
+	TryLogins bool
 }
 
 // ApplyConfiguration stores those documents of a realm and its sub-realms that differ, all or none. If some are
@@ -41,6 +43,7 @@ func (c *Client) ApplyConfiguration(ctx context.Context, realm string, desired c
 		method: http.MethodPost, path: realmPath(realm) + configurationPath, body: body, admin: true, idempotent: true,
 		query: url.Values{
 			"_action": {"apply"}, "dryRun": {strconv.FormatBool(o.DryRun)}, "prune": {strconv.FormatBool(o.Prune)}, "keepAccess": {strconv.FormatBool(o.KeepAccess)},
+			"tryLogins": {strconv.FormatBool(o.TryLogins)},
 		},
 	})
 	if decodeErr := json.Unmarshal(resp.body, &outcome); err == nil && decodeErr != nil {

@@ -11,6 +11,8 @@ import (
 // maxSignInUsers limits the test users of a Comparison, because a test file can add any number.
 const maxSignInUsers = 12
 
+const reasonCannotStart = "the journey is disabled, or runs only as an inner journey"
+
 // Comparison holds the logins of each test user before and after a change of a journey.
 type Comparison []UserComparison
 
@@ -72,7 +74,7 @@ func (r *Runner) CompareSignIns(ctx context.Context, before, after Subject) (c C
 		for i, user := range users {
 			u := UserComparison{User: user, Before: earlier[i].discountGuesses(SignIn{}), After: changed[i].discountGuesses(earlier[i])}
 			if len(before.Journeys) > 0 && before.tree().Enabled && !before.tree().InnerOnly && trial.recorded.forceStart {
-				u.After = SignIn{Admission: Stopped, Reason: "the journey is disabled, or runs only as an inner journey"}
+				u.After = SignIn{Admission: Stopped, Reason: reasonCannotStart}
 			}
 			c = append(c, u)
 		}
@@ -120,4 +122,24 @@ func (s SignIn) discountGuesses(earlier SignIn) SignIn {
 		}
 	}
 	return s
+}
+
+// TrySignIn reports whether a journey admits any test user. If it does not admit the user who has only a password,
+// the result has a Reason even if others are admitted.
+func (r *Runner) TrySignIn(ctx context.Context, subject Subject) SignIn {
+	if t := subject.tree(); !t.Enabled || t.InnerOnly {
+		return SignIn{Admission: Stopped, Reason: reasonCannotStart}
+	}
+	users, err := r.CompareSignIns(ctx, Subject{}, subject)
+	if err != nil {
+		return SignIn{Admission: Unknown, Reason: r.explainStop(ctx, err)}
+	}
+	plain := users[0].After
+	if i := slices.IndexFunc(users, func(u UserComparison) bool { return u.After.Admission == Admitted }); i > 0 {
+		return SignIn{Admission: Admitted, Reason: "a password is not enough, but it admits the test user with: " + strings.Join(users[i].User.Features, ", ")}
+	}
+	if i := slices.IndexFunc(users, func(u UserComparison) bool { return u.After.Admission == Unknown }); i >= 0 && plain.Admission == Stopped {
+		return users[i].After
+	}
+	return plain
 }

@@ -40,6 +40,7 @@ import (
 	"sojourn/cts/logout"
 	"sojourn/cts/sessions"
 	"sojourn/http/api/admin"
+	"sojourn/http/journeytest"
 	"sojourn/http/oauth2"
 	"sojourn/http/oauth2/dynamic"
 	"sojourn/http/outbound"
@@ -111,6 +112,7 @@ type Daemon struct {
 	audit       *audit.Trail
 	traces      *traces.Tracer // nil if no trace collector is configured
 	scripts     *workers.Pool
+	sandbox     *journeytest.Runner
 	pushes      *effect.Pushes
 	notifier    *notify.Notifier
 	hosts       *storedHosts

@@ -31,7 +31,6 @@ import (
 	"sojourn/http/console"
 	"sojourn/http/console/ui"
 	"sojourn/http/forwardauth"
-	"sojourn/http/journeytest"
 	"sojourn/http/logbook"
 	"sojourn/http/oauth2"
 	"sojourn/http/page"
@@ -70,8 +69,7 @@ func (d *Daemon) serverConfig(
 		OnAccessDenied: d.recordAccessDenied("ForwardAuth"), ShowAccessDenied: pages.ShowProxyAccessDenied,
 	}
 	forward := handler.MountPage(api.AllRealms, guard.Serve)
-	sandbox := journeytest.NewRunner(d.scripts.Run, c.Limits.RequestTime/2) // the rest of the time is for API calls
-	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), LoginPreview: pages.RenderPreview}, rand.Reader, sandbox)
+	adminConsole, err := console.New(ui.Config{API: routeConsoleCalls(c.HTTP.Path, handler, oauthHandler), LoginPreview: pages.RenderPreview}, rand.Reader, d.sandbox)
 	if err != nil {
 		return server.Config{}, err
 	}
@@ -237,6 +235,7 @@ func (d *Daemon) newAPIHandler(
 		groups.Config{Groups: d.groups, User: d.users.Identity, Clients: catalog.ActiveClients},
 		admin.Config{
 			InvalidFiles:       d.realmsDir.Errors,
+			Sandbox:            d.sandbox,
 			Service:            d.changes.newService(requestOrigin, c.RealmsDir),
 			Attachments:        attachmentStore{d.store.Configuration, d.audit},
 			Users:              d.accounts,

@@ -9,6 +9,7 @@ import (
 	"sojourn/actors/script/machine"
 	"sojourn/actors/script/workers"
 	"sojourn/cmd/internal/secret"
+	"sojourn/http/journeytest"
 	"sojourn/http/outbound"
 )
 
@@ -23,6 +24,7 @@ func (d *Daemon) openScripts(client *outbound.Client, values configuredValues) (
 		Log: c.componentLog("scripts"),
 	})
 	d.addCleanup(withNilError(d.scripts.Close))
+	d.sandbox = journeytest.NewRunner(d.scripts.Run, d.config.Limits.RequestTime/2) // the rest of the time is for API calls
 	scripts, err := effect.NewScripts(effect.ScriptsConfig{
 		SendRequest: client.Call, Tokens: d.store.Tokens, Key: c.Secret.Original().Derive(secret.AnswerDigest),
 		Variable: values.lookupVariable, Secret: values.readValueFile, CookieName: c.Cookie.Name,

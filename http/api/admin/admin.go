@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cts/record"
 	"sojourn/http/api"
+	"sojourn/http/journeytest"
 	"sojourn/http/service/config"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
@@ -38,7 +39,7 @@ type Realms interface {
 var ErrStillDeleting = errors.New("the realm is still being deleted")
 
 // Config holds the dependencies of the configuration endpoints. All fields but DefaultJourney,
-// InitialKeys and InvalidFiles are required.
+// InitialKeys, InvalidFiles and Sandbox are required.
 type Config struct {
 	Service *config.Service
 	Users   Users
@@ -77,6 +78,8 @@ type Config struct {
 
 	// InvalidFiles, if set, returns the number of errors in this member's realms directory.
 	InvalidFiles func() int
+	// Sandbox, if set, tries default logins for a dry run.
+	Sandbox *journeytest.Runner
 
 	// documents is Service or, within apply, the transaction.
 	documents config.Reader

@@ -57,7 +57,7 @@ func (c Config) applyConfiguration(r *api.Request) error {
 	var review applyReview
 	change := func(tx *config.Tx) (err error) {
 		c.documents = tx
-		review = applyReview{Config: c, r: r, tx: tx}
+		review = applyReview{Config: c, r: r, tx: tx, triesLogins: isDryRun && r.Query.Get("tryLogins") == "true"}
 		if difference, err = tx.Reconcile(r.Context(), desired); err != nil {
 			return err
 		}
@@ -79,6 +79,7 @@ func (c Config) applyConfiguration(r *api.Request) error {
 	return api.WriteJSON(r, changelog.Outcome{
 		Changes: append([]changelog.RealmChange{}, difference.Changes...), LeftOver: config.Remarks(difference.LeftOver),
 		Warnings: config.Remarks(slices.Concat(result.Warnings, difference.Unresolved, review.warnings)), Refused: []changelog.Remark{},
+		Logins: c.runTrials(r.Context(), review.trials),
 	})
 }
 

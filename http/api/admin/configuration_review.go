@@ -18,9 +18,12 @@ import (
 type applyReview struct {
 	Config
 
-	r        *api.Request
-	tx       *config.Tx
+	r           *api.Request
+	tx          *config.Tx
+	triesLogins bool
+
 	warnings []config.Problem
+	trials   []loginTrial
 }
 
 func (a *applyReview) warnf(about config.Address, format string, args ...any) {
@@ -53,6 +56,13 @@ func (a *applyReview) reviewLogins(name realm.Name) error {
 		a.warnf(about, `the realm lacks this default journey, so its login page does not work: add it, for example with "sojourn journeys add login"`)
 	} else if err != nil {
 		return err
+	}
+	if a.triesLogins {
+		trial, err := a.prepareTrial(name, layers, effective.DefaultTree)
+		if err != nil {
+			return err
+		}
+		a.trials = append(a.trials, trial)
 	}
 	service, err := a.newJourneysService(a.r, name)
 	if err != nil {
