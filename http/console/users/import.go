@@ -20,8 +20,6 @@ const (
 	maxFileEntries = 10_000
 	maxUploadBytes = maxFileBytes + 4<<10 // includes the rest of the multipart form
 	maxStateBytes  = 7 << 20
-
-	maxOpenedStateBytes = 64 << 20
 )
 
 // describeLimits says which files the console imports.
@@ -135,7 +133,7 @@ func showPreview(r *ui.Request, u upload, alert string) error {
 	}
 	page.Columns = u.Options.listColumns(fields)
 	page.Fields, page.More = u.Options.formFields(len(fields) == 0)
-	if page.State, err = sealState(r, &u); err != nil {
+	if page.State, err = r.SealState(&u); err != nil {
 		return err
 	}
 	return r.Render(ui.Page{Title: "Preview of " + u.FileName, Template: "import-preview", Data: page, Alert: alert, Commands: []string{u.Options.command(r, u.FileName)}})
@@ -145,7 +143,7 @@ func showPreview(r *ui.Request, u upload, alert string) error {
 // has seen a preview of.
 func confirmImport(r *ui.Request) error {
 	var u upload
-	if err := openState(r, &u); err != nil {
+	if err := r.OpenState(&u); err != nil {
 		return renderUpload(r, err)
 	}
 	previewed := u
@@ -188,7 +186,7 @@ func startImport(r *ui.Request, u upload) error {
 // continueImport handles the form of the page that shows an import's progress.
 func continueImport(r *ui.Request) error {
 	var p progress
-	if err := openState(r, &p); err != nil {
+	if err := r.OpenState(&p); err != nil {
 		return renderUpload(r, err)
 	}
 	p.Repeated = p.Repeated || r.Checked("repeated")
@@ -225,7 +223,7 @@ func runStep(r *ui.Request, p progress) error {
 		}
 	}
 	view := progressPage{progress: p, Continues: err == nil || page.Status == http.StatusServiceUnavailable}
-	if view.State, err = sealState(r, &p); err != nil {
+	if view.State, err = r.SealState(&p); err != nil {
 		return err
 	}
 	page.Data = view

@@ -1,4 +1,4 @@
-package users
+package ui
 
 import (
 	"bytes"
@@ -12,16 +12,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-
-	"sojourn/http/console/ui"
 )
 
 // The state of an import includes the file's passwords, and the next request may reach any member. No
 // member stores that state. It travels in a hidden form field, encrypted with a key that is derived from
 // the viewer's session token.
 
+const maxOpenedStateBytes = 64 << 20
+
 // newStateCipher returns the cipher for one kind of state, in the viewer's session and the selected realm.
-func newStateCipher(r *ui.Request, state any) (cipher.AEAD, error) {
+func (r *Request) newStateCipher(state any) (cipher.AEAD, error) {
 	const keyBytes = 32
 	token, _ := r.Raw.Token()
 	key, err := hkdf.Key(sha256.New, []byte(token), nil, fmt.Sprintf("sojourn console %T %s", state, r.Realm), keyBytes)
@@ -35,10 +35,10 @@ func newStateCipher(r *ui.Request, state any) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// sealState encrypts the state of an import, and returns it as the value for the hidden form field
+// SealState encrypts the state of an import, and returns it as the value for the hidden form field
 // "state". The argument state is a pointer to a struct.
-func sealState(r *ui.Request, state any) (string, error) {
-	aead, err := newStateCipher(r, state)
+func (r *Request) SealState(state any) (string, error) {
+	aead, err := r.newStateCipher(state)
 	if err != nil {
 		return "", err
 	}
@@ -53,10 +53,10 @@ func sealState(r *ui.Request, state any) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(aead.Seal(nil, nil, packed.Bytes(), nil)), nil //nolint:gosec // the cipher generates its own random nonce
 }
 
-// openState decrypts the submitted form field "state" into the argument state, which must have the type
-// that was passed to sealState.
-func openState(r *ui.Request, state any) error {
-	aead, err := newStateCipher(r, state)
+// OpenState decrypts the submitted form field "state" into the argument state, which must have the type
+// that was passed to SealState.
+func (r *Request) OpenState(state any) error {
+	aead, err := r.newStateCipher(state)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func openState(r *ui.Request, state any) error {
 		err = gob.NewDecoder(io.LimitReader(flate.NewReader(bytes.NewReader(packed)), maxOpenedStateBytes)).Decode(state)
 	}
 	if err != nil {
-		return ui.Invalid("", "This import was started in another session, or its form is damaged. Choose the file again: repeating an import is safe.")
+		return Invalid("", "This import was started in another session, or its form is damaged. Choose the file again: repeating an import is safe.")
 	}
 	return nil
 }
