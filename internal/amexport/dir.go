@@ -59,7 +59,8 @@ func OpenZip(data []byte, maxBytes uint64) (fs.FS, error) {
 			return nil, fmt.Errorf("the zip archive expands to more than %d MiB", maxBytes>>20)
 		}
 		remaining -= f.UncompressedSize64
-		if strings.Count(f.Name, "/")+strings.Count(f.Name, `\`) > MaxDepth {
+		f.Name = strings.ReplaceAll(f.Name, `\`, "/") // as PowerShell writes it
+		if strings.Count(f.Name, "/") > MaxDepth {
 			return nil, fmt.Errorf("the directories in the zip archive are nested deeper than %d levels", MaxDepth)
 		}
 	}

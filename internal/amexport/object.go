@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -180,16 +181,16 @@ func settingsID(names ...string) string {
 			return realm.DocumentProvider
 		case "iplanetamplatformservice":
 			return realm.DocumentPlatform
-		case "defaultsecurityproperties":
-			return realm.DocumentServerSecurity
 		}
 	}
 	return ""
 }
 
+// groupType matches the types of groups of agents or clients, which have the fields of their members.
+var groupType = regexp.MustCompile(`(?i)(agent|client)groups?$`)
+
 // classify completes an object whose Type, ID and Body are set.
 func (o Object) classify(f fields) Object {
-	isGroup := strings.Contains(strings.ToLower(o.Type), "group") && !isUUID(o.ID) // has the fields of its members
 	isModule := strings.HasSuffix(o.Type, "Module") || o.IsEntity && f.has("authenticationLevel")
 	o.Kind = cmp.Or(kindOfFields(o.ID, f), kindOfType(f.typeID()), kindOfType(o.Type))
 	if o.Section != "" {
@@ -200,7 +201,7 @@ func (o Object) classify(f fields) Object {
 		document = realm.DocumentAuthentication
 	}
 	switch {
-	case isGroup:
+	case groupType.MatchString(o.Type), o.Section == "idm" && o.Kind != KindTerms: // that section repeats the email templates
 		o.Kind = KindOther
 	case o.Kind != "":
 	case isUUID(path.Base(o.ID)) && o.Section == "":

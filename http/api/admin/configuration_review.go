@@ -58,7 +58,7 @@ func (a *applyReview) reviewLogins(name realm.Name) error {
 		return err
 	}
 	if a.triesLogins {
-		trial, err := a.prepareTrial(name, layers, effective.DefaultTree)
+		trial, err := a.prepareTrial(name, layers, &effective)
 		if err != nil {
 			return err
 		}

@@ -20,10 +20,11 @@ type loginTrial struct {
 	subject journeytest.Subject
 }
 
-// prepareTrial collects what the sandbox needs to run the named journey after the change. It omits the secrets.
-func (a *applyReview) prepareTrial(name realm.Name, layers settings.Layers, journey string) (loginTrial, error) {
+// prepareTrial collects what the sandbox needs to run the default journey after the change. It omits the secrets.
+func (a *applyReview) prepareTrial(name realm.Name, layers settings.Layers, after *realm.Settings) (loginTrial, error) {
+	journey := after.DefaultTree
 	trial := loginTrial{journey: journey, subject: journeytest.Subject{Realm: name}}
-	set, err := lockoutCheck{Config: a.Config, r: a.r, tx: a.tx, realm: name}.loadJourneys(journey)
+	set, err := lockoutCheck{Config: a.Config, r: a.r, tx: a.tx, realm: name, after: after}.loadJourneys(journey)
 	if err != nil || set.Trees[journey] == nil {
 		return trial, err
 	}
