@@ -186,6 +186,7 @@ sojourn changes list --author anna --via console --json`,
 		"realms settings":        `sojourn realms settings /alpha --changed`,
 		"realms get":             `sojourn realms get @global server-advanced`,
 		"realms reset":           `sojourn realms reset /alpha session`,
+		"realms import-am":       `sojourn realms import-am export/ --dry-run`,
 		"realms import-keycloak": `sojourn realms import-keycloak export/ --dry-run`,
 		"realms import":          `sojourn realms import /alpha alpha.json`,
 		"realms set": `sojourn realms set /alpha session dynamic.maxIdleTime=15 dynamic.maxSessionTime=7d

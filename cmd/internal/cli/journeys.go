@@ -13,6 +13,7 @@ import (
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/manage/journeys"
+	"sojourn/internal/amexport"
 	"sojourn/internal/realm"
 )
 
@@ -80,8 +81,8 @@ frodo, fr-config-manager or Amster. If the directory has several realms, select 
 }
 
 // readJourneys reads journeys from a file, a directory, or standard input if path is "-". If names
-// is not empty, only those journeys are read. The --realm flag of cmd selects a realm if the export
-// has several.
+// is not empty, only those journeys are read. If the export has several realms, the flag
+// --source-realm of cmd selects one, or else --realm.
 func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...string) (tree.Export, error) {
 	wanted := realmdir.JourneyFilter{Names: names}
 	if flag := cmd.Flag("realm"); flag.Changed {
@@ -91,9 +92,14 @@ func readJourneys(cmd *cobra.Command, env command.Env, path string, names ...str
 		}
 		wanted.Realm = realm.Name(name)
 	}
+	selector := "realm"
+	if flag := cmd.Flag(sourceRealmFlag); flag != nil {
+		selector = flag.Name
+		wanted.Realm = cmp.Or(amexport.ParseRealm(flag.Value.String()), wanted.Realm)
+	}
 	export, err := loadJourneyExport(env, path, wanted)
 	if _, several := errors.AsType[*tree.AmbiguousRealmError](err); several {
-		return tree.Export{}, fmt.Errorf("%w; select one with --realm", err)
+		return tree.Export{}, fmt.Errorf("%w; select one with --%s", err, selector)
 	}
 	return export, err
 }

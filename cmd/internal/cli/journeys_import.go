@@ -36,13 +36,14 @@ If FILE omits a node's secret, such as an LDAP bind password, the stored secret 
 unless the node now connects to a different server.
 
 FILE can also be an exported directory, in any format that "sojourn journeys check" accepts.
-If the directory contains several realms, only the journeys of the realm given with --realm
-are imported.`,
+If it contains several realms, only the journeys of one are imported: the realm given with
+--source-realm, or else the one that has the name given with --realm.`,
 		Args: command.RequireArgs("FILE", "NAME..."),
 	}
 	var options client.JourneyOptions
 	cmd.Flags().BoolVar(&options.Force, "force", false, "import journeys even if they have errors")
 	cmd.Flags().BoolVar(&options.KeepAccess, "keep-access", false, keepAccessUsage)
+	cmd.Flags().String(sourceRealmFlag, "", sourceRealmUsage)
 	cmd.Flags().StringVar(&options.Note, "note", "", noteFlagUsage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		export, err := readJourneys(cmd, env, args[0], args[1:]...)

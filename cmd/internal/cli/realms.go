@@ -18,7 +18,7 @@ func newRealmsCommand(env Env) *cobra.Command {
 	return command.Group(cmd, newRealmsListCommand(env, member), newRealmsCreateCommand(env, member), newRealmsDeleteCommand(env, member),
 		newRealmsSettingsCommand(env, member), newRealmsGetCommand(env, member), newRealmsSetCommand(env, member), newRealmsSetLogoCommand(env, member), newRealmsResetCommand(env, member),
 		newRealmsExportCommand(env, member), newRealmsApplyCommand(env, member), newRealmsSchemaCommand(env),
-		newRealmsImportCommand(env, member), newRealmsImportKeycloakCommand(env, member))
+		newRealmsImportCommand(env, member), newRealmsImportAMCommand(env, member), newRealmsImportKeycloakCommand(env, member))
 }
 
 type realmRow struct {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,7 +16,9 @@ import (
 	"sojourn/cmd/internal/realmdir"
 	"sojourn/http/changelog"
 	"sojourn/http/client"
+	"sojourn/http/manage/amimport"
 	"sojourn/http/service/config"
+	"sojourn/internal/amexport"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -129,54 +132,56 @@ func newRealmsImportCommand(env Env, member *command.Member) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "import REALM FILE", Short: "Import a realm's settings from an export", Args: command.RequireArgs("REALM", "FILE"),
 		Long: `Import settings into an existing realm from FILE ("-" for standard input). FILE is the
-output of "sojourn realms export", or a settings export from frodo, a command-line tool for
-PingAM.
+output of "sojourn realms export". It can also be a file, directory or zip archive that
+Amster, frodo or fr-config-manager has exported, or PingAM's file-based configuration.
 
 Each service (group of settings) in FILE replaces all stored settings of that service.
 PingAM services that Sojourn does not implement are skipped and listed. User groups and
 OAuth clients are added or updated, but never deleted.
 
 FILE can also be a client file from "sojourn realms export --to". To import journeys, use
-"sojourn journeys import".
+"sojourn journeys import". To import everything in an export of PingAM, use
+"sojourn realms import-am".
 ` + realmArgHelp,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			realmPath, documentIDs, err := parseRealmArg(args[0])
-			if err != nil {
+	}
+	flags := addAMExportFlags(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		realmPath, documentIDs, err := parseRealmArg(args[0])
+		if err != nil {
+			return err
+		}
+		imported, file, err := readSettingsExport(env, args[1], realmPath, flags)
+		if err != nil {
+			return err
+		}
+		return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+			for _, id := range sortServerSettingsFirst(documentIDs) {
+				body, exists := imported[id]
+				if !exists {
+					continue
+				}
+				delete(imported, id)
+				if err := c.PutSettings(ctx, realmPath, id, body); err != nil {
+					return fmt.Errorf("set %s of %s: %w", id, args[0], err)
+				}
+				fmt.Fprintf(env.Stderr, "set %s\n", id)
+				warnOfIneffective(env, id, settings.IneffectiveInDocument(id, realmPath == client.Global, body))
+				if id == realm.DocumentSojourn {
+					warnBelowBaseline(ctx, env, c, realmPath)
+				}
+			}
+			for _, id := range slices.Sorted(maps.Keys(imported)) {
+				fmt.Fprintf(env.Stderr, "skipped %s: Sojourn has no such service\n", id)
+			}
+			if realmPath == client.Global {
+				return nil
+			}
+			warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
+			if err := importGroups(ctx, env, c, realmPath, file.Groups); err != nil {
 				return err
 			}
-			imported, file, err := readSettingsExport(env, args[1])
-			if err != nil {
-				return err
-			}
-			return member.WithClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				for _, id := range sortServerSettingsFirst(documentIDs) {
-					body, exists := imported[id]
-					if !exists {
-						continue
-					}
-					delete(imported, id)
-					if err := c.PutSettings(ctx, realmPath, id, body); err != nil {
-						return fmt.Errorf("set %s of %s: %w", id, args[0], err)
-					}
-					fmt.Fprintf(env.Stderr, "set %s\n", id)
-					warnOfIneffective(env, id, settings.IneffectiveInDocument(id, realmPath == client.Global, body))
-					if id == realm.DocumentSojourn {
-						warnBelowBaseline(ctx, env, c, realmPath)
-					}
-				}
-				for _, id := range slices.Sorted(maps.Keys(imported)) {
-					fmt.Fprintf(env.Stderr, "skipped %s: Sojourn has no such service\n", id)
-				}
-				if realmPath == client.Global {
-					return nil
-				}
-				warnIfDefaultJourneyMissing(ctx, env, c, realmPath)
-				if err := importGroups(ctx, env, c, realmPath, file.Groups); err != nil {
-					return err
-				}
-				return importClients(ctx, env, c, realmPath, file.Clients)
-			})
-		},
+			return importClients(ctx, env, c, realmPath, file.Clients)
+		})
 	}
 	return member.AddRetryFlag(cmd)
 }
@@ -209,26 +214,50 @@ func importClients(ctx context.Context, env Env, c *client.Client, realmPath str
 	return nil
 }
 
-// maxRealmExportBytes limits the file of "realms import". It leaves room for thousands of clients.
-const maxRealmExportBytes = 64 << 20
-
-// readSettingsExport reads a settings export from a file, or from standard input if path is "-",
-// and returns its documents by ID and the whole file.
-func readSettingsExport(env Env, path string) (map[string]json.RawMessage, *realmdir.SettingsFile, error) {
-	data, err := command.ReadInput(env, path, maxRealmExportBytes)
-	if err != nil {
-		return nil, nil, err
+// readSettingsExport reads the export at path, or from standard input if path is "-", and returns its
+// settings documents by ID and its other content for a realm.
+func readSettingsExport(env Env, path, realmPath string, flags *amExportFlags) (all map[string]json.RawMessage, file realmdir.SettingsFile, err error) {
+	var options amimport.Options
+	if err := flags.apply(env, &options); err != nil {
+		return nil, file, err
 	}
-	var file realmdir.SettingsFile
+	if realmPath != client.Global {
+		options.Target = realm.Name(realmPath)
+	}
+	read := func(export *amimport.Export) (err error) {
+		var others int
+		all, file.Clients, others, err = export.Settings(options)
+		if err == nil && len(all)+len(file.Clients) == 0 {
+			return fmt.Errorf(`%s is not a settings export: it has no settings or clients for this realm; for single settings, use "sojourn realms set"`, path)
+		}
+		if others > 0 {
+			fmt.Fprintf(env.Stderr, "skipped %d other objects: \"sojourn realms import-am\" imports or lists them\n", others)
+		}
+		return explainSelection(err)
+	}
+	if realmdir.IsDir(path) || strings.EqualFold(filepath.Ext(path), ".zip") {
+		err = withAMExport(env, path, read)
+		return all, file, err
+	}
+	data, err := command.ReadInput(env, path, amexport.MaxFileBytes)
+	if err != nil {
+		return nil, file, err
+	}
 	if err := json.Unmarshal(data, &file); err != nil {
-		return nil, nil, fmt.Errorf("%s is not a settings export: %w; pass the JSON that \"sojourn realms export\" prints", path, err)
+		return nil, file, fmt.Errorf("%s is not a settings export: %w; pass the JSON that \"sojourn realms export\" prints", path, err)
 	}
-	all, err := file.Documents()
+	if all, err = file.Documents(); err != nil {
+		return nil, file, fmt.Errorf("%s: %w", path, err)
+	}
+	if len(all)+len(file.Groups)+len(file.Clients) > 0 {
+		options.Values.Resolve(all)
+		options.Values.Resolve(file.Clients)
+		return all, file, nil
+	}
+	export, err := amimport.ReadFile(filepath.Base(path), data, amexport.MaxBytes)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", path, err)
+		return nil, file, fmt.Errorf(`%s is not a settings export: it has no "authentication" or "service" field; for single settings, use "sojourn realms set"`, path)
 	}
-	if len(all)+len(file.Groups)+len(file.Clients) == 0 {
-		return nil, nil, fmt.Errorf(`%s is not a settings export: it has no "authentication" or "service" field; for single settings, use "sojourn realms set"`, path)
-	}
-	return all, &file, nil
+	err = read(export)
+	return all, file, err
 }

@@ -229,6 +229,7 @@ func tried(o *testServer) [][]string {
 		{"changes show", "nothing", in},
 		{"realms list"},
 		{"realms create", "/alpha/new"},
+		{"realms import-am", o.writeFile("am.json", `{"realm":{"root-migrated":{"authentication":{"core":{"orgConfig":"ldapService"}}}}}`), "--stock-chain"},
 		{"realms import-keycloak", o.writeFile("keycloak.json", `{"realm":"moved","enabled":true}`)},
 		{"realms delete", "/alpha/new", "--yes"},
 		{"members"},

@@ -12,10 +12,10 @@ import (
 )
 
 // Kinds of warnings about the scripts and email templates that a journey's nodes refer to.
-const (
-	kindInvalidScript   tree.Kind = "script"           // a script has a syntax error or uses something that does not exist
-	kindMissingDocument tree.Kind = "missing-document" // a script or email template is in neither the file nor the realm
-)
+const kindInvalidScript tree.Kind = "script" // a script has a syntax error or uses something that does not exist
+
+// KindMissingDocument is the kind of the problem that a script or email template is in neither the file nor the realm.
+const KindMissingDocument tree.Kind = "missing-document"
 
 // ValidateReferences checks the scripts and email templates that the nodes of journey j refer to.
 // It warns about each node whose script has errors in scriptErrs. If the target realm's resources
@@ -43,14 +43,14 @@ func ValidateReferences(j tree.Journey, scriptErrs map[string][]*script.Error, r
 		case exists, stock, resources == nil, tree.IsDesignerType(name): // a missing Node Designer type is already reported as an error
 		default:
 			if _, exists := resources.Scripts[name]; !exists {
-				problem(id, kindMissingDocument, "logins fail at this node, because its script %s is neither in the file nor in the realm: import the script", name)
+				problem(id, KindMissingDocument, "logins fail at this node, because its script %s is neither in the file nor in the realm: import the script", name)
 			}
 		}
 	}
 	if resources != nil {
 		for _, name := range j.EmailTemplateNames() {
 			if _, exported := j.EmailTemplates[name]; !exported && resources.Templates[name] == nil {
-				problem("", kindMissingDocument, "the email template %q is neither in the file nor in the realm: import the template", name)
+				problem("", KindMissingDocument, "the email template %q is neither in the file nor in the realm: import the template", name)
 			}
 		}
 	}

@@ -1,0 +1,68 @@
+package amimport
+
+import (
+	"strings"
+
+	"sojourn/internal/realm"
+)
+
+// The chain that is the default login of a new realm in PingAM, and its only module.
+const (
+	stockChain  = "ldapService"
+	stockModule = "DataStore"
+)
+
+const nextStockChain = `If it is PingAM's stock chain, which checks a password with the DataStore module, import again with the stock chain (--stock-chain). ` +
+	`Otherwise export the chains and modules too.`
+
+// linkChains makes each chain need its modules. The other modules are not imported, because each could be a way to log in.
+func (p *plan) linkChains() {
+	chainKey := key{kind: realm.KindAuthChain, id: stockChain}
+	if p.StockChain && p.exportedDefault() == stockChain && p.byKey[chainKey] == nil && p.byKey[key{kind: realm.KindTree, id: stockChain}] == nil {
+		p.addUnit(chainKey, "", object{"authChainConfiguration": []any{object{"module": stockModule, "criteria": "REQUIRED", "options": object{}}}})
+	}
+	modules := map[string]*unit{} // by name in lower case
+	for _, u := range p.units {
+		if u.kind == realm.KindAuthModule {
+			u.isPart = true
+			modules[strings.ToLower(u.id)] = u
+		}
+	}
+	for _, chain := range p.ofKind(realm.KindAuthChain) {
+		switch {
+		case chain.id == amsterLogin:
+			chain.skip(reasonStock)
+		case p.byKey[key{kind: realm.KindTree, id: chain.id}] != nil:
+			chain.skip("the export has a journey of the same name")
+		default:
+			p.linkModules(chain, modules)
+		}
+	}
+}
+
+func (p *plan) linkModules(chain *unit, modules map[string]*unit) {
+	for _, entry := range listAt(chain.body, "authChainConfiguration") {
+		name := textAt(entry, "module")
+		lower := strings.ToLower(name)
+		if modules[lower] == nil && p.StockChain && strings.EqualFold(name, stockModule) {
+			modules[lower] = p.addUnit(key{kind: realm.KindAuthModule, id: name}, "", object{"_type": object{"_id": lower}})
+			modules[lower].isPart = true
+		}
+		module := modules[lower]
+		if module == nil {
+			if strings.EqualFold(name, stockModule) && !p.isStored(key{kind: realm.KindAuthModule, id: name}) {
+				chain.block("the export lacks its module "+name, nextStockChain)
+			}
+			continue
+		}
+		if module.id == lower { // frodo writes the names of modules in lower case
+			module.id = name
+			module.Name = name
+		}
+		chain.needs = append(chain.needs, module)
+		if settings := p.byKey[authenticationKey()]; settings != nil && valueAt(settings.body, "security", "moduleBasedAuthEnabled") == true {
+			module.warn("the import enables module-based login, so a client can log in with this module alone, without the rest of its chain; " +
+				"to prevent that, set security.moduleBasedAuthEnabled to false in the export")
+		}
+	}
+}
