@@ -28,6 +28,8 @@ func Screen() ui.Screen {
 			{Path: own.formPath(), Role: role, Get: own.editForm, Post: own.editForm},
 			{Path: own.listPath(), Role: role, Get: own.list},
 			{Path: own.editPath(), Role: role, Get: own.edit, Post: own.edit, MaxBodyBytes: realm.MaxDocumentBytes},
+			{Path: importPath, Role: role, Get: uploadExport, Post: uploadExport, MaxBodyBytes: maxUploadBytes},
+			{Path: importPreviewPath, Role: role, Get: uploadExport, Post: confirmImport, MaxBodyBytes: maxPreviewBytes},
 			{Path: global.path(), Role: role, Global: true, Get: global.index},
 			{Path: global.formPath(), Role: role, Global: true, Get: global.editForm, Post: global.editForm},
 			{Path: global.listPath(), Role: role, Global: true, Get: global.list},
