@@ -165,12 +165,12 @@ func (d *Dir) Locate(name string, text []byte) File {
 	const globalDepth = 3 // a directory further up that is named "global" is the user's
 	file := File{Name: name, Text: text}
 	dirs := strings.Split(path.Dir(path.Join(d.Path, name)), "/")
-	for i := len(dirs) - 1; i >= 0; i-- {
+	for i, dir := range slices.Backward(dirs) {
 		switch {
 		case i > 0 && (strings.EqualFold(dirs[i-1], "realm") || strings.EqualFold(dirs[i-1], "realms")):
-			file.Realm = dirs[i]
+			file.Realm = dir
 			return file
-		case i >= len(dirs)-globalDepth && strings.EqualFold(dirs[i], "global"):
+		case i >= len(dirs)-globalDepth && strings.EqualFold(dir, "global"):
 			file.IsGlobal = true
 			return file
 		}

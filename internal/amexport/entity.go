@@ -138,7 +138,7 @@ func convertChain(chain fields) (json.RawMessage, error) {
 		entries := []entry{}
 		for _, value := range parsed.Values {
 			words := strings.Fields(value)
-			if len(words) < 2 { //nolint:mnd // module and criteria
+			if len(words) < 2 {
 				return nil, fmt.Errorf("%s: the entry %.80q lacks its module or criteria", name, value)
 			}
 			e := entry{Module: words[0], Criteria: words[1], Options: map[string]string{}}

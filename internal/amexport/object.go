@@ -191,7 +191,7 @@ var groupType = regexp.MustCompile(`(?i)(agent|client)groups?$`)
 
 // classify completes an object whose Type, ID and Body are set.
 func (o Object) classify(f fields) Object {
-	isModule := strings.HasSuffix(o.Type, "Module") || o.IsEntity && f.has("authenticationLevel")
+	isModule := strings.HasSuffix(o.Type, "Module") || o.Section == "" && f.has("authenticationLevel")
 	o.Kind = cmp.Or(kindOfFields(o.ID, f), kindOfType(f.typeID()), kindOfType(o.Type))
 	if o.Section != "" {
 		o.Kind = cmp.Or(kindOfType(o.Section), o.Kind)

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"sojourn/internal/amjson"
 	"sojourn/internal/realm"
@@ -52,7 +53,7 @@ func Split(file File, maxBytes int) ([]Object, error) {
 		return []Object{o}, nil
 	case isRESTObject(f) && (file.Name != "" || !f.has(SectionTrees) || f.has("core")):
 		return []Object{o.asRESTObject(f)}, nil
-	case f.has("result", "resultCount"):
+	case f.has("result") && amjson.DescribeType(f["result"]) != "an object":
 		o.Body = f["result"]
 		return o.splitList(), nil
 	case file.Name != "" && !isFrodoExport(f):
@@ -67,7 +68,7 @@ func Split(file File, maxBytes int) ([]Object, error) {
 
 // isRESTObject reports whether f is a single object of PingAM's or PingIDM's REST API, as fr-config-manager stores it.
 func isRESTObject(f fields) bool {
-	return f.has("_id") || f.has("_type") || f.has("core", "accountlockout") || kindOfFields("", f) != ""
+	return f.has("_id") || f.has("_type") || f.has("coreOAuth2Config") || f.has("core", "accountlockout") || kindOfFields("", f) != ""
 }
 
 func (o Object) asRESTObject(f fields) Object {
@@ -75,6 +76,9 @@ func (o Object) asRESTObject(f fields) Object {
 	o.Type = f.typeID()
 	if o.Type == "" && o.File != "" {
 		o.Type = path.Base(path.Dir(o.File))
+		if name := strings.TrimSuffix(path.Base(o.File), path.Ext(o.File)); o.Realm != "" && settingsID(name) != "" {
+			o.Type = name
+		}
 	}
 	return o.classify(f)
 }

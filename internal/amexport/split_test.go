@@ -44,11 +44,13 @@ var samples = map[string]struct{ text, want string }{
 	"fbc/chain.json": {entry("iPlanetAMAuthConfiguration", "ou=two,ou=Configurations,"+inRealm, "NamedConfiguration",
 		`{"_id":"default/Configurations/two","authChainConfiguration":"<AttributeValuePair><Value>LDAP SUFFICIENT a=b</Value></AttributeValuePair>"}`), "/ authChain two"},
 
-	"all.json": {`{"meta":{},"global":{"idm":{"emailTemplate/a":{},"selfservice.terms":{"active":"1","versions":[]}}},"realm":{"root-a":{
+	"all.json": {
+		`{"meta":{},"global":{"idm":{"emailTemplate/a":{},"selfservice.terms":{"active":"1","versions":[]}}},"realm":{"root-a":{
 		"trees":{"Login":{}},"policy":{"p":7},"saml":{"hosted":{"idp":{}},"metadata":{"idp":[]}},"novelty":{"n":{}},
 		"service":{"session":{},"SocialIdentityProviders":{"nextDescendents":[{"_id":"google","clientId":"c","_type":{"_id":"googleConfig"}}]}}}}}`,
 		"@ other emailTemplate/a; @ terms and conditions selfservice.terms; root-a other n; root-a policy p; root-a other idp; " +
-			"root-a identityProvider google; root-a other SocialIdentityProviders; root-a settings session; root-a journey Login"},
+			"root-a identityProvider google; root-a other SocialIdentityProviders; root-a settings session; root-a journey Login",
+	},
 	"realm/root-a/application/a.json": {`{"application":{"app":{"coreOAuth2ClientConfig":{}},"crm":{}}}`, "root-a client app; root-a other crm"},
 
 	"realms/a/realm-config/authentication.json": {`{"core":{},"accountlockout":{},"trees":{}}`, "a settings authentication"},
@@ -56,6 +58,8 @@ var samples = map[string]struct{ text, want string }{
 	"realms/a/journeys/Groups/Groups.json":      {`{"_id":"Groups","entryNodeId":"x"}`, "a tree Groups"},
 	"realms/global/sets/s.json":                 {`{"name":"s","applicationType":"t","resourceTypeUuids":[]}`, "global policySet s"},
 	"query.json":                                {`{"result":[{"_id":"c","authChainConfiguration":[]}],"resultCount":1}`, " authChain c"},
+	"realms/a/oauth-oidc.json":                  {`{"coreOAuth2Config":{}}`, "a settings oauth-oidc"},
+	"realms/a/datastore.json":                   {`{"result":[{"_id":"DataStore","authenticationLevel":0}]}`, "a authModule DataStore"},
 	"package.json":                              {`{"name":"tools"}`, " other package.json"},
 	"utf16.json":                                {"\xff\xfe[\x001\x00]\x00", " other utf16.json"},
 }

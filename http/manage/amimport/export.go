@@ -121,12 +121,13 @@ func (e *Export) selectRealms(o Options) (s selection, _ error) {
 	var unnamed []amexport.Object
 	for _, object := range e.objects {
 		written, _ := o.Values.resolveText(object.Realm)
-		if object.Kind == realm.KindRealm {
+		switch {
+		case object.Kind == realm.KindRealm:
 			written, _ = o.Values.resolveText(object.ID)
-		} else if object.IsGlobal || written == "" && !isOfRealm(object) {
+		case object.IsGlobal, written == "" && !isOfRealm(object):
 			s.global = append(s.global, object)
 			continue
-		} else if written == "" {
+		case written == "":
 			unnamed = append(unnamed, object)
 			continue
 		}

@@ -160,6 +160,24 @@ func TestUnsupportedJourney(t *testing.T) {
 	newServer(t).run(inShop(defaultLogin("Risk"), journeyOf("Risk", "VendorNode")), amimport.Options{}, "blocked journey: Risk", "VendorNode", `Resolve the blocker of the journey "Risk"`)
 }
 
+func TestJourneyWithSeparateParts(t *testing.T) {
+	const node, script, success = "11111111-2222-4333-8444-555555555555", "21111111-2222-4333-8444-555555555555", "70e691a5-1e33-4ac3-a356-e7b6d60d92e0"
+	scriptWith := func(source string) string {
+		return fmt.Sprintf(`{"script":{%q:{"name":"Gate","default":true,"language":"JAVASCRIPT","context":"AUTHENTICATION_TREE_DECISION_NODE","script":%s}}}`, script, source)
+	}
+	export := files{
+		"realm/root-shop/authentication/a.json": "{" + defaultLogin("Gate") + "}",
+		"realm/root-shop/journey/Gate.json": fmt.Sprintf(`{"trees":{"Gate":{"tree":{"entryNodeId":%[1]q,"nodes":{%[1]q:{"nodeType":"ScriptedDecisionNode","connections":{"true":%[2]q}}}},
+			"nodes":{%[1]q:{"_type":{"_id":"ScriptedDecisionNode"},"script":%[3]q,"outcomes":["true"]}}}}}`, node, success, script),
+	}
+	s := newServer(t)
+	s.run(export, amimport.Options{}, "added journey: Gate", "blocked part of journey: Gate", "fails default login: Gate")
+	export["realm/root-shop/script/Gate.json"] = scriptWith(`"file://Gate.js"`)
+	export["realm/root-shop/script/Gate.js"] = "throw new Error('closed')"
+	export["realm/root-shop/script/Copy.json"] = scriptWith(`["throw new Error('closed')"]`)
+	s.run(export, amimport.Options{}, "added script: Gate", "unchanged journey: Gate", "!part of journey", "closed")
+}
+
 func policy(name, set, more string) string {
 	return fmt.Sprintf(`%q:{"active":true,"applicationName":%q,"resourceTypeUuid":"76656a38-5f8e-401b-83aa-4ccb74ce88d2","resources":["https://a.example/*"],"actionValues":{"GET":true}%s}`, name, set, more)
 }

@@ -32,14 +32,11 @@ func (p *plan) addJourneys(objects, shared []amexport.Object) {
 	unreadable := map[string][]string{} // secrets, by the ID of their node
 	for i, o := range slices.Concat(objects, shared) {
 		isShared := i >= len(objects)
-		if isShared && !slices.Contains([]realm.DocumentKind{realm.KindScript, realm.KindEmailTemplate, amexport.KindNodeType}, o.Kind) {
+		isRepeated := p.byKey[key{kind: o.Kind, id: o.ID}] != nil
+		if isShared && (isRepeated || isOfRealm(o) || !slices.Contains([]realm.DocumentKind{realm.KindScript, realm.KindEmailTemplate, amexport.KindNodeType}, o.Kind)) {
 			continue
 		}
 		o.Realm = string(realm.Root)
-		o.IsGlobal = isShared
-		if isShared {
-			o.Realm = ""
-		}
 		switch o.Kind { //nolint:exhaustive // files ignores the other kinds
 		case realm.KindScript:
 			p.addScript(files, o)
@@ -52,7 +49,9 @@ func (p *plan) addJourneys(objects, shared []amexport.Object) {
 		case realm.KindTree, amexport.KindJourney:
 			o.Body = encode(p.Values.newCleaner(o.Kind).clean(decodeValue(o.Body)))
 		}
-		files.AddObject(o)
+		if !isRepeated { // addUnit has compared the two, whatever their encoding
+			files.AddObject(o)
+		}
 	}
 	export, err := files.Export(realm.Root)
 	if err != nil {
@@ -95,12 +94,8 @@ func (p *plan) storedJourneys() journeys.Content {
 
 // addScript adds a script. PingAM's own are imported only if something uses them.
 func (p *plan) addScript(files *tree.Files, o amexport.Object) {
-	k := key{kind: o.Kind, id: o.ID}
-	if o.IsGlobal && p.byKey[k] != nil {
-		return
-	}
 	s, err := files.Script(o)
-	u := p.addUnit(k, o.File, scriptBody(s))
+	u := p.addUnit(key{kind: o.Kind, id: o.ID}, o.File, scriptBody(s))
 	u.Name = cmp.Or(s.Name, o.ID)
 	u.isPart = o.IsGlobal || decodeObject(o.Body)["default"] == true
 	switch {
@@ -121,9 +116,6 @@ func scriptBody(s tree.Script) object {
 }
 
 func (p *plan) addTemplate(files *tree.Files, o amexport.Object) {
-	if o.IsGlobal && p.byKey[key{kind: o.Kind, id: o.ID}] != nil {
-		return
-	}
 	if body, err := files.Inline(o); err != nil {
 		o.Err = err
 	} else {
@@ -154,6 +146,9 @@ func (p *plan) addJourney(j tree.ValidatedJourney, stored *journeys.Resources, u
 			part := p.addUnit(k, "", body)
 			part.Name = cmp.Or(j.Scripts[d.ID].Name, d.ID)
 			part.isPart = true
+		case d.Kind == realm.KindScript && textAt(p.byKey[k].body, "script") == "": // only the journey's copy has the source
+			p.byKey[k].body = body
+			p.byKey[k].Item = migration.Item{Kind: noun(d.Kind), Name: j.Scripts[d.ID].Name}
 		}
 		u.missing = append(u.missing, c.missing...)
 		if part := p.byKey[k]; part != nil && part != u {

@@ -61,7 +61,7 @@ var allAdvice = []advice{ //nolint:gochecknoglobals // read-only
 	newAdvice(`^(RemoteConsent|SoftwarePublisher|TrustedJwtIssuer|OAuth2TrustedJwtIssuer|2\.2_Agent|PolicyAgents|SharedAgent|SoapSts|OAuth2Thing|uma|RestSecurityToken|SoapSecurityToken)`,
 		migration.Blocked, "", "it is not supported", nextUnsupported),
 	newAdvice(`^(idm|mapping|sync|internalRole|managedApplication|application|workflow|request\w+|glossarySchema|certificationTemplate|event):|`+
-		`(^|/)(managed-objects|endpoints|connectors|sync|schedules|internal-roles|org-privileges|access-config|idm-authentication-config|iga|kba|locales|password-policy|ui|audit|csp|openidm)/`,
+		`(^|/)(managed-objects|endpoints|connectors|sync|schedules|internal-roles|org-privileges|access-config|idm-authentication-config|iga|kba|locales|password-policy|ui|audit|csp|openidm|idm)/`,
 		migration.Manual, "PingIDM configuration", "Sojourn does not replace PingIDM", "Set password rules and security questions in the realm's settings."),
 	newAdvice(`^file:(.*/)?(package|package-lock|tsconfig|boot|frodo-config-manager)\.json$|config-metadata/`, migration.Unused, "file", "it belongs to a tool", ""),
 }
@@ -130,6 +130,9 @@ func (p *plan) describeIdentityStore(store object) migration.Item {
 	for _, server := range listAt(store, "ldapsettings", prefix+"ldap-server") {
 		host, _, _ := strings.Cut(textAt(server), "|") // the rest selects one of PingAM's servers
 		servers = append(servers, scheme+host)
+	}
+	if placeholder := textAt(store, "ldapsettings", prefix+"ldap-server", "$list"); placeholder != "" {
+		servers = []string{placeholder}
 	}
 	item.Next = fmt.Sprintf(`Import the users with "sojourn users import". Or connect the LDAP directory with servers %q, bindDN %q, baseDN %q, userAttribute %q and filter %q, and check it with "sojourn ldap test".`,
 		servers, textAt(store, "ldapsettings", prefix+"authid"), textAt(store, "ldapsettings", prefix+"organization_name"),

@@ -127,8 +127,10 @@ func (p *plan) importRealm(ctx context.Context, c *client.Client, objects, share
 }
 
 func (p *plan) blockRealm(objects []amexport.Object, reason, next string) {
-	p.report(migration.Item{Kind: "realm", Name: string(p.source), Status: migration.Blocked, Next: next,
-		Reason: fmt.Sprintf("none of its %d objects was imported: %s", len(objects), reason)})
+	p.report(migration.Item{
+		Kind: "realm", Name: string(p.source), Status: migration.Blocked, Next: next,
+		Reason: fmt.Sprintf("none of its %d objects was imported: %s", len(objects), reason),
+	})
 }
 
 // fetchStored reads the configuration of the target realm, if that exists.
