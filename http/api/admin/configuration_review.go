@@ -81,6 +81,8 @@ func (a *applyReview) reviewDocuments(name realm.Name) error {
 	libraries := decodeScripts(stored)
 	for _, w := range a.tx.Writes() {
 		switch {
+		case w.Kind == realm.KindRealm && w.ID == string(name):
+			a.reviewAliases(w)
 		case w.Realm != name:
 		case w.Kind == realm.KindClient && w.After == nil:
 			if c, _ := settings.DecodeStoredClient(w.ID, w.Before); c.Role > realm.User { // an invalid value does not affect the others
@@ -97,6 +99,17 @@ func (a *applyReview) reviewDocuments(name realm.Name) error {
 		}
 	}
 	return err
+}
+
+// reviewAliases warns of a new alias that is the host of the request.
+func (a *applyReview) reviewAliases(w config.Write) {
+	hasHost := func(body []byte) bool {
+		_, owner := realm.FindAliasConflict(realm.Root, []string{a.r.HTTP.Host}, []realm.Document{{Kind: w.Kind, Realm: w.Realm, ID: w.ID, Body: body}})
+		return owner != ""
+	}
+	if hasHost(w.After) && !hasHost(w.Before) {
+		a.warnf(w.Address(), "%s is an alias of this realm, so the administrators of the top-level realm must add ?realm=/ to sign in there", a.r.HTTP.Host)
+	}
 }
 
 // reviewGroups warns of a rule for a group that the realm does not define, because a misspelled one applies to no one.

@@ -269,6 +269,12 @@ func TestRealms(t *testing.T) {
 	}
 }
 
+func TestAliasOfTheServer(t *testing.T) {
+	s := newServer(t)
+	s.run(files{"a.json": `{"realm":{"a":{"parentPath":"/","name":"a","aliases":["LocalHost"]}}}`}, amimport.Options{}, "added realm: /a", "blocked aliases of realm: /a")
+	expect(t, s.stored(realm.KindRealm, "/", "/a"), "!LocalHost")
+}
+
 func TestAdministratorOfOneRealm(t *testing.T) {
 	local := newServer(t).as("/alpha", "local")
 	export := inShop(defaultLogin("main"), chainOf("main", "DataStore"), modules)

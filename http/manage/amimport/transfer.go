@@ -36,6 +36,9 @@ func (t *transfer) run(ctx context.Context) (login *changelog.LoginTrial, _ erro
 		selected := t.settle()
 		documents, owners := t.documents(selected)
 		outcome, err := t.send(ctx, documents, true)
+		if i := slices.IndexFunc(outcome.Warnings, isAboutRealm); i >= 0 && t.withdrawAliases(outcome.Warnings[i].Message) {
+			continue
+		}
 		lockout := "" // why the change could lock administrators out
 		if len(outcome.Logins) > 0 {
 			login = &outcome.Logins[0]
@@ -99,9 +102,11 @@ func (t *transfer) send(ctx context.Context, documents []changelog.Document, isD
 
 func (t *transfer) realmKey() key { return key{kind: realm.KindRealm, id: string(t.target)} }
 
+func isAboutRealm(r changelog.Remark) bool { return r.Kind == string(realm.KindRealm) }
+
 // handleRefusals blocks the units of refused documents, and reports whether there was one.
 func (t *transfer) handleRefusals(refused []changelog.Remark, owners map[key][]*unit) (isHandled bool) {
-	if i := slices.IndexFunc(refused, func(r changelog.Remark) bool { return r.Kind == string(realm.KindRealm) }); i >= 0 {
+	if i := slices.IndexFunc(refused, isAboutRealm); i >= 0 {
 		return t.withdrawAliases(refused[i].Message) // the other refusals follow from this one
 	}
 	for _, r := range refused {
@@ -135,7 +140,7 @@ func (t *transfer) withdrawAliases(reason string) bool {
 		return false
 	}
 	u.body = nil
-	u.addTask("aliases of realm", reason, "Correct or remove them in the export, and import again as an administrator of the top-level realm.")
+	u.addTask("aliases of realm", reason, "Correct them in the export, or set them at /json/global-config/realms as an administrator of the top-level realm.")
 	return true
 }
 
