@@ -250,8 +250,10 @@ func readSettingsExport(env Env, path, realmPath string, flags *amExportFlags) (
 		return nil, file, fmt.Errorf("%s: %w", path, err)
 	}
 	if len(all)+len(file.Groups)+len(file.Clients) > 0 {
-		options.Values.Resolve(all)
-		options.Values.Resolve(file.Clients)
+		if len(options.Values) > 0 { // otherwise the server gets the file as it is
+			options.Values.Resolve(all)
+			options.Values.Resolve(file.Clients)
+		}
 		return all, file, nil
 	}
 	export, err := amimport.ReadFile(filepath.Base(path), data, amexport.MaxBytes)
