@@ -74,10 +74,10 @@ func (s *Server) authenticateClient(r *api.Request, params *paramReader) (c *rea
 	if c.Public { // public clients have no secret to verify
 		return c, clientID, nil
 	}
-	valid, err := s.secretLimiter.verifySecret(c, secret, r.Now)
+	valid, err := s.secretLimiter.verifySecret(c, secret, r.ClientIP(), r.Now)
 	if err == nil && !valid && secret != rawSecret {
 		secret = rawSecret
-		valid, err = s.secretLimiter.verifySecret(c, secret, r.Now)
+		valid, err = s.secretLimiter.verifySecret(c, secret, r.ClientIP(), r.Now)
 	}
 	switch {
 	case err != nil:

@@ -10,6 +10,7 @@ import (
 	"sojourn/internal/ratelimit"
 	"sojourn/internal/realm"
 	"sojourn/internal/unavailable"
+	"sojourn/internal/users/identity"
 )
 
 // clientSecretRateLimiter is a rate limit that protects client secrets against brute force
@@ -19,10 +20,16 @@ type clientSecretRateLimiter struct {
 	attempts *ratelimit.Limiter[realm.SecretHash] // keyed by secret hash, so changing the secret resets the count
 
 	mu sync.Mutex
-	// verified maps the stored hash of an OAuth client's secret to a digest of the correct secret,
-	// once a caller has presented it. Requests with that secret bypass the rate limit, so attackers
-	// cannot lock out the real client by guessing.
-	verified cache.Map[realm.SecretHash, [sha256.Size]byte]
+	// verified holds a digest of the correct secret for each address from which a client has presented it. Those
+	// requests bypass the rate limit, so attackers cannot lock out the real client by guessing. Other addresses do
+	// not, because the response would tell an attacker whether a guess is right.
+	verified cache.Map[clientAddress, [sha256.Size]byte]
+}
+
+// clientAddress identifies a client by the stored hash of its secret, together with an identity.RateLimitKey.
+type clientAddress struct {
+	secret  realm.SecretHash
+	address string
 }
 
 // Each client allows maxSecretAttempts wrong secrets per secretAttemptWindow.
@@ -39,12 +46,13 @@ func newClientSecretRateLimiter() *clientSecretRateLimiter {
 
 // verifySecret reports whether secret is valid for client c. It returns *unavailable.Error if the
 // client has exceeded the rate limit for wrong secrets.
-func (l *clientSecretRateLimiter) verifySecret(c *realm.Client, secret string, now time.Time) (bool, error) {
+func (l *clientSecretRateLimiter) verifySecret(c *realm.Client, secret, clientIP string, now time.Time) (bool, error) {
 	if !c.HasGuessableSecret() {
 		return c.VerifySecret(secret, now), nil
 	}
 	digest := sha256.Sum256([]byte(string(c.Secret) + secret))
-	if l.isVerified(c.Secret, digest) {
+	caller := clientAddress{secret: c.Secret, address: identity.RateLimitKey(clientIP)}
+	if l.isVerified(caller, digest) {
 		return true, nil
 	}
 	attempt := l.attempts.Try(c.Secret, maxSecretAttempts, now)
@@ -58,16 +66,16 @@ func (l *clientSecretRateLimiter) verifySecret(c *realm.Client, secret string, n
 	if c.Secret.Verify(secret) { // the previous secret expires, so only the current one may be cached
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.verified.Put(c.Secret, digest, maxTrackedClients)
+		l.verified.Put(caller, digest, maxTrackedClients)
 	}
 	return true, nil
 }
 
 // isVerified reports whether a presented client secret, given as a digest, is the one that has
-// already been verified against the stored hash secretHash. Such a secret bypasses the rate limit.
-func (l *clientSecretRateLimiter) isVerified(secretHash realm.SecretHash, digest [sha256.Size]byte) bool {
+// already been verified for the caller. Such a secret bypasses the rate limit.
+func (l *clientSecretRateLimiter) isVerified(caller clientAddress, digest [sha256.Size]byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	verified, ok := l.verified[secretHash]
+	verified, ok := l.verified[caller]
 	return ok && subtle.ConstantTimeCompare(verified[:], digest[:]) == 1
 }

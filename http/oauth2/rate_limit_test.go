@@ -2,6 +2,7 @@ package oauth2_test
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +48,10 @@ func TestClientSecretGuessesAreRateLimited(t *testing.T) {
 	guess("old")
 	if got := try("old", short); got != http.StatusOK {
 		t.Errorf("after more guesses, the client that had authenticated got %d, want 200", got)
+	}
+	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {"old"}, "client_secret": {short}}
+	if got := s.do(testRequest{path: "/alpha/access_token", form: form, clientIP: "198.51.100.7"}).Code; got != http.StatusServiceUnavailable {
+		t.Errorf("the correct secret from another address got %d, want 503 so that guessing cannot continue", got)
 	}
 	if got := guess("app"); got != http.StatusUnauthorized {
 		t.Errorf("the 20th guess at a long secret got %d, want 401", got)
