@@ -50,6 +50,13 @@ func TestPrintedProxyConfiguration(t *testing.T) {
 			if said := identity(seen); said["REMOTE_USER"] != "j%C3%BCrgen" || said["REMOTE_GROUPS"] != "desk" || len(said) != 3 || seen.Get("Cookie") != "own=1" {
 				t.Errorf("the application sees %v", seen)
 			}
+			seen = get(http.StatusOK, "Cookie", cookie, "X-Forwarded-For", "192.0.2.1", "Connection", "Upgrade", "Upgrade", "websocket").seen
+			if seen.Get("X-Forwarded-For") != "127.0.0.1" || seen.Get("X-Forwarded-Proto") != "http" || seen.Get("Upgrade") != "websocket" {
+				t.Errorf("for a WebSocket, the application sees %v", seen)
+			}
+			if seen = get(http.StatusOK, "Cookie", cookie, "Connection", "Upgrade", "Upgrade", "h2c").seen; seen.Get("Upgrade") != "" {
+				t.Error("a visitor can open an HTTP/2 tunnel, whose requests no rule would check")
+			}
 			run("forward-auth", "set", name, "--group", "staff")
 			get(http.StatusForbidden, "Cookie", cookie)
 			run("forward-auth", "remove", name)
