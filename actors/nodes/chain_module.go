@@ -271,8 +271,8 @@ func decoyCodeType() node.Type {
 		Name:  "DecoyCodeNode",
 		Title: "Decoy Code",
 		Help: node.Help{
-			Category:   node.CategoryMFA,
-			Purpose:    "Prompts for a code and refuses every answer, so that a login does not reveal that an earlier password was wrong." + chainNodeHelp,
+			Category: node.CategoryMFA,
+			Purpose:  "Prompts for a code and refuses every answer, so that a login does not reveal that an earlier password was wrong." + chainNodeHelp,
 			Attributes: map[string]string{"prompt": "Which node to imitate: OTP Collector Decision, OATH Token Verifier or Recovery Code Collector Decision. " +
 				"`AUTHENTICATOR_APP` adds the outcome `recoveryCodeOutcome`."},
 			Outcomes: map[string]string{"false": "The user has entered a code."},
