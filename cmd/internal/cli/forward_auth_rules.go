@@ -76,7 +76,7 @@ func newForwardAuthRemoveRuleCommand(env Env, member *command.Member) *cobra.Com
 	cmd.RunE = runOnFound(member, findForwardAuthApp, func(ctx context.Context, c *client.Client, realmPath string, app wire.ForwardAuthApp) error {
 		rule := scope()
 		if !app.RemoveRule(rule) {
-			return fmt.Errorf(`application %s has no rule for %q; "sojourn forward-auth rules %[1]s" shows the paths and methods`, app.ID, rule)
+			return fmt.Errorf(`there is no rule for %q; "sojourn forward-auth rules %s" shows the paths and methods`, rule, app.ID)
 		}
 		if err := c.PutForwardAuthApp(ctx, realmPath, app); err != nil {
 			return fmt.Errorf("remove the rule of application %s: %w", app.ID, err)
