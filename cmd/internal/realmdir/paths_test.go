@@ -99,7 +99,7 @@ func specimens() (all []specimen) {
 	add(func(more string) specimen {
 		body := `{"active":true,"resources":["https://a.example/*"],` + more + `}`
 		return newSpecimen(realm.KindPolicy, "all", "PUT /policies/all", body, "policies: {all: "+body+"}")
-	}, `"actionValues":{"GET":true}`, `"actionValues":{"get":false}`, `"applicationName":"shop"`, `"condition":{"type":"Script"}`, `"conditon":{}`)
+	}, `"actionValues":{"GET":true}`, `"actionValues":{"get":false}`, `"applicationName":"shop"`, `"condition":{"type":"Script"}`, `"conditions":{}`)
 	add(func(more string) specimen {
 		body := `{"url":"https://wiki.example.com",` + more + `}`
 		return newSpecimen(realm.KindForwardAuthApp, "wiki", "PUT /realm-config/forwardAuthApps/wiki", body, "forwardAuthApps: {wiki: "+body+"}")
