@@ -14,7 +14,7 @@ var rewrite = flag.Bool("rewrite", false, "write the table of docs/reference/met
 // routesOf returns a member's route labels. The daemon's tests compare the real labels with the reference page.
 func routesOf() []string {
 	return []string{
-		"authenticate", "forward-auth", "global-config", "groups", "health", "metrics", "oauth2", "operate", "pages", "push", "realm-config", "scripts", "serverinfo", "sessions", "users", "other",
+		"applications", "authenticate", "forward-auth", "global-config", "groups", "health", "metrics", "oauth2", "operate", "pages", "policies", "push", "realm-config", "resourcetypes", "scripts", "serverinfo", "sessions", "users", "other",
 	}
 }
 
