@@ -28,6 +28,8 @@ type Store interface {
 	// ListTokens returns up to limit stored tokens whose IDs start with prefix. It reads this
 	// member's local copy.
 	ListTokens(ctx context.Context, kind token.Kind, prefix []byte, limit int) ([]token.Token, error)
+	// CatchUp waits until this member has applied every acknowledged write.
+	CatchUp(ctx context.Context) error
 	// RevokeBefore revokes the older tokens of the user, grant, access token or session that key
 	// identifies. The first time is the cutoff: tokens issued earlier become invalid. The second is
 	// when the revocation may be discarded. It returns once all members have the revocation.
@@ -424,6 +426,10 @@ func (s *Service) planRevocation(key session.RevocationKey, currentExpiry, origi
 
 // revocationMargin covers a token that a member whose clock is ahead issues during a revocation.
 const revocationMargin = 2 * maxClockSkew
+
+// CatchUp makes the next lists include the grants that other members have just stored, as a revocation needs. It costs
+// one write.
+func (s *Service) CatchUp(ctx context.Context) error { return s.config.Store.CatchUp(ctx) }
 
 // ListByUser returns a user's grants that have neither expired nor been revoked, newest first.
 func (s *Service) ListByUser(ctx context.Context, r realm.Name, username string) ([]Grant, error) {

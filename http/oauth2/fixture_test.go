@@ -54,6 +54,7 @@ type fixture struct {
 	log          bytes.Buffer // the log of the endpoints
 
 	tokenWrites atomic.Int64
+	lagging     atomic.Bool
 	loginReply  journey.Reply // the result of every password grant's login
 
 	logouts     *logout.Service
@@ -64,6 +65,20 @@ type fixture struct {
 type countingStore struct {
 	*cts.Store
 	writes *atomic.Int64
+	// lagging hides all tokens from lists until the member has caught up.
+	lagging *atomic.Bool
+}
+
+func (c countingStore) ListTokens(ctx context.Context, kind token.Kind, prefix []byte, limit int) ([]token.Token, error) {
+	if c.lagging.Load() {
+		return nil, nil
+	}
+	return c.Store.ListTokens(ctx, kind, prefix, limit)
+}
+
+func (c countingStore) CatchUp(ctx context.Context) error {
+	c.lagging.Store(false)
+	return c.Store.CatchUp(ctx)
 }
 
 func (c countingStore) PutToken(ctx context.Context, put token.Put) (token.Token, bool, error) {
@@ -94,7 +109,7 @@ func newFixture(t testing.TB) *fixture {
 		t.Fatal(err)
 	}
 	s.grants = grant.New(grant.Config{
-		Store: countingStore{s.store, &s.tokenWrites}, Keys: func() *grant.Keys { return sealing }, CheckKeysCurrent: func(context.Context) error { return s.staleKeysErr }, Now: s.clock.Now, Rand: rand.Reader,
+		Store: countingStore{Store: s.store, writes: &s.tokenWrites, lagging: &s.lagging}, Keys: func() *grant.Keys { return sealing }, CheckKeysCurrent: func(context.Context) error { return s.staleKeysErr }, Now: s.clock.Now, Rand: rand.Reader,
 		MaxLifetime: func(context.Context, realm.Name) (time.Duration, error) { return 7 * 24 * time.Hour, nil },
 	})
 	s.logoutStore.Store = s.store

@@ -201,6 +201,9 @@ func (s *Server) endHintedSession(r *api.Request, hint idTokenHint) error {
 // a client-side session whose cookie the request lacks. It finds the session through the records of its
 // grants and applications.
 func (s *Server) endAbsentSession(r *api.Request, hint idTokenHint) error {
+	if err := s.config.Grants.CatchUp(r.Context()); err != nil {
+		return err
+	}
 	sids, err := s.config.Logouts.SessionIDs(r.Context(), r.Realm, hint.Subject)
 	if err != nil {
 		return err

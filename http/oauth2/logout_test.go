@@ -92,6 +92,16 @@ func TestLogoutEndsClientSideSession(t *testing.T) {
 	}
 }
 
+func TestLogoutAtAMemberThatLacksTheGrant(t *testing.T) {
+	s := newFixture(t)
+	token, _ := s.login("ann", func(c *session.CreateRequest) { c.ClientSide = true })
+	got, _ := s.redeem(s.code(token))
+	s.lagging.Store(true)
+	if status := s.logout("", "id_token_hint", got.IDToken); status != http.StatusNoContent || s.introspect(got.Access) {
+		t.Errorf("status %d; the access token is active: %t", status, s.introspect(got.Access))
+	}
+}
+
 func TestPostLogoutRedirect(t *testing.T) {
 	s := newFixture(t)
 	token, _ := s.login("ann")

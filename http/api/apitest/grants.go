@@ -14,6 +14,15 @@ type Grants struct {
 	All      []grant.Grant
 	Consents []grant.Grant
 	Clients  map[string]*realm.Client
+	// Unseen holds grants that other members have stored, which lists omit until CatchUp.
+	Unseen []grant.Grant
+}
+
+// CatchUp implements users.Grants.
+func (g *Grants) CatchUp(context.Context) error {
+	g.All = append(g.All, g.Unseen...)
+	g.Unseen = nil
+	return nil
 }
 
 // ListByUser implements users.Grants.

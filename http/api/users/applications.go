@@ -18,6 +18,8 @@ import (
 
 // Grants lists and revokes the OAuth grants that users have given to clients.
 type Grants interface {
+	// CatchUp makes the next lists include the grants that other members have just stored.
+	CatchUp(ctx context.Context) error
 	// ListByUser returns a user's valid grants, newest first.
 	ListByUser(ctx context.Context, r realm.Name, username string) ([]grant.Grant, error)
 	// ListConsents returns a user's stored consents, which have the form of grants.
@@ -138,6 +140,9 @@ func (c Config) listApplications(r *api.Request) error {
 // revokeApplication revokes all grants and consents that the user has given to the OAuth client in
 // the request path.
 func (c Config) revokeApplication(r *api.Request) error {
+	if err := c.Grants.CatchUp(r.Context()); err != nil {
+		return err
+	}
 	apps, err := c.authorizedApplications(r)
 	if err != nil {
 		return err

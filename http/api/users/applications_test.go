@@ -23,6 +23,7 @@ func TestApplications(t *testing.T) {
 	r.Grants.All = []grant.Grant{
 		given(1, "plans", "bjensen", time.Hour, "openid", "email"), given(2, "gone", "bjensen", time.Minute), given(3, "plans", "bjensen", 0, "profile"), given(4, "plans", "scarter", 0),
 	}
+	r.Grants.Unseen = []grant.Grant{given(6, "plans", "bjensen", time.Minute)}
 	// Not listed: grants of an earlier client and of an earlier account with the same names.
 	r.Users.All["/alpha"] = map[string]identity.Identity{"bjensen": {Realm: "/alpha", Name: "bjensen"}}
 	for _, b := range []grant.Binding{{ClientID: "earlier"}, {ClientID: "plans-1", UserID: "earlier"}} {
@@ -53,8 +54,8 @@ func TestApplications(t *testing.T) {
 	} {
 		r.Expect(s.name, apitest.Request{Method: s.method, Path: path + s.path, Cookie: s.as, Header: map[string]string{"Accept-Language": "de"}}, s.status, s.want)
 	}
-	if len(r.Grants.All) != 4 {
-		t.Errorf("the remaining grants are %v, want 4", r.Grants.All)
+	if remaining := append(r.Grants.All, r.Grants.Unseen...); len(remaining) != 4 {
+		t.Errorf("the remaining grants are %v, want 4", remaining)
 	}
 }
 
