@@ -109,8 +109,10 @@ func createClient(ctx context.Context, c *client.Client, realmPath, id string, b
 		return err
 	}
 	err = c.CreateOAuthClient(ctx, realmPath, raw)
-	if client.IsStatus(err, http.StatusConflict) {
-		return fmt.Errorf("realm %s %w %q: change it with \"sojourn clients set\" or \"sojourn clients rotate-secret\"", realmPath, ErrExists, id)
+	if client.IsStatus(err, http.StatusConflict) { // also the status of a setting that an upgrade in progress does not allow yet
+		if _, readErr := c.OAuthClient(ctx, realmPath, id); !client.IsStatus(readErr, http.StatusNotFound) {
+			return fmt.Errorf("realm %s %w %q: change it with \"sojourn clients set\" or \"sojourn clients rotate-secret\"", realmPath, ErrExists, id)
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("add client %s to realm %s: %w", id, realmPath, err)
