@@ -23,7 +23,7 @@ func edit(r *ui.Request) error {
 		return err
 	}
 	dialog := ui.Dialog{
-		Title: "Sign-in methods", Intro: "These switches apply to the login page, the account page and the built-in journeys. Your own journeys stay as you built them.",
+		Title: "Sign-in methods", Intro: "These switches apply to the login page, the account page and the built-in journeys. Your own journeys and authentication chains stay as you built them.",
 		Form: newForm(r, current, obstacles), Commands: []string{r.Command("sign-in-methods"), r.Command("mfa", "show")},
 	}
 	if r.FromFiles() {
