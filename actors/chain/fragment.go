@@ -153,13 +153,18 @@ func (f fragment) addPasswordCheck(step string, pass, fail tree.NodeID) tree.Nod
 	default:
 		config := f.module.attributes("primaryServers", "secondaryServers", "accountSearchBaseDn", "adminDn", "adminPassword", "userProfileAttribute",
 			"searchFilterAttributes", "userSearchFilter", "searchScope", "ldapConnectionMode", "minimumPasswordLength", "ldapOperationsTimeout")
-		return f.addStep(step, "LdapDecisionNode", config, connections{"TRUE": pass, "FALSE": fail, "LOCKED": fail, "CANCELLED": fail, "EXPIRED": fail})
+		return f.addStep(step, node.LDAPDecisionType, config, connections{"TRUE": pass, "FALSE": fail, "LOCKED": fail, "CANCELLED": fail, "EXPIRED": fail})
 	}
 }
 
-// cookieAttributes returns the attributes that both nodes for persistent cookies have, and one more.
+// cookieAttributes returns the attributes that both nodes for persistent cookies have, and one more. A module without
+// a key accepts only its own cookies, because another module's chain may be weaker.
 func cookieAttributes(m Module, more string) attributes {
-	return m.attributes("idleTimeout", "useSecureCookie", "useHttpOnlyCookie", "hmacSigningKey", "persistentCookieName", more)
+	config := m.attributes("idleTimeout", "useSecureCookie", "useHttpOnlyCookie", "hmacSigningKey", "persistentCookieName", more)
+	if !m.has("hmacKey") {
+		config["signingKeyPurpose"] = ModuleJourney(m.Name)
+	}
+	return config
 }
 
 // addRetry returns the node that follows a wrong code at the named step: that step again while attempts remain, and

@@ -56,6 +56,9 @@ func (e *Runner) applyChange(ctx context.Context, inv Invocation, r realm.Name, 
 	switch change := c.(type) {
 	case identity.CountLogin, identity.CountRetry, identity.SetRetries, identity.ClearFailures:
 		return e.config.Users.Update(ctx, r, name, inv.makeIdempotent(r, name, c))
+	case identity.SettlePermit:
+		change.Journey = inv.Journey.Mark()
+		return e.config.Users.Update(ctx, r, name, change)
 	case identity.CountFailure:
 		before, lookupErr := e.config.Users.Lookup(ctx, r, name)
 		after, err := e.config.Users.Update(ctx, r, name, inv.makeIdempotent(r, name, c))

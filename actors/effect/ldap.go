@@ -17,9 +17,9 @@ type LDAPDirectories interface {
 	WithRepository(to identity.Directory, f func(users identity.DirectoryRepository) error) error
 }
 
-// bindLDAP verifies or changes a password in the LDAP directory that a node specifies. The
-// directory does its own lockout counting. A password change has the usual consequences in the
-// realm, such as revoking sessions that were created with the old password.
+// bindLDAP verifies or changes a password in the LDAP directory that a node specifies. A
+// password change has the usual consequences in the realm, such as revoking sessions that were
+// created with the old password.
 func (e *Runner) bindLDAP(ctx context.Context, inv Invocation, r realm.Name, b node.LDAPBind) (node.LDAPBindResult, error) {
 	if e.config.Directories == nil {
 		return node.LDAPBindResult{ErrorMessage: "LDAP connections are not available"}, nil
@@ -28,7 +28,7 @@ func (e *Runner) bindLDAP(ctx context.Context, inv Invocation, r realm.Name, b n
 	var user identity.Identity
 	err := e.config.Directories.WithRepository(b.Directory, func(directory identity.DirectoryRepository) (err error) {
 		if b.NewPassword == "" {
-			verdict, user, err = directory.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
+			verdict, user, err = e.checkLDAPPassword(ctx, inv, r, directory, b)
 			return err
 		}
 		verdict, user, err = e.changeLDAPPassword(ctx, inv, r, directory, b)
@@ -45,9 +45,40 @@ func (e *Runner) bindLDAP(ctx context.Context, inv Invocation, r realm.Name, b n
 	case err != nil:
 		return node.LDAPBindResult{}, err
 	case verdict != identity.Match:
-		return node.LDAPBindResult{Verdict: verdict, PasswordReadOnly: verdict == identity.Expired && user.Directory.PasswordReadOnly}, nil
+		return node.LDAPBindResult{Verdict: verdict, Name: user.Name, PasswordReadOnly: verdict == identity.Expired && user.Directory.PasswordReadOnly}, nil
 	}
 	return node.LDAPBindResult{Verdict: verdict, Name: user.Name, UniversalID: r.UniversalID(user.Name, e.config.Suffix)}, nil
+}
+
+// checkLDAPPassword verifies a password in a node's LDAP directory, under the lockout of the realm's account.
+func (e *Runner) checkLDAPPassword(ctx context.Context, inv Invocation, r realm.Name, directory identity.DirectoryRepository, b node.LDAPBind) (identity.Verdict, identity.Identity, error) {
+	if !inv.Lockout.Enabled || e.hasDirectory(r) {
+		return directory.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
+	}
+	name := b.User
+	user, err := directory.Lookup(ctx, r, b.User) // the user may have entered another attribute than the name
+	if err == nil {
+		name = user.Name
+		if _, err = e.config.Users.Lookup(ctx, r, name); errors.Is(err, identity.ErrNotFound) { // no account to lock
+			return directory.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
+		}
+	}
+	if err != nil && !errors.Is(err, identity.ErrNotFound) && !errors.Is(err, identity.ErrAmbiguous) {
+		return identity.Mismatch, user, err
+	}
+	attempt := inv.authenticatorAttempt(r, name, identity.LDAPAuthenticator, inv.Lockout)
+	attempt.Provisional = true
+	verdict := identity.Mismatch
+	limited, _, err := e.config.Users.AuthenticateFactor(ctx, r, name, attempt, func(ctx context.Context, account identity.Identity) (ok bool, err error) {
+		if account.Name != "" {
+			verdict, user, err = directory.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
+		}
+		return verdict == identity.Match || verdict == identity.Expired, err
+	})
+	if limited == identity.Locked {
+		verdict = identity.Locked
+	}
+	return verdict, user, err
 }
 
 // changeLDAPPassword changes a password in the LDAP directory that a node specifies, and revokes

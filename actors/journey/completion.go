@@ -37,6 +37,7 @@ const (
 // completeLogin ends a login that has reached the Success or Failure node of its main tree.
 func (e *executor) completeLogin(success bool) Done {
 	e.state.MustStore, e.treeEnded = true, true
+	e.countProvisional()
 	if success {
 		e.context.DefaultToSessionUser()
 		return e.completeSuccess()

@@ -22,7 +22,7 @@ func (e *executor) Do(effect any) any {
 		e.interrupt = errMethodDisabled
 		return nil
 	}
-	effect = e.guardEmailLogin(effect)
+	effect = e.markProvisional(e.guardEmailLogin(effect))
 	result, now, err := e.env.RunEffect(&e.state, e.completeTransactionEffect(effect))
 	if err != nil {
 		if IsRefusal(err) {
@@ -38,6 +38,7 @@ func (e *executor) Do(effect any) any {
 		e.updateReasonFromEffect(effect, result)
 	}
 	e.recordEffectResult(result)
+	e.recordProvisional(effect, result)
 	if lookup, ok := effect.(node.Lookup); ok && lookup.BeforeChange && e.interrupt == nil {
 		if found, _ := result.(node.UserResult); found.OK {
 			e.interrupt = e.state.AuthorizeChange(e.plan, e.env, found.Identity, account.Changes{RecoveryCodes: true}) // new recovery codes require the same login strength as any new authenticator
@@ -92,7 +93,7 @@ func (e *executor) recordEffectResult(result any) {
 // recordVerifiedAccount remembers the user's account if the verdict shows that the password or code
 // was correct.
 func (e *executor) recordVerifiedAccount(verdict identity.Verdict, user identity.Identity, universalID string) {
-	if verdict == identity.Match || verdict == identity.MatchButLocked || verdict == identity.Expired {
+	if isCorrect(verdict) {
 		e.lastAccount = &node.UserResult{OK: true, Identity: user, UniversalID: universalID}
 	}
 }
@@ -100,7 +101,11 @@ func (e *executor) recordVerifiedAccount(verdict identity.Verdict, user identity
 // recordWrongPassword notes that the store has counted a wrong password toward lockout, so that the
 // Failure node does not count it again.
 func (e *executor) recordWrongPassword(verdict identity.Verdict, user identity.Identity) {
-	if verdict != identity.Match && verdict != identity.MatchButLocked && verdict != identity.Expired && e.env.Settings.Lockout.Enabled && !user.InDirectory {
+	if !isCorrect(verdict) && e.env.Settings.Lockout.Enabled && !user.InDirectory {
 		e.state.Login.Counted, e.wrongPasswordUser = true, &user
 	}
+}
+
+func isCorrect(verdict identity.Verdict) bool {
+	return verdict == identity.Match || verdict == identity.MatchButLocked || verdict == identity.Expired
 }

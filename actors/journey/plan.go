@@ -39,6 +39,8 @@ type Plan struct {
 	guests                                        []string // the accounts to which nodes map a login
 	// runsModules is true for an authentication chain, which has no nodes for most kinds of second factor.
 	runsModules bool
+	// bindsLDAP is true if any node checks a password in an LDAP directory of its own.
+	bindsLDAP bool
 	// stepUps holds, by name, the built-in trees that prompt for an additional factor when a login
 	// is too weak (step-up authentication). stepUpTrees maps each kind of missing factor to the
 	// name of its tree.
@@ -157,7 +159,7 @@ func Compile(set *tree.Set, name string, types *node.Registry) (*Plan, error) {
 		trees:         c.trees,
 
 		builtIn: main.BuiltIn(), managesAccount: main.ManagesAccount(), unlocks: c.unlocks, runsScripts: c.runsScripts, guests: c.guests,
-		runsModules: chain.RunsModules(main),
+		runsModules: chain.RunsModules(main), bindsLDAP: c.bindsLDAP,
 	}
 	if trees, ok := types.StepUps(c.configs); ok {
 		plan.stepUps, plan.stepUpTrees = compileStepUps(trees), trees.Trees
@@ -190,8 +192,8 @@ type compiler struct {
 	trees   map[string]*compiledTree
 	configs map[tree.NodeID]tree.Config // configurations of the nodes that were compiled successfully
 
-	unlocks, runsScripts bool
-	guests               []string
+	unlocks, runsScripts, bindsLDAP bool
+	guests                          []string
 }
 
 // compileNodes compiles the nodes of one tree, without following inner trees, and adds the result
@@ -269,6 +271,7 @@ func (c *compiler) compileVertex(id tree.NodeID, typeName, version string, next 
 		if _, ok := n.(node.ScriptRunner); ok {
 			c.runsScripts = true
 		}
+		c.bindsLDAP = c.bindsLDAP || t.Name == node.LDAPDecisionType
 		if mapper, ok := n.(node.GuestMapper); ok {
 			c.guests = append(c.guests, identity.Key(mapper.GuestName()))
 		}

@@ -48,6 +48,9 @@ type Ending struct {
 	NodeTypes []string `json:"nodeTypes,omitempty"`
 }
 
+// LDAPDecisionType is the type of the node that checks a password in an LDAP directory of its own.
+const LDAPDecisionType = "LdapDecisionNode"
+
 // AnonymousNodeType is the entry of Ending.NodeTypes for a login that was mapped to a guest account.
 const AnonymousNodeType = "Anonymous"
 

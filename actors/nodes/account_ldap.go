@@ -15,7 +15,7 @@ import (
 // as the realm user whose name the LDAP entry specifies.
 func ldapDecisionType() node.Type {
 	return node.Type{
-		Name:  "LdapDecisionNode",
+		Name:  node.LDAPDecisionType,
 		Title: "LDAP Decision",
 		Help:  describeLdapDecision(),
 		Refusals: node.Refusals{
@@ -69,6 +69,7 @@ func describeLdapDecision() node.Help {
 		Purpose: "Verifies the collected username and password against an LDAP directory that is configured in the node. " +
 			"If the password must be changed, the node prompts for a new one. " +
 			"The LDAP user also needs a profile in the realm, whose username is the value of the LDAP attribute that `userProfileAttribute` names. " +
+			"Wrong passwords count toward the lockout of that profile. " +
 			"Add the node's LDAP servers to the allowlist `scripts.hosts` in the server's configuration file.",
 		Attributes: map[string]string{
 			"primaryServers":      "The LDAP servers to try first, each as `host:port`.",

@@ -93,7 +93,7 @@ func (u userStore) Authenticate(ctx context.Context, _ realm.Name, name string, 
 	switch {
 	case verdict == identity.Match && user.MustChangePassword():
 		verdict = identity.Expired
-	case verdict == identity.Mismatch && g.NeedsPermit():
+	case verdict == identity.Mismatch && g.NeedsPermit() && !g.Provisional:
 		user = identity.Apply(user, identity.CountFailure{At: u.now(), Policy: g.Policy})
 		u.byKey[key] = user
 	}

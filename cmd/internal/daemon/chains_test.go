@@ -162,6 +162,14 @@ func TestChainWithPersistentCookie(t *testing.T) {
 	}
 	cookie, _, _ := strings.Cut(s.fill(s.begin("remembered"), []string{"ann", firstPassword}).cookie("remember="), ";")
 	s.wantSession(s.begin("remembered", "Cookie", cookie), "ann", "Cookie")
+
+	for _, name := range []string{"Weak", "Strong"} {
+		s.putModule("persistentcookie/"+name, `{"cookieName":"remember"}`)
+		s.putChain(name, name+" SUFFICIENT", "Password REQUIRED")
+	}
+	cookie, _, _ = strings.Cut(s.fill(s.begin("Weak"), []string{"ann", firstPassword}).cookie("remember="), ";")
+	s.expect(s.begin("Strong", "Cookie", cookie), http.StatusOK, "DataStore1")
+	s.wantSession(s.begin("Weak", "Cookie", cookie), "ann", "Weak")
 }
 
 func TestChainWithLDAP(t *testing.T) {

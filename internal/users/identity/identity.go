@@ -236,8 +236,8 @@ type Repository interface {
 	Authenticate(ctx context.Context, r realm.Name, name string, password Secret, g Guess) (Verdict, Identity, error)
 	// AuthenticateFactor verifies a credential other than the password, such as a one-time code,
 	// under the lockout policy in g. The function check does the actual verification. Failures are
-	// counted separately for each kind of credential (g.Authenticator). If the attempt will be
-	// refused anyway, check is still called, but with the zero Identity.
+	// counted separately for each kind of credential (g.Authenticator) but LDAPAuthenticator. If the
+	// attempt will be refused anyway, check is still called, but with the zero Identity.
 	AuthenticateFactor(ctx context.Context, r realm.Name, name string, g Guess, check CheckFunc) (Verdict, Identity, error)
 	// Update applies a change atomically and returns the updated identity.
 	Update(ctx context.Context, r realm.Name, name string, c Change) (Identity, error)

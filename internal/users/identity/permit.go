@@ -48,6 +48,15 @@ type Guess struct {
 	// receives that release instead of the store, so that the caller can write it in the same raft
 	// log entry as the new session.
 	Defer func(Release)
+	// Provisional is true if another store may yet accept the same password. A mismatch then leaves the attempt
+	// reserved for the login's next check, and the caller must count it (CountFailure) or release it (SettlePermit).
+	// If the caller does neither, it stays reserved until Until.
+	Provisional bool
+}
+
+// TestedNothing reports whether a check with the given verdict has left the decision entirely to another store.
+func (g Guess) TestedNothing(v Verdict) bool {
+	return g.Provisional && g.Authenticator == PasswordAuthenticator && v == Passwordless
 }
 
 // Authenticator names a counter of failed attempts. Each account has a separate counter for each
@@ -66,6 +75,9 @@ const (
 	// such a code correctly must not reset the account's other failure counters.
 	OtherCodeAuthenticator Authenticator = "otherCode"
 	QuestionsAuthenticator Authenticator = "questions"
+	// LDAPAuthenticator is a password that the LDAP directory of a journey's node verifies. It shares the counter of
+	// the account's own password.
+	LDAPAuthenticator Authenticator = "ldap"
 )
 
 // CodeAuthenticators returns all kinds of authenticators except the password.
@@ -146,8 +158,7 @@ type Permit struct {
 	// result, because that result was lost or the guesses run in parallel.
 	Checks int `json:"checks"`
 	// Failed is true if this reserved attempt was used for a wrong password that has not yet been
-	// added to the user's failure count. Only members of release 0.3.0 delay the counting in this
-	// way.
+	// added to the user's failure count. See Guess.Provisional.
 	Failed bool `json:"failed,omitempty"`
 	// FromKnownAddress is true if the password attempt came from an address where the user has
 	// logged in before (Identity.KnownAddresses).
@@ -251,8 +262,7 @@ func (c ReservePermit) apply(i Identity) Identity {
 		return i
 	case n >= 0 && permits[n].Failed && permits[n].CheckID == 0 && c.Attempt.follows(permits[n].Attempt):
 		// This login's previous password was wrong, and its attempt is still reserved instead of
-		// counted as a failure. That happens with release 0.3.0, which counts only one failure per
-		// login. The new guess reuses that reservation.
+		// counted as a failure (Guess.Provisional). The new guess reuses that reservation.
 	case usedAttempts >= c.Policy.Failures, n < 0 && len(permits) >= MaxPermits:
 		return i
 	case n >= 0: // the login's previous check may have tested a password too, so it still counts

@@ -12,6 +12,9 @@ import (
 // AuthenticateFactor verifies a credential other than the password, such as a one-time code, with
 // check. It enforces the lockout policy of g.Authenticator.
 func (e *Embedded) AuthenticateFactor(ctx context.Context, r realm.Name, name string, g identity.Guess, check identity.CheckFunc) (identity.Verdict, identity.Identity, error) {
+	if g.Authenticator == identity.LDAPAuthenticator {
+		return e.lookupAndCheck(ctx, r, name, g, check)
+	}
 	return e.verifyCode(ctx, e.Lookup, r, name, g, check)
 }
 

@@ -22,8 +22,8 @@ const (
 	maxPermitWaiters = 1024
 	// idlePermitTimeout is how long a password check waits for one of the user's remaining attempts
 	// while the logins that have reserved them all are idle. It then fails with
-	// identity.ErrOverloaded. Idle reservations remain from release 0.3.0, which kept an attempt
-	// reserved while the user retyped the password.
+	// identity.ErrOverloaded. Idle reservations remain from provisional checks that an outage has
+	// interrupted (identity.Guess.Provisional).
 	idlePermitTimeout = time.Second
 	// minRetryInterval and maxRetryInterval bound the exponential backoff of a password check that
 	// waits because other logins have reserved all the attempts that the user has left before
@@ -69,7 +69,7 @@ func (pc permitCheck) queueKey() string { return string(pc.realm) + "\x00" + ide
 // settleChange returns the change that records the result of the check in the user's permit.
 func (pc permitCheck) settleChange(result identity.CheckResult, now time.Time) identity.SettlePermit {
 	settle := identity.SettlePermit{Journey: pc.guess.Journey, CheckID: pc.id, Outcome: result, Until: pc.guess.Until, ClientAddress: pc.guess.ClientAddress}
-	if result == identity.Wrong {
+	if result == identity.Wrong && !pc.guess.Provisional {
 		settle.Count = &identity.CountFailure{At: now, Policy: pc.guess.Policy}
 	}
 	return settle
@@ -281,6 +281,8 @@ func (e *Embedded) checkWithPermit(ctx context.Context, r realm.Name, user ident
 	verdict, result := mismatchVerdict(current), identity.Wrong
 	if ok {
 		verdict, result = identity.Match, identity.Correct
+	} else if guess.TestedNothing(verdict) {
+		result = identity.NotChecked
 	}
 	if stored, err := e.lockout.settle(ctx, pc, result); err == nil {
 		current = stored

@@ -228,7 +228,7 @@ func (e *Embedded) checkWithLimits(
 			return identity.Mismatch, identity.Identity{}, errRateLimited
 		}
 		defer func() {
-			if err != nil || verdict == identity.Match || verdict == identity.MatchButLocked {
+			if err != nil || verdict == identity.Match || verdict == identity.MatchButLocked || g.TestedNothing(verdict) {
 				e.rateLimiter.Refund(attempt)
 			}
 		}()

@@ -73,7 +73,7 @@ var mutants = []mutant{
 	}},
 
 	{"logins need no second factor", strongestRule, "got a session", []edit{
-		{enforceFile, "settings.MFA.Mode == realm.MFABuiltIn && e.plan.builtIn", "false"},
+		{enforceFile, "settings.MFA.Mode == realm.MFABuiltIn && (e.plan.builtIn || e.plan.runsModules)", "false"},
 	}},
 	{"journeys change an account with any login", strongestRule, "(changed|added|linked) .* with", []edit{
 		{enforceFile, "if !required.Strongest {", "if true {"},
