@@ -9,6 +9,7 @@ import (
 
 	"sojourn/http/changelog"
 	"sojourn/http/manage/migration"
+	"sojourn/http/wire"
 	"sojourn/internal/amexport"
 	"sojourn/internal/realm"
 	"sojourn/internal/shellword"
@@ -81,8 +82,10 @@ type plan struct {
 	source, target realm.Name
 	// stored holds the documents that the server has for the target, without their secrets.
 	stored map[key]changelog.Document
-	units  []*unit
-	byKey  map[key]*unit
+	// inForce holds the target's effective settings by ID. A new realm has the global ones.
+	inForce map[string]wire.SettingInForce
+	units   []*unit
+	byKey   map[key]*unit
 }
 
 // noun returns the report's name for a kind.
@@ -193,6 +196,7 @@ func (p *plan) addRealm(objects, shared []amexport.Object) {
 	all := slices.Concat(objects, shared)
 	p.addJourneys(objects, shared)
 	p.addTerms(all)
+	p.reviewSecurity()
 	p.linkChains()
 	p.linkPolicies(all)
 	p.linkScripts()

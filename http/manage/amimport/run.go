@@ -77,6 +77,9 @@ func (p *plan) importGlobal(ctx context.Context, c *client.Client, s selection) 
 		if err := p.fetchStored(ctx, c); err != nil {
 			return err
 		}
+		if err := p.fetchSettings(ctx, c); err != nil {
+			return err
+		}
 	}
 	for _, name := range s.skipped {
 		p.report(migration.Item{Kind: "realm", Name: string(name), Status: migration.Unused, Reason: "it is not selected, or is internal to PingAM"})
@@ -94,6 +97,7 @@ func (p *plan) importGlobal(ctx context.Context, c *client.Client, s selection) 
 	if len(p.byKey) == 0 {
 		return nil
 	}
+	p.reviewSecurity()
 	p.reviewSettings()
 	_, err := (&transfer{plan: p, client: c, keepsAccess: true}).run(ctx)
 	return err
@@ -112,6 +116,9 @@ func (p *plan) importRealm(ctx context.Context, c *client.Client, objects, share
 		return nil, nil //nolint:nilnil // there is no login to try
 	}
 	if err := p.fetchStored(ctx, c); err != nil {
+		return nil, err
+	}
+	if err := p.fetchSettings(ctx, c); err != nil {
 		return nil, err
 	}
 	t := &transfer{plan: p, client: c, triesLogin: true}
@@ -149,6 +156,24 @@ func (p *plan) fetchStored(ctx context.Context, c *client.Client) error {
 		}
 	}
 	return nil
+}
+
+// fetchSettings sets inForce, after fetchStored.
+func (p *plan) fetchSettings(ctx context.Context, c *client.Client) error {
+	isNew := p.target != realm.Root && !p.isStored(key{kind: realm.KindRealm, id: string(p.target)})
+	from := string(p.target)
+	if isNew || p.source == "" {
+		from = client.Global
+	}
+	all, err := c.SettingsInForce(ctx, from)
+	p.inForce = map[string]wire.SettingInForce{}
+	for _, s := range all {
+		if isNew {
+			s.Inherited = nil // it inherits the value itself
+		}
+		p.inForce[s.ID] = s
+	}
+	return err
 }
 
 var errOldServer = errors.New("the server is older than release 0.5.0")

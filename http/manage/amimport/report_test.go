@@ -1,0 +1,39 @@
+package amimport_test
+
+import (
+	"fmt"
+	"testing"
+
+	"sojourn/http/manage/amimport"
+	"sojourn/internal/realm"
+)
+
+func lockoutOf(isOn bool, count int) string {
+	return fmt.Sprintf(`"accountlockout":{"loginFailureLockoutMode":%t,"loginFailureCount":%d,"lockoutDuration":0}`, isOn, count)
+}
+
+func TestWeakerSettings(t *testing.T) {
+	s := newServer(t)
+	global := realm.Document{Kind: realm.KindGlobal, Realm: "/", ID: "authentication", Body: []byte(`{"defaults":{"accountlockout":{"loginFailureLockoutMode":true,"lockoutDuration":5}}}`)}
+	if _, _, err := s.Docs.PutDocument(t.Context(), global, realm.Precondition{}); err != nil {
+		t.Fatal(err)
+	}
+	export := inShop(`"authentication":{`+lockoutOf(false, 5)+`,"security":{"moduleBasedAuthEnabled":true},"trees":{"authenticationSessionsStateManagement":"JWT"}}`,
+		`"service":{"session":{"dynamic":{"maxIdleTime":"600","maxSessionTime":60}}}`)
+	for _, target := range []realm.Name{"/alpha", "/new"} {
+		set := "sojourn realms set " + string(target)
+		s.run(export, amimport.Options{Target: target}, set+" authentication accountlockout.loginFailureLockoutMode=true accountlockout.lockoutDuration=5",
+			set+" authentication security.moduleBasedAuthEnabled=false", "from In-Memory to JWT", set+" session dynamic.maxIdleTime=30", "!maxSessionTime")
+		expect(t, s.stored(realm.KindSettings, target, "authentication"), `"loginFailureLockoutMode":false`)
+		s.run(export, amimport.Options{Target: target}, "0 added, 0 changed", "!To restore")
+	}
+
+	s.run(export, amimport.Options{Target: "/"}, "accountlockout is not imported", "security.moduleBasedAuthEnabled is not imported", "from In-Memory to JWT")
+	s.run(export, amimport.Options{Target: "/"}, "0 added, 0 changed", "accountlockout is not imported")
+	s.run(inShop(`"authentication":{`+lockoutOf(true, 99)+"}"), amimport.Options{Target: "/"}, "accountlockout is not imported")
+	expect(t, s.stored(realm.KindSettings, "/", "authentication"), "!loginFailure", `!"moduleBasedAuthEnabled":true`)
+	s.run(inShop(`"authentication":{`+lockoutOf(true, 3)+"}"), amimport.Options{Target: "/"}, "changed settings: authentication", "!is not imported")
+
+	s.run(files{"all.json": `{"realm":{},"global":{"authentication":{"defaults":{` + lockoutOf(false, 5) + `}}}}`}, amimport.Options{Global: true}, "accountlockout is not imported")
+	expect(t, s.stored(realm.KindGlobal, "/", "authentication"), `"loginFailureLockoutMode":true`, `"lockoutDuration":5`)
+}
