@@ -138,7 +138,7 @@ func kindOfFields(id string, f fields) realm.DocumentKind {
 		return realm.KindEmailTemplate
 	case f.has("script", "context", "name"):
 		return realm.KindScript
-	case f.has("coreOAuth2ClientConfig"):
+	case f.has("coreOAuth2ClientConfig"), f.has("clientType", "redirectionUris"):
 		return realm.KindClient
 	case f.has("clientId") && strings.HasSuffix(f.typeID(), "Config"):
 		return realm.KindIdentityProvider

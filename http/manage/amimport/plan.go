@@ -130,6 +130,9 @@ func (v Values) readBody(o amexport.Object) (object, *cleaner) {
 	}
 	c := v.newCleaner(o.Kind)
 	c.clean(body)
+	if o.Kind == realm.KindClient && body["coreOAuth2ClientConfig"] == nil {
+		regroupClient(body)
+	}
 	return body, c
 }
 

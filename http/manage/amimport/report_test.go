@@ -6,6 +6,7 @@ import (
 
 	"sojourn/http/manage/amimport"
 	"sojourn/internal/realm"
+	"sojourn/internal/realm/settings"
 )
 
 func lockoutOf(isOn bool, count int) string {
@@ -36,4 +37,16 @@ func TestWeakerSettings(t *testing.T) {
 
 	s.run(files{"all.json": `{"realm":{},"global":{"authentication":{"defaults":{` + lockoutOf(false, 5) + `}}}}`}, amimport.Options{Global: true}, "accountlockout is not imported")
 	expect(t, s.stored(realm.KindGlobal, "/", "authentication"), `"loginFailureLockoutMode":true`, `"lockoutDuration":5`)
+}
+
+func TestUngroupedClient(t *testing.T) {
+	s := newServer(t)
+	export := files{"realms/shop/clients.json": `{"result":[{"_id":"app","clientType":"Confidential","userpassword":null,"userpassword-encrypted":"x",
+		"redirectionUris":["https://a.example/cb"],"clientName":[""],"defaultScopes":[""],"isConsentImplied":{"inherited":false,"value":true},"novelty":7}]}`}
+	s.run(export, amimport.Options{}, "added client: app", "blocked secret of client: app", "novelty has no effect")
+	c, err := settings.DecodeStoredClient("app", []byte(s.stored(realm.KindClient, "/shop", "app")))
+	if err != nil || !c.ImpliedConsent || len(c.RedirectURIs) != 1 {
+		t.Errorf("stored client: %+v, %v", c, err)
+	}
+	s.run(export, amimport.Options{}, "unchanged client: app")
 }

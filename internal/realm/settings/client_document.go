@@ -105,6 +105,15 @@ func indexAttributePaths(attributes []attribute) map[string]string {
 	return paths
 }
 
+// GroupOfClientAttribute returns the group in which an OAuth client has the named attribute. For an unknown name it
+// returns the advanced group and false.
+func GroupOfClientAttribute(name string) (group string, isKnown bool) {
+	if group, _, isKnown = strings.Cut(clientAttributePaths[strings.ToLower(name)], "."); !isKnown {
+		return groupClientAdvanced, false
+	}
+	return group, true
+}
+
 func (b *clientBuilder) document(raw json.RawMessage) document {
 	return document{id: clientDocument, raw: raw, attributes: clientAttributes(b)}
 }
