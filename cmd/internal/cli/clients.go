@@ -193,12 +193,14 @@ func newClientsSetCommand(env Env, member *command.Member) *cobra.Command {
 	}
 	readOptions := addClientFlags(env, cmd)
 	enabled := cmd.Flags().Bool("enabled", true, "allow the client to be used; --enabled=false disables it")
+	clientCredentials := cmd.Flags().Bool("client-credentials", false, "allow a confidential client the client credentials grant; --client-credentials=false turns it off")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		options, err := readOptions()
 		if err != nil {
 			return err
 		}
 		options.Enabled = ifChanged(cmd.Flags(), "enabled", enabled)
+		options.ClientCredentials = ifChanged(cmd.Flags(), "client-credentials", clientCredentials)
 		if reflect.ValueOf(options).IsZero() {
 			return command.UsageErrorf(`nothing to change: pass a flag such as --redirect, --scope or --group; "sojourn clients set --help" lists all`)
 		}

@@ -203,6 +203,7 @@ func (p *plan) addRealm(objects, shared []amexport.Object) {
 	p.linkChains()
 	p.linkPolicies(all)
 	p.linkScripts()
+	p.deriveGrantTypes()
 	p.reviewSettings()
 	p.reviewSecrets()
 }

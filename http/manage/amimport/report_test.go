@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"sojourn/http/manage/amimport"
+	"sojourn/http/manage/clients"
 	"sojourn/internal/realm"
 	"sojourn/internal/realm/settings"
 )
@@ -49,4 +50,18 @@ func TestUngroupedClient(t *testing.T) {
 		t.Errorf("stored client: %+v, %v", c, err)
 	}
 	s.run(export, amimport.Options{}, "unchanged client: app")
+}
+
+func TestClientWithoutGrantTypes(t *testing.T) {
+	s := newServer(t)
+	export := inShop(clientOf(`"userpassword":"from-the-export"`, `,"advancedOAuth2ClientConfig":{"responseTypes":["code","token id_token"]}`))
+	s.run(export, amimport.Options{}, "sojourn clients set NAME --client-credentials --realm /shop", `"implicit" is not supported`)
+	expect(t, s.stored(realm.KindClient, "/shop", "app"), `"grantTypes":["authorization_code","refresh_token","implicit"]`)
+	if _, err := clients.Change(t.Context(), s.client, "/shop", "app", clients.Options{ClientCredentials: new(true)}); err != nil {
+		t.Fatal(err)
+	}
+	s.run(export, amimport.Options{}, "unchanged client: app")
+	expect(t, s.stored(realm.KindClient, "/shop", "app"), "client_credentials")
+	s.run(inShop(clientOf(`"userpassword":null`, `,"advancedOAuth2ClientConfig":{"grantTypes":["authorization_code"]}`)), amimport.Options{}, "changed client: app", "!--client-credentials")
+	expect(t, s.stored(realm.KindClient, "/shop", "app"), "!refresh_token")
 }

@@ -29,6 +29,7 @@ func (o Options) Flags(logoFile string) []string {
 	f.addText("role", o.Role)
 	f.addSwitch("device", o.Device)
 	f.addSwitch("password-grant", o.PasswordGrant)
+	f.addSwitch("client-credentials", o.ClientCredentials)
 	f.addList("scope", o.Scopes)
 	f.addList("audience", o.Audiences, "--audience", "")
 	f.addList("claim-group", o.ClaimGroups, "--claim-group", "")

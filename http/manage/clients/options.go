@@ -25,6 +25,8 @@ type Options struct {
 	Enabled                            *bool
 	// Device allows the device flow (RFC 8628).
 	Device *bool
+	// ClientCredentials allows an existing client the client credentials grant.
+	ClientCredentials *bool
 	// PasswordGrant allows the password grant (RFC 6749 section 4.3).
 	PasswordGrant *bool
 	// Role is the name of a service client's administrative role, or "none".
@@ -284,8 +286,7 @@ func (o Options) buildAttributes() attributes {
 	return body
 }
 
-// changeGrantTypes returns a client's current grant types, with the device flow and the password grant added or
-// removed as o specifies.
+// changeGrantTypes returns a client's current grant types, with those added or removed that o specifies.
 func (o Options) changeGrantTypes(current []string) []string {
 	types := append([]string{}, current...)
 	change := func(grantType string, allowed *bool) {
@@ -299,6 +300,7 @@ func (o Options) changeGrantTypes(current []string) []string {
 	}
 	change(realm.GrantTypeDeviceCode, o.Device)
 	change(realm.GrantTypePassword, o.PasswordGrant)
+	change("client_credentials", o.ClientCredentials)
 	return types
 }
 
