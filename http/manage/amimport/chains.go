@@ -1,8 +1,10 @@
 package amimport
 
 import (
+	"slices"
 	"strings"
 
+	"sojourn/internal/amexport"
 	"sojourn/internal/realm"
 )
 
@@ -12,11 +14,28 @@ const (
 	stockModule = "DataStore"
 )
 
-const nextStockChain = `If it is PingAM's stock chain, which checks a password with the DataStore module, import again with the stock chain (--stock-chain). ` +
-	`Otherwise export the chains and modules too.`
+// mayBeLostChain reports whether o is a file that could not be read, or not as the chain that its name suggests.
+func mayBeLostChain(o amexport.Object) bool {
+	return o.Kind == amexport.KindOther && !o.IsGlobal &&
+		(o.Section == "authenticationChains" || o.Type == amexport.TypeFile && (o.Err != nil || strings.Contains(strings.ToLower(o.File), "chain")))
+}
+
+// howToSupplyStockChain returns the next step if the stock chain or its module is missing. The stock chain must not
+// replace an unreadable one, which could have a second factor.
+func (p *plan) howToSupplyStockChain() string {
+	if p.lostChainFile != "" {
+		return p.lostChainFile + " may hold it, but cannot be read. Repair that file or export it again, and import again."
+	}
+	return `If it is PingAM's stock chain, which checks a password with the DataStore module, import again with the stock chain (--stock-chain). ` +
+		`Otherwise export the chains and modules too.`
+}
 
 // linkChains makes each chain need its modules. The other modules are not imported, because each could be a way to log in.
-func (p *plan) linkChains() {
+func (p *plan) linkChains(objects []amexport.Object) {
+	if i := slices.IndexFunc(objects, mayBeLostChain); i >= 0 {
+		p.lostChainFile = objects[i].File
+		p.StockChain = false
+	}
 	chainKey := key{kind: realm.KindAuthChain, id: stockChain}
 	if p.StockChain && p.exportedDefault() == stockChain && p.byKey[chainKey] == nil && p.byKey[key{kind: realm.KindTree, id: stockChain}] == nil {
 		p.addUnit(chainKey, "", object{"authChainConfiguration": []any{object{"module": stockModule, "criteria": "REQUIRED", "options": object{}}}})
@@ -51,7 +70,7 @@ func (p *plan) linkModules(chain *unit, modules map[string]*unit) {
 		module := modules[lower]
 		if module == nil {
 			if strings.EqualFold(name, stockModule) && !p.isStored(key{kind: realm.KindAuthModule, id: name}) {
-				chain.block("the export lacks its module "+name, nextStockChain)
+				chain.block("the export lacks its module "+name, p.howToSupplyStockChain())
 			}
 			continue
 		}

@@ -81,7 +81,7 @@ func (p *plan) reportLogin(login changelog.LoginTrial, reason string) {
 	case settings == nil:
 		item.Next = "The export lacks the realm's authentication settings. Export them too, or choose a journey with: " + choose
 	case login.Journey == stockChain:
-		item.Next = "The export lacks it. " + nextStockChain
+		item.Next = "The export lacks it. " + p.howToSupplyStockChain()
 	default:
 		item.Next = "The export lacks it. Export the realm's journeys and chains too, or choose another journey with: " + choose
 	}

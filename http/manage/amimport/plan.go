@@ -86,6 +86,8 @@ type plan struct {
 	inForce map[string]wire.SettingInForce
 	units   []*unit
 	byKey   map[key]*unit
+	// lostChainFile is an unreadable file that may hold a chain, or "".
+	lostChainFile string
 }
 
 // noun returns the report's name for a kind.
@@ -200,7 +202,7 @@ func (p *plan) addRealm(objects, shared []amexport.Object) {
 	p.addJourneys(objects, shared)
 	p.addTerms(all)
 	p.reviewSecurity()
-	p.linkChains()
+	p.linkChains(all)
 	p.linkPolicies(all)
 	p.linkScripts()
 	p.deriveGrantTypes()

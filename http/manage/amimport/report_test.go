@@ -65,3 +65,14 @@ func TestClientWithoutGrantTypes(t *testing.T) {
 	s.run(inShop(clientOf(`"userpassword":null`, `,"advancedOAuth2ClientConfig":{"grantTypes":["authorization_code"]}`)), amimport.Options{}, "changed client: app", "!--client-credentials")
 	expect(t, s.stored(realm.KindClient, "/shop", "app"), "!refresh_token")
 }
+
+func TestNoStockChainForUnreadableFile(t *testing.T) {
+	s := newServer(t)
+	for name, text := range map[string]string{"realms/shop/AuthenticationChains/ldapService.json": `{"data":`, "part.json": `{"a`, "realms/shop/chains.json": `[1]`} {
+		export := inShop(defaultLogin("ldapService"), chainOf("other", "DataStore"))
+		export[name] = text
+		for _, isStock := range []bool{false, true} {
+			s.run(export, amimport.Options{StockChain: isStock}, "blocked default login: ldapService", name+" may hold it", "!--stock-chain", "!added chain")
+		}
+	}
+}
