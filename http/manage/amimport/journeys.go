@@ -17,6 +17,7 @@ import (
 	"sojourn/http/manage/migration"
 	"sojourn/internal/amexport"
 	"sojourn/internal/realm"
+	"sojourn/internal/shellword"
 )
 
 // amsterLogin is the stock chain or journey with which Amster logs in.
@@ -231,7 +232,7 @@ func (p *plan) reportLooseNodes(objects []amexport.Object, export tree.Export) {
 }
 
 // scriptReference matches the attributes of settings, clients and identity providers that name a script which runs.
-var scriptReference = regexp.MustCompile(`"(?:oidcClaimsScript|accessTokenModificationScript|transform)":(?:\{[^{}]*"value":)?"([0-9a-fA-F-]{35,36})"`)
+var scriptReference = regexp.MustCompile(`"(oidcClaimsScript|accessTokenModificationScript|transform)":(?:\{[^{}]*"value":)?"([0-9a-fA-F-]{35,36})"`)
 
 // linkScripts makes units need the scripts that they name, and scripts the libraries and email templates that they name.
 func (p *plan) linkScripts() {
@@ -251,7 +252,7 @@ func (p *plan) linkScripts() {
 			continue
 		}
 		for _, match := range scriptReference.FindAllSubmatch(encode(u.body), -1) {
-			p.linkScript(u, key{kind: realm.KindScript, id: string(match[1])})
+			p.linkScript(u, string(match[1]), key{kind: realm.KindScript, id: string(match[2])})
 		}
 	}
 	for _, u := range p.units {
@@ -263,7 +264,7 @@ func (p *plan) linkScripts() {
 	}
 }
 
-func (p *plan) linkScript(u *unit, k key) {
+func (p *plan) linkScript(u *unit, attribute string, k key) {
 	_, isBuiltIn := script.Builtin(k.id)
 	switch s := p.byKey[k]; {
 	case s != nil && (k.id == script.DefaultClaimsScriptID || k.id == script.DefaultAccessTokenScriptID):
@@ -272,7 +273,12 @@ func (p *plan) linkScript(u *unit, k key) {
 		s.Next = `If you have changed the script in PingAM, make the same change with "sojourn scripts".`
 	case s != nil:
 		u.needs = append(u.needs, s)
-	case !isBuiltIn && !p.isStored(k):
+	case isBuiltIn, p.isStored(k):
+	case attribute == "oidcClaimsScript" && u.kind == realm.KindSettings:
+		u.addTask("script of "+u.Kind, "the export lacks the claims script "+k.id+", so requests for ID tokens and user info will fail",
+			"Add it to the export, and import again. To use the standard claims instead, remove "+attribute+" from the export, or run: "+
+				"sojourn realms set "+shellword.Quote(string(p.target))+" "+u.id+" pluginsConfig."+attribute+"=null")
+	default:
 		u.addTask("script of "+u.Kind, "the export lacks the script "+k.id, "Add it to the export, and import again.")
 	}
 }

@@ -76,3 +76,8 @@ func TestNoStockChainForUnreadableFile(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingClaimsScript(t *testing.T) {
+	newServer(t).run(inShop(`"service":{"oauth-oidc":{"coreOIDCConfig":{"oidcClaimsScript":"21111111-2222-4333-8444-555555555555"}}}`), amimport.Options{},
+		"requests for ID tokens", "sojourn realms set /shop oauth-oidc pluginsConfig.oidcClaimsScript=null")
+}
