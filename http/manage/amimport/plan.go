@@ -72,6 +72,7 @@ const (
 	reasonStock = "stock configuration"
 	nextCorrect = "Correct it in PingAM or in the export, and import again."
 	nextDepends = "Resolve that blocker, and import again."
+	nextRealm   = "Resolve that, or import the realm under another name."
 )
 
 // plan holds the units of one realm, or of the global settings.

@@ -2,6 +2,7 @@ package amimport_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"sojourn/http/manage/amimport"
@@ -80,4 +81,18 @@ func TestNoStockChainForUnreadableFile(t *testing.T) {
 func TestMissingClaimsScript(t *testing.T) {
 	newServer(t).run(inShop(`"service":{"oauth-oidc":{"coreOIDCConfig":{"oidcClaimsScript":"21111111-2222-4333-8444-555555555555"}}}`), amimport.Options{},
 		"requests for ID tokens", "sojourn realms set /shop oauth-oidc pluginsConfig.oidcClaimsScript=null")
+}
+
+func TestRealmAboveBodyLimit(t *testing.T) {
+	s := newServer(t)
+	var policies []string
+	for i := range 90 {
+		policies = append(policies, policy(fmt.Sprint("p", i), "iPlanetAMWebAgentService", `,"description":"`+strings.Repeat("d", 100<<10)+`"`))
+	}
+	s.run(inShop(`"policy":{`+strings.Join(policies, ",")+"}"), amimport.Options{}, " 1 blocked.", "8.8 MiB", "limits.adminBody to at least 9MiB", "!another name")
+}
+
+func TestLongListOfBlockers(t *testing.T) {
+	report := newServer(t).run(inShop(`"novelty":{"a":{},"b":{},"c":{},"d":{},"e":{},"f":{},"g":{}}`), amimport.Options{}, "a, b, c, d, e, f, g")
+	expect(t, strings.Join(report.Lines(false), "\n"), "novelty: a, b, c, d, e and 2 more")
 }

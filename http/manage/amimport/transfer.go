@@ -2,6 +2,7 @@ package amimport
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -59,7 +60,7 @@ func (t *transfer) run(ctx context.Context) (login *changelog.LoginTrial, _ erro
 		switch {
 		case lockout != "" && t.avoidLockout(lockout, owners), t.handleRefusals(outcome.Refused, owners):
 		case lockout != "":
-			t.blockAll(selected, lockout)
+			t.blockAll(selected, lockout, nextRealm)
 			return nil, nil //nolint:nilnil // see above
 		case err == nil:
 			t.record(selected, owners, outcome)
@@ -68,8 +69,11 @@ func (t *transfer) run(ctx context.Context) (login *changelog.LoginTrial, _ erro
 		case failure == nil:
 			return nil, err
 		case failure.Status == http.StatusForbidden && t.withdrawAliases(failure.Message):
-		case slices.Contains([]int{http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}, failure.Status):
-			t.blockAll(selected, explainFailure(failure, outcome.Refused))
+		case failure.Status == http.StatusRequestEntityTooLarge:
+			t.blockOversized(selected, documents, failure)
+			return nil, nil //nolint:nilnil // see above
+		case slices.Contains([]int{http.StatusBadRequest, http.StatusConflict, http.StatusUnprocessableEntity}, failure.Status):
+			t.blockAll(selected, explainFailure(failure, outcome.Refused), nextRealm)
 			return nil, nil //nolint:nilnil // see above
 		default:
 			return nil, err
@@ -78,11 +82,8 @@ func (t *transfer) run(ctx context.Context) (login *changelog.LoginTrial, _ erro
 }
 
 func explainFailure(failure *client.Error, refused []changelog.Remark) string {
-	switch {
-	case len(refused) > 0:
+	if len(refused) > 0 {
 		return fmt.Sprintf("%s %s: %s", refused[0].Kind, refused[0].ID, refused[0].Message)
-	case failure.Status == http.StatusRequestEntityTooLarge:
-		return "it exceeds the server's limits.adminBody"
 	}
 	return failure.Message
 }
@@ -144,17 +145,19 @@ func (t *transfer) withdrawAliases(reason string) bool {
 	return true
 }
 
-func (t *transfer) blockAll(selected []*unit, reason string) {
-	t.report(migration.Item{
-		Kind: "realm", Name: string(t.target), Status: migration.Blocked, Reason: "nothing was changed: " + reason,
-		Next: "Resolve that, or import the realm under another name.",
-	})
+// blockAll reports one blocker for the realm, instead of one for each of its objects.
+func (t *transfer) blockAll(selected []*unit, reason, next string) {
+	t.report(migration.Item{Kind: "realm", Name: string(t.target), Status: migration.Blocked, Reason: "nothing was changed: " + reason, Next: next})
 	for _, u := range selected {
-		if u.kind == realm.KindRealm {
-			u.skip("it is blocked")
-		}
-		u.block("its realm is blocked", nextDepends)
+		u.skip("the realm is blocked")
 	}
+}
+
+// blockOversized blocks a realm whose request is too large. The server's message has its limit.
+func (t *transfer) blockOversized(selected []*unit, documents []changelog.Document, failure *client.Error) {
+	body, _ := json.Marshal(changelog.Configuration{Documents: documents, Realms: []string{string(t.target)}}) // it has been sent
+	t.blockAll(selected, fmt.Sprintf("its objects need one request of %.1f MiB. %s", float64(len(body))/(1<<20), failure.Message),
+		fmt.Sprintf("Raise limits.adminBody to at least %dMiB in the configuration file, restart the server, and import again.", len(body)>>20+1))
 }
 
 // record gives the imported units their status and the server's warnings.

@@ -6,11 +6,11 @@ import (
 )
 
 // Lines returns the report as text, with the blockers last. Unless isComplete is set, long lists of names are
-// shortened, except those of blockers. The lines contain the export's text as it is.
+// shortened. The lines contain the export's text as it is.
 func (r Report) Lines(isComplete bool) (lines []string) {
 	add := func(label string, g Group) {
 		names := g.Summary()
-		if isComplete || g.Status == Blocked {
+		if isComplete {
 			names = strings.Join(g.Names, ", ")
 		}
 		line := fmt.Sprintf("  %-9s  %s: %s", label, g.Kind, names)
