@@ -58,12 +58,14 @@ func (o Object) classifyEntry(metadata, data fields) Object {
 	}
 	settingsCount := len(slices.DeleteFunc(slices.Collect(maps.Keys(data)), func(name string) bool { return strings.HasPrefix(name, "_") }))
 	moduleType, moduleName := moduleOfService(o.Type)
+	isChains := strings.EqualFold(o.Type, "iPlanetAMAuthConfiguration")
 	switch subtype := metadata.text("sunServiceID"); {
 	case o.IsGlobal && settingsCount > 0 && settingsID(o.Type) != "":
 		o.ID = o.Type
 		o.Type = TypeGlobalEntry
 		return o
-	case o.IsGlobal && !isInstance, !o.IsGlobal && !isInstance && settingsCount == 0 && moduleType == "":
+	case o.IsGlobal && !isInstance, !o.IsGlobal && !isInstance && settingsCount == 0 && moduleType == "",
+		isChains && strings.EqualFold(id, "Configurations"): // the parent of the chains
 		o.ID = o.Type
 		o.Type = TypeDefaults
 		return o
@@ -76,7 +78,7 @@ func (o Object) classifyEntry(metadata, data fields) Object {
 		}
 		o.Body = data.withType(moduleType)
 		return o
-	case strings.EqualFold(o.Type, "iPlanetAMAuthConfiguration") && strings.Contains(id, "/"):
+	case isChains && strings.Contains(id, "/"):
 		o.Kind = realm.KindAuthChain
 		o.ID = path.Base(id)
 		o.Body, o.Err = convertChain(data)

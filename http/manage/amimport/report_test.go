@@ -96,3 +96,9 @@ func TestLongListOfBlockers(t *testing.T) {
 	report := newServer(t).run(inShop(`"novelty":{"a":{},"b":{},"c":{},"d":{},"e":{},"f":{},"g":{}}`), amimport.Options{}, "a, b, c, d, e, f, g")
 	expect(t, strings.Join(report.Lines(false), "\n"), "novelty: a, b, c, d, e and 2 more")
 }
+
+func TestParentEntryOfChains(t *testing.T) {
+	newServer(t).run(files{"realm/root-shop/iplanetamauthconfiguration/1.0/organizationconfig/default/configurations.json": `{"data":{"_id":"default/Configurations"},
+		"metadata":{"realm":"/shop","entityType":"iPlanetAMAuthConfiguration","sunServiceID":"Configurations","uid":"ou=Configurations,ou=default,ou=OrganizationConfig,ou=1.0"}}`},
+		amimport.Options{}, "unused service defaults: iPlanetAMAuthConfiguration", "!no equivalent")
+}
