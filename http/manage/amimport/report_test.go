@@ -102,3 +102,11 @@ func TestParentEntryOfChains(t *testing.T) {
 		"metadata":{"realm":"/shop","entityType":"iPlanetAMAuthConfiguration","sunServiceID":"Configurations","uid":"ou=Configurations,ou=default,ou=OrganizationConfig,ou=1.0"}}`},
 		amimport.Options{}, "unused service defaults: iPlanetAMAuthConfiguration", "!no equivalent")
 }
+
+func TestDefaultSuccessURL(t *testing.T) {
+	s := newServer(t)
+	for url, want := range map[string]string{"/openam/console": "!console", "/enduser/?realm=/shop": "!enduser", "https://a.example/console": "a.example"} {
+		s.run(inShop(`"authentication":{"postauthprocess":{"loginSuccessUrl":["`+url+`"]}}`), amimport.Options{})
+		expect(t, s.stored(realm.KindSettings, "/shop", "authentication"), want)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -26,6 +27,9 @@ func (p *plan) exportedDefault() string {
 	return ""
 }
 
+// stockSuccessURL matches the default values of loginSuccessUrl, which lead to pages that only PingAM has.
+var stockSuccessURL = regexp.MustCompile(`^\["((/am|/openam)?/console|/enduser/\?realm=[^"]*)"\]$`)
+
 // upgradeSettings moves the values of PingAM 6.5 and 7.0 to where later releases have them.
 func upgradeSettings(body object) {
 	for name, oldGroup := range map[string]string{"oidcClaimsScript": "coreOIDCConfig", "accessTokenModificationScript": "coreOAuth2Config"} {
@@ -39,8 +43,8 @@ func upgradeSettings(body object) {
 		body["pluginsConfig"] = plugins
 		delete(group, name)
 	}
-	if group, _ := body["postauthprocess"].(object); slices.Equal(encode(group["loginSuccessUrl"]), []byte(`["/console"]`)) {
-		delete(group, "loginSuccessUrl") // the default, which was relative to the context path
+	if group, _ := body["postauthprocess"].(object); stockSuccessURL.Match(encode(group["loginSuccessUrl"])) {
+		delete(group, "loginSuccessUrl")
 	}
 }
 
