@@ -71,6 +71,9 @@ func (p *plan) reportLogin(login changelog.LoginTrial, reason string) {
 	choose := "sojourn realms set " + shellword.Quote(string(p.target)) + " authentication core.orgConfig=NAME"
 	source := cmp.Or(p.byKey[key{kind: realm.KindTree, id: login.Journey}], p.byKey[key{kind: realm.KindAuthChain, id: login.Journey}])
 	settings := p.byKey[authenticationKey()]
+	isLogin := func(u *unit) bool {
+		return (u.kind == realm.KindTree || u.kind == realm.KindAuthChain) && u.Status != migration.Blocked && u.Status != migration.Unused
+	}
 	switch {
 	case settings != nil && settings.Status == migration.Blocked:
 		item.Next = "Resolve the blocker of the authentication settings, and import again."
@@ -78,6 +81,8 @@ func (p *plan) reportLogin(login changelog.LoginTrial, reason string) {
 		item.Next = fmt.Sprintf("Resolve the blocker of the %s %q, and import again.", source.Kind, source.Name)
 	case source != nil || p.isStored(key{kind: realm.KindTree, id: login.Journey}):
 		item.Next = "Try it in the console's journey editor. When it works, make it the default with: " + choose
+	case login.Journey == realm.DefaultSettings().DefaultTree && !slices.ContainsFunc(p.units, isLogin):
+		item.Next = "The export lacks it. Export the realm's authentication settings, journeys and chains too, or add the built-in one with: " + p.command("journeys", "add", "login")
 	case settings == nil:
 		item.Next = "The export lacks the realm's authentication settings. Export them too, or choose a journey with: " + choose
 	case login.Journey == stockChain:

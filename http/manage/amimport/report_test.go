@@ -110,3 +110,7 @@ func TestDefaultSuccessURL(t *testing.T) {
 		expect(t, s.stored(realm.KindSettings, "/shop", "authentication"), want)
 	}
 }
+
+func TestRealmWithoutJourneys(t *testing.T) {
+	newServer(t).run(inShop(defaultLogin("Login")), amimport.Options{}, "sojourn journeys add login --realm /shop", "!orgConfig=NAME")
+}
