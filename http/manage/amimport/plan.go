@@ -165,6 +165,7 @@ func (p *plan) refuse(u *unit, reason string) {
 		u.block(reason, nextCorrect)
 		return
 	}
+	reason, _, _ = strings.Cut(reason, ": write the value") // that advice is for "realms apply"
 	u.block(reason, "Supply a value for each of its placeholders ("+strings.Join(u.missing, ", ")+"), and import again.")
 }
 

@@ -114,3 +114,7 @@ func TestDefaultSuccessURL(t *testing.T) {
 func TestRealmWithoutJourneys(t *testing.T) {
 	newServer(t).run(inShop(defaultLogin("Login")), amimport.Options{}, "sojourn journeys add login --realm /shop", "!orgConfig=NAME")
 }
+
+func TestPlaceholderInSettings(t *testing.T) {
+	newServer(t).run(inShop(`"service":{"validation":{"validGotoDestinations":["https://&{fqdn}/*"]}}`), amimport.Options{}, "placeholders (fqdn)", "!fromEnv")
+}
