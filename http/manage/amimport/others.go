@@ -46,6 +46,7 @@ var allAdvice = []advice{ //nolint:gochecknoglobals // read-only
 		"all realms share one SMTP server", "Configure it in the console, or under mail in the configuration file."),
 	newAdvice(`^(baseurl\w*|amRealmBaseURL):`, migration.Manual, "base URL", "all realms share one public URL", "Set http.publicURL in the configuration file."),
 	newAdvice(`^[^:]*cors[^:]*:|/?cors/`, migration.Manual, "CORS service", "Sojourn has CORS settings of its own", "Set http.origins in the configuration file."),
+	newAdvice(`^audit(Logging|Service)?:`, migration.Manual, "audit logging", "all realms share one audit log", "Set it up under audit in the configuration file."),
 	newAdvice(`cookie-domains/`, migration.Manual, "cookie", keepsCookie, "Set cookie.domains in the configuration file."),
 	newAdvice(`^pushNotification\w*:`, migration.Manual, "push service", "Sojourn sends push messages through a gateway", "Set one up if a journey has push nodes."),
 	newAdvice(`^selfServiceTrees:`, migration.Manual, "service", "the login page has its own links to self-service journeys", "Set them in the realm's settings."),

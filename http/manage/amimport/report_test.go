@@ -118,3 +118,7 @@ func TestRealmWithoutJourneys(t *testing.T) {
 func TestPlaceholderInSettings(t *testing.T) {
 	newServer(t).run(inShop(`"service":{"validation":{"validGotoDestinations":["https://&{fqdn}/*"]}}`), amimport.Options{}, "placeholders (fqdn)", "!fromEnv")
 }
+
+func TestAuditService(t *testing.T) {
+	newServer(t).run(files{"AuditLogging.json": `{"metadata":{"realm":"/shop","entityType":"AuditLogging"},"data":{"auditEnabled":true}}`}, amimport.Options{}, "manual audit logging", "!Keep PingAM")
+}
