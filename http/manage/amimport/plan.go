@@ -288,6 +288,8 @@ func (p *plan) items() (items []migration.Item) {
 		switch {
 		case u.isPart && !isNeeded[u] && (u.Status == "" || u.Status == migration.Blocked):
 			u.skip("nothing imported uses it")
+		case u.kind == realm.KindPolicySet && u.body == nil && u.Status == migration.Unchanged:
+			continue // the export has only its policies
 		case u.Status == "":
 			u.skip("only blocked objects use it")
 		}

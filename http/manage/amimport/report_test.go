@@ -122,3 +122,7 @@ func TestPlaceholderInSettings(t *testing.T) {
 func TestAuditService(t *testing.T) {
 	newServer(t).run(files{"AuditLogging.json": `{"metadata":{"realm":"/shop","entityType":"AuditLogging"},"data":{"auditEnabled":true}}`}, amimport.Options{}, "manual audit logging", "!Keep PingAM")
 }
+
+func TestPolicySetThatTheExportLacks(t *testing.T) {
+	newServer(t).run(inShop(`"policy":{`+policy("allow", "iPlanetAMWebAgentService", "")+"}"), amimport.Options{}, "added policy: allow", "!policy set:")
+}
