@@ -44,6 +44,7 @@ func evaluate(req *Request, fields ...string) Decision {
 
 func TestThreeValuedLogic(t *testing.T) {
 	const staff = `subject "Identity","subjectValues":["id=staff,ou=group,o=shop,ou=services,o=corp"]`
+	const guest = `subject "JwtClaim","claimName":"role","claimValue":"guest"`
 	claimsOnly := func(req *Request) { req.Session = nil }
 	otherRealm := func(req *Request) { req.Session.Realm = "/other" }
 	for _, tt := range []struct {
@@ -55,7 +56,13 @@ func TestThreeValuedLogic(t *testing.T) {
 		{part: staff, change: claimsOnly, want: unknown},
 		{part: staff, change: otherRealm, want: unknown},
 		{part: `subject "Identity","subjectValues":["id=ann,ou=user,dc=am","id=ann,ou=group,o=shop,ou=services,dc=am"]`, want: no},
-		{part: `subject "AuthenticatedUsers"`, change: otherRealm, want: no},
+		{part: `subject "AuthenticatedUsers"`, change: otherRealm, want: unknown},
+		{part: `subject "NONE"`, change: otherRealm, want: unknown},
+		{part: `subject "Identity","subjectValues":["id=ann,ou=user,o=other,ou=services,dc=am"]`, change: otherRealm, want: unknown},
+		{part: guest, want: unknown},
+		{part: guest, change: otherRealm, want: unknown},
+		{part: guest, change: func(req *Request) { req.Claims = map[string][]string{"role": {"guest"}} }, want: yes},
+		{part: guest, change: func(req *Request) { req.Claims = map[string][]string{"sub": {"ann"}} }, want: no},
 		{part: `condition "AuthLevel","authLevel":3`, want: yes},
 		{part: `condition "LEAuthLevel","authLevel":"2"`, want: no},
 		{part: `condition "LEAuthLevel","authLevel":2`, change: claimsOnly, want: unknown},

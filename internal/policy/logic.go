@@ -87,9 +87,13 @@ func anyOf(tests []test) test {
 	}
 }
 
+// not is never true for a session of another realm, which is in none of this realm's groups and would pass them all.
 func not(t test) test {
 	return func(req *Request) result {
 		r := t(req)
+		if req.Session != nil && !req.hasOwnSession() {
+			r.truth = max(r.truth, unknown)
+		}
 		return result{truth: yes - r.truth, changes: r.changes}
 	}
 }

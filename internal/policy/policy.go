@@ -108,7 +108,7 @@ func (p *Policy) Warnings() (warnings []string) {
 		}
 	}
 	if len(p.otherRealms) > 0 {
-		warnings = append(warnings, fmt.Sprintf("its subject %.200q belongs to another realm, and matches no user of this one", p.otherRealms[0]))
+		warnings = append(warnings, fmt.Sprintf("its subject %.200q belongs to another realm, and matches nobody", p.otherRealms[0]))
 	}
 	return warnings
 }

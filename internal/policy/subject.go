@@ -87,8 +87,8 @@ type identityFields struct {
 	SubjectValues []string
 }
 
-// identities is unknown without a session of the policy's realm, unless it names the session's user. Otherwise
-// NOT would admit everybody who presents only claims, or a session of another realm.
+// identities is unknown without a session of the policy's realm. Otherwise NOT would admit everybody who presents
+// only claims.
 func (c compiler) identities(f identityFields) (test, error) {
 	members := make([]Member, len(f.SubjectValues))
 	for i, id := range f.SubjectValues {
@@ -103,14 +103,10 @@ func (c compiler) identities(f identityFields) (test, error) {
 		members[i] = m
 	}
 	return func(req *Request) result {
-		s := req.Session
-		switch {
-		case s != nil && slices.ContainsFunc(members, s.isMember):
-			return result{truth: yes}
-		case req.hasOwnSession():
-			return result{truth: no}
+		if !req.hasOwnSession() {
+			return result{truth: unknown}
 		}
-		return result{truth: unknown}
+		return result{truth: truthOf(slices.ContainsFunc(members, req.Session.isMember))}
 	}, nil
 }
 
@@ -131,6 +127,9 @@ func compileClaim(f claimFields) (test, error) {
 		return nil, errors.New("JwtClaim needs a claimName")
 	}
 	return func(req *Request) result {
+		if len(req.Claims) == 0 {
+			return result{truth: unknown}
+		}
 		return result{truth: truthOf(slices.Contains(req.Claims[f.ClaimName], f.ClaimValue))}
 	}, nil
 }
