@@ -24,6 +24,15 @@ func TestQuoted(t *testing.T) {
 	}
 }
 
+// frodo writes AND in upper case.
+func TestAndOrIgnoreCase(t *testing.T) {
+	for text, want := range map[string]bool{`a pr AND true`: true, `a pr AND b pr`: false, `b pr Or a pr`: true} {
+		if f, err := Parse(text); err != nil || f.Matches(record{"a": {"1"}}) != want {
+			t.Errorf("%s: %v, want %t", text, err, want)
+		}
+	}
+}
+
 func TestSyntaxErrors(t *testing.T) {
 	for filter, want := range map[string]string{
 		``: "at byte 0: expected an attribute name", `()`: "an attribute", `(true`: "parenthesis", `true)`: "at byte 4",

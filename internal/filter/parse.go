@@ -73,7 +73,7 @@ func (p *parser) peekWord() string {
 func (p *parser) parseOr(depth int) (Filter, error) {
 	first, err := p.parseAnd(depth)
 	operands := AnyOf{first}
-	for err == nil && p.peekWord() == "or" {
+	for err == nil && strings.EqualFold(p.peekWord(), "or") {
 		p.pos += len("or")
 		var next Filter
 		next, err = p.parseAnd(depth)
@@ -89,7 +89,7 @@ func (p *parser) parseOr(depth int) (Filter, error) {
 func (p *parser) parseAnd(depth int) (Filter, error) {
 	first, err := p.parseTerm(depth)
 	operands := AllOf{first}
-	for err == nil && p.peekWord() == "and" {
+	for err == nil && strings.EqualFold(p.peekWord(), "and") {
 		p.pos += len("and")
 		var next Filter
 		next, err = p.parseTerm(depth)
