@@ -45,7 +45,7 @@ func ParseSubtree(path string) ([]Pattern, error) {
 	if !strings.HasPrefix(path, "/") || strings.ContainsAny(path, "?#") {
 		return nil, errors.New("must start with a slash, as in /admin/*, and have no host or query")
 	}
-	if reading, _, err := readLoosely(path); err != nil || strings.TrimSpace(path) != path || strings.Contains(reading, "//") {
+	if _, _, err := readLoosely(path); err != nil || strings.TrimSpace(path) != path || strings.Contains(Unescape(path), "//") {
 		return nil, errors.New("must have no empty segment, dot segment or control character, and must not end with a space")
 	}
 	if directory := strings.TrimRight(path, "*"); strings.HasSuffix(directory, "/") {

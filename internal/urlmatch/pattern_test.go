@@ -115,8 +115,8 @@ func TestVisits(t *testing.T) {
 	for want, targets := range map[string]string{
 		"covered":   "/admin /admin/ /ADMIN/x?a /admin? /%61dmin//x /admin%3Fx /%EF%BD%81dmin",
 		"other":     "/ /administrator /x/admin /x?/admin /.well-known/x /100%25 /a%20b /x?a=%2F;..",
-		"ambiguous": `/admin%2Fx /admin\x /admin%5cx /admin;v=1/x /;/admin /admin%3B /%2561dmin /admin. /admin%20/x /admin/%ff`,
-		"invalid":   "admin //x/admin /x/../admin /admin/../x /x/%2e%2E/admin /x/..;/admin /x%2f..%2fadmin /./admin /admin%00 /admin%0a /x#/admin /%u0061dmin /%25252561dmin",
+		"ambiguous": `/admin%2Fx /admin\x /admin%5cx /admin;v=1/x /;/admin /admin%3B /%2561dmin /admin. /admin%20/x /admin/%ff /;a%2Fb/admin/x /;%5Cx/admin /;%252Fb/admin /;a\b/admin /%3Ba%252Fb/admin /\x/admin`,
+		"invalid":   "admin //x/admin /x/../admin /admin/../x /x/%2e%2E/admin /x/..;/admin /x%2f..%2fadmin /x/%3B%252F/..%3B/admin /x/.%3B%252Fa/admin /./admin /admin%00 /admin%0a /x#/admin /%u0061dmin /%25252561dmin",
 	} {
 		for target := range strings.FieldsSeq(targets) {
 			_, strictErr := reachesAdmin(target, false)
@@ -137,33 +137,32 @@ func TestVisits(t *testing.T) {
 	}
 }
 
-// No target is admitted that a server would route to /admin after some of the usual steps, which the bits select.
+// No target is admitted that a server would route to /admin after the usual steps, in the order that the bytes select.
 func FuzzVisit(f *testing.F) {
-	for _, target := range []string{"/x/../admin", "/admin;a/b", `/\admin`, "/%2561dmin", "/Admin./", "/x%2f..%2fadmin", "/x/y"} {
-		f.Add(target, byte(0xff))
+	for _, target := range []string{"/x/../admin", "/admin;a/b", `/\admin`, "/%2561dmin", "/Admin./", "/x%2f..%2fadmin", "/x/y", "/;a%2Fb/admin", "/%3B%252Fb/admin"} {
+		f.Add(target, []byte{0, 0, 1, 2, 3, 4, 3, 5})
+		f.Add(target, []byte{2, 0, 2, 0, 3})
 	}
-	f.Fuzz(func(t *testing.T, target string, bits byte) {
-		if isCovered, err := reachesAdmin(target, false); isCovered || err != nil {
+	eachSegment := func(change func(string) string) func(string) string {
+		return func(path string) string {
+			segments := strings.Split(path, "/")
+			for i := range segments {
+				segments[i] = change(segments[i])
+			}
+			return strings.Join(segments, "/")
+		}
+	}
+	steps := []func(string) string{
+		Unescape, strings.NewReplacer(`\`, "/").Replace, eachSegment(func(s string) string { return strings.Split(s, ";")[0] }),
+		cleanPath, eachSegment(func(s string) string { return strings.TrimRight(s, ". ") }), strings.ToLower,
+	}
+	f.Fuzz(func(t *testing.T, target string, order []byte) {
+		if isCovered, err := reachesAdmin(target, true); isCovered || err != nil {
 			return
 		}
-		eachSegment := func(change func(string) string) func(string) string {
-			return func(path string) string {
-				segments := strings.Split(path, "/")
-				for i := range segments {
-					segments[i] = change(segments[i])
-				}
-				return strings.Join(segments, "/")
-			}
-		}
 		path, _, _ := strings.Cut(target, "?")
-		for i, step := range []func(string) string{
-			Unescape, Unescape, strings.NewReplacer(`\`, "/").Replace,
-			eachSegment(func(s string) string { return strings.Split(s, ";")[0] }),
-			cleanPath, eachSegment(func(s string) string { return strings.TrimRight(s, ". ") }), cleanPath, strings.ToLower,
-		} {
-			if bits&(1<<i) != 0 {
-				path = step(path)
-			}
+		for _, i := range order {
+			path = steps[int(i)%len(steps)](path)
 		}
 		if strings.HasPrefix(path+"/", "/admin/") {
 			t.Errorf("%q is admitted, and can mean %q", target, path)

@@ -29,24 +29,25 @@ func ParseVisit(origin, target string, methods []string, allowsAmbiguous bool) (
 	if !strings.HasPrefix(target, "/") || strings.HasPrefix(target, "//") || strings.Contains(target, "#") {
 		return Visit{}, errors.New("the path does not start with exactly one slash, or has a fragment")
 	}
+	r, err := Parse(origin + target)
+	if err != nil {
+		return Visit{}, err
+	}
 	path, _, _ := strings.Cut(target, "?")
-	reading, ambiguity, err := readLoosely(path)
+	readings, ambiguity, err := readLoosely(path)
 	if err != nil {
 		return Visit{}, err
 	}
 	if ambiguity != "" && !allowsAmbiguous {
 		return Visit{}, fmt.Errorf("%w, because it has %s", ErrAmbiguous, ambiguity)
 	}
-	r, err := Parse(origin + target)
-	if err != nil {
-		return Visit{}, err
-	}
 	v := Visit{Resources: []Resource{r}}
-	if reading != path {
-		other := r
-		other.path = cleanPath(foldCase(decode(reading, "", false)))
-		if other != r {
-			v.Resources = append(v.Resources, other)
+	for _, reading := range readings {
+		for _, stillEncoded := range [...]string{"/?#", ""} {
+			other := r
+			if other.path = cleanPath(foldCase(decode(reading, stillEncoded, false))); !slices.Contains(v.Resources, other) {
+				v.Resources = append(v.Resources, other)
+			}
 		}
 	}
 	for _, method := range methods {
@@ -70,50 +71,96 @@ func (v *Visit) addMethod(method string) {
 	}
 }
 
-// maxDecodings is how many layers of percent-encoding a path may have.
-const maxDecodings = 3
+// The limits of a path: its layers of percent-encoding, and the ways to read it.
+const (
+	maxDecodings = 3
+	maxReadings  = 32
+)
 
-// readLoosely returns a path as the most lenient server reads it: fully decoded, in Unicode's compatibility form, with
-// slashes for backslashes, and without matrix parameters, trailing dots and spaces, and what follows a decoded "?" or "#".
-// ambiguity names what only some servers read in that way. The error is for a path that no browser sends.
-func readLoosely(path string) (reading, ambiguity string, err error) {
+// readLoosely returns every way in which servers can read a path that is not plain. They take the same steps in
+// different orders: servlet containers, for example, remove matrix parameters before they decode. ambiguity names what
+// only some servers read in another way. The error is for a path that no browser sends.
+func readLoosely(path string) (readings []string, ambiguity string, err error) {
 	if isPlain(path) {
-		return path, "", nil
+		return nil, "", nil
 	}
-	reading = Unescape(path)
-	switch {
-	case strings.Count(reading, "/") != strings.Count(path, "/"):
-		ambiguity = "an encoded slash"
-	case strings.Contains(reading, `\`):
-		ambiguity = "a backslash"
-	case strings.Contains(reading, ";"):
-		ambiguity = "a semicolon"
-	case !utf8.ValidString(reading):
-		ambiguity = "invalid UTF-8"
+	if ambiguity, err = findAmbiguity(path); err != nil {
+		return nil, "", err
 	}
-	for layers := 1; Unescape(reading) != reading; layers++ {
-		if layers == maxDecodings {
-			return "", "", errors.New("the path has too many layers of percent-encoding")
+	readings = []string{path}
+	for i := 0; i < len(readings); i++ {
+		for segment := range strings.SplitSeq(readings[i], "/") {
+			if name := strings.TrimRight(segment, " "); name == "." || name == ".." {
+				return nil, "", errors.New("the path has a dot segment")
+			}
 		}
-		reading = Unescape(reading)
-		ambiguity = "double percent-encoding"
+		for _, next := range nextReadings(readings[i]) {
+			if !slices.Contains(readings, next) {
+				readings = append(readings, next)
+			}
+		}
+		if len(readings) > maxReadings {
+			return nil, "", errors.New("the path can be read in too many ways")
+		}
 	}
-	if strings.ContainsFunc(reading, unicode.IsControl) || strings.Contains(strings.ToLower(path), "%u") {
-		return "", "", errors.New("the path has a control character or a %u escape")
+	return readings, ambiguity, nil
+}
+
+// nextReadings returns the result of each step that some server applies to a path.
+func nextReadings(path string) []string {
+	withoutHost := path
+	if rest, hasHost := strings.CutPrefix(path, "//"); hasHost { // as a URL parser reads it
+		_, rest, _ = strings.Cut(strings.TrimLeft(rest, "/"), "/")
+		withoutHost = "/" + rest
 	}
-	segments := strings.Split(strings.ReplaceAll(norm.NFKC.String(reading), `\`, "/"), "/")
+	return []string{
+		Unescape(path), norm.NFKC.String(path), strings.ReplaceAll(path, `\`, "/"), withoutHost,
+		mapSegments(path, func(s string) string { return s[:strings.IndexByte(s+";", ';')] }),
+		trimSegments(path),
+		path[:strings.IndexAny(path+"?", "?#")],
+	}
+}
+
+// trimSegments removes trailing dots and spaces, as Windows does.
+func trimSegments(path string) string {
+	return mapSegments(path, func(s string) string { return strings.TrimRight(s, ". ") })
+}
+
+func mapSegments(path string, change func(string) string) string {
+	segments := strings.Split(path, "/")
 	for i, segment := range segments {
-		segment, _, _ = strings.Cut(segment, ";")
-		segments[i] = strings.TrimRight(segment, ". ")
-		if name := strings.TrimRight(segment, " "); name == "." || name == ".." {
-			return "", "", errors.New("the path has a dot segment")
-		}
-		if segments[i] != segment && ambiguity == "" {
-			ambiguity = "a segment that ends with a dot or a space"
-		}
+		segments[i] = change(segment)
 	}
-	reading = strings.Join(segments, "/")
-	return reading[:strings.IndexAny(reading+"?", "?#")], ambiguity, nil
+	return strings.Join(segments, "/")
+}
+
+// findAmbiguity returns the ambiguity and the errors of readLoosely that need no list of readings.
+func findAmbiguity(path string) (string, error) {
+	once := Unescape(path)
+	decoded := once
+	for layers := 1; Unescape(decoded) != decoded; layers++ {
+		if layers == maxDecodings {
+			return "", errors.New("the path has too many layers of percent-encoding")
+		}
+		decoded = Unescape(decoded)
+	}
+	switch {
+	case strings.ContainsFunc(decoded, unicode.IsControl) || strings.Contains(strings.ToLower(path), "%u"):
+		return "", errors.New("the path has a control character or a %u escape")
+	case decoded != once:
+		return "double percent-encoding", nil
+	case strings.Count(decoded, "/") != strings.Count(path, "/"):
+		return "an encoded slash", nil
+	case strings.Contains(decoded, `\`):
+		return "a backslash", nil
+	case strings.Contains(decoded, ";"):
+		return "a semicolon", nil
+	case !utf8.ValidString(once):
+		return "invalid UTF-8", nil
+	case trimSegments(norm.NFKC.String(once)) != norm.NFKC.String(once):
+		return "a segment that ends with a dot or a space", nil
+	}
+	return "", nil
 }
 
 // isPlain reports whether readLoosely has nothing to do, as for most paths.
