@@ -113,10 +113,10 @@ func reachesAdmin(target string, allowsAmbiguous bool) (bool, error) {
 
 func TestVisits(t *testing.T) {
 	for want, targets := range map[string]string{
-		"covered":   "/admin /admin/ /ADMIN/x?a /admin? /%61dmin//x /admin%3Fx /%EF%BD%81dmin",
-		"other":     "/ /administrator /x/admin /x?/admin /.well-known/x /100%25 /a%20b /x?a=%2F;..",
-		"ambiguous": `/admin%2Fx /admin\x /admin%5cx /admin;v=1/x /;/admin /admin%3B /%2561dmin /admin. /admin%20/x /admin/%ff /;a%2Fb/admin/x /;%5Cx/admin /;%252Fb/admin /;a\b/admin /%3Ba%252Fb/admin /\x/admin`,
-		"invalid":   "admin //x/admin /x/../admin /admin/../x /x/%2e%2E/admin /x/..;/admin /x%2f..%2fadmin /x/%3B%252F/..%3B/admin /x/.%3B%252Fa/admin /./admin /admin%00 /admin%0a /x#/admin /%u0061dmin /%25252561dmin",
+		"covered":   "/admin /admin/ /ADMIN/x?a /admin? /%61dmin//x /admin%3Fx /%EF%BD%81dmin /%2561dmin /admin%252e /admin%E2%80%A6 /admin%2500x /ad%2509min",
+		"other":     "/ /administrator /x/admin /x?/admin /.well-known/x /100%25 /a%20b /x?a=%2F;.. /20%25deal.pdf /wait%E2%80%A6 /100%2510",
+		"ambiguous": `/admin%2Fx /admin\x /admin%5cx /admin;v=1/x /;/admin /admin%3B /admin%252Fx /admin. /admin%20/x /admin/%ff /;a%2Fb/admin/x /;%5Cx/admin /;%252Fb/admin /;a\b/admin /%3Ba%252Fb/admin /\x/admin`,
+		"invalid":   "admin //x/admin /x/../admin /admin/../x /x/%2e%2E/admin /x/..;/admin /x%2f..%2fadmin /x/%3B%252F/..%3B/admin /x/.%3B%252Fa/admin /./admin /admin%00 /x/%252e%252e/admin /x/%E2%80%A5/admin /admin%0a /x#/admin /%u0061dmin /%25252561dmin",
 	} {
 		for target := range strings.FieldsSeq(targets) {
 			_, strictErr := reachesAdmin(target, false)
@@ -133,6 +133,14 @@ func TestVisits(t *testing.T) {
 			if got != want || want == "other" && strictErr != nil {
 				t.Errorf("%s is %s, want %s: %v", target, got, want, strictErr)
 			}
+		}
+	}
+}
+
+func TestMethodOverrides(t *testing.T) {
+	for query, want := range map[string]bool{"_method": true, ".method": true, "_method[]": true, "_method%5Ba%5D": true, "_method%00x": true, "_methods": false} {
+		if v, err := ParseVisit("https://a.example", "/x?"+query+"=delete", nil, false); err != nil || slices.Contains(v.Methods, "DELETE") != want {
+			t.Errorf("%s gives %v, %v", query, v.Methods, err)
 		}
 	}
 }

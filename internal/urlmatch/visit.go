@@ -53,11 +53,12 @@ func ParseVisit(origin, target string, methods []string, allowsAmbiguous bool) (
 	for _, method := range methods {
 		v.addMethod(method)
 	}
-	if !strings.Contains(r.query, "method=") {
+	if !strings.Contains(r.query, "method") {
 		return v, nil
 	}
 	for parameter := range strings.FieldsFuncSeq(r.query, func(c rune) bool { return c == '?' || c == '&' || c == ';' }) {
 		name, value, _ := strings.Cut(parameter, "=")
+		name = name[:strings.IndexAny(name+"[", "[\x00")] // an array, or the end of a string in C
 		if name = strings.TrimLeft(name, " "); name == "_method" || name == ".method" { // PHP reads a dot as an underscore
 			v.addMethod(value)
 		}
@@ -117,7 +118,8 @@ func nextReadings(path string) []string {
 		Unescape(path), norm.NFKC.String(path), strings.ReplaceAll(path, `\`, "/"), withoutHost,
 		mapSegments(path, func(s string) string { return s[:strings.IndexByte(s+";", ';')] }),
 		trimSegments(path),
-		path[:strings.IndexAny(path+"?", "?#")],
+		path[:strings.IndexAny(path+"?", "?#\x00")],
+		strings.Join(strings.FieldsFunc(path, unicode.IsControl), ""),
 	}
 }
 
@@ -145,10 +147,8 @@ func findAmbiguity(path string) (string, error) {
 		decoded = Unescape(decoded)
 	}
 	switch {
-	case strings.ContainsFunc(decoded, unicode.IsControl) || strings.Contains(strings.ToLower(path), "%u"):
+	case strings.ContainsFunc(once, unicode.IsControl) || strings.Contains(strings.ToLower(path), "%u"):
 		return "", errors.New("the path has a control character or a %u escape")
-	case decoded != once:
-		return "double percent-encoding", nil
 	case strings.Count(decoded, "/") != strings.Count(path, "/"):
 		return "an encoded slash", nil
 	case strings.Contains(decoded, `\`):
@@ -157,7 +157,7 @@ func findAmbiguity(path string) (string, error) {
 		return "a semicolon", nil
 	case !utf8.ValidString(once):
 		return "invalid UTF-8", nil
-	case trimSegments(norm.NFKC.String(once)) != norm.NFKC.String(once):
+	case trimSegments(once) != once:
 		return "a segment that ends with a dot or a space", nil
 	}
 	return "", nil
