@@ -136,6 +136,27 @@ func TestInvalidResourcesCloseTheWholeSet(t *testing.T) {
 	}
 }
 
+func TestRestrictionsCoverATrailingSlash(t *testing.T) {
+	var policies []*Policy
+	for _, fields := range []string{
+		`"resources":["https://a.example/docs/*","https://a.example/docs/*?*"]`,
+		`"resources":["https://a.example/docs/export","https://a.example/docs/export?*"],"actionValues":{"GET":false}`,
+		`"resources":["https://a.example/docs/pay"],"condition":{"type":"AuthLevel","authLevel":5}`,
+		`"resources":["https://a.example/docs/invalid"],"condition":{"type":"Script"}`,
+	} {
+		p, _ := decode(fields)
+		policies = append(policies, p)
+	}
+	for target, want := range map[string]bool{
+		"/docs/": true, "/docs/export/x": true, "/docs/export/": false, "/docs/export//?a": false, "/docs/pay/": false, "/docs/invalid/": false,
+	} {
+		visit, err := urlmatch.ParseVisit("https://a.example", target, []string{"GET"}, false)
+		if v := NewSet(policies).Admit(newRequest(), visit); err != nil || v.IsAllowed != want {
+			t.Errorf("%s: %s, %v", target, v.Explain(), err)
+		}
+	}
+}
+
 func TestWarnings(t *testing.T) {
 	for fields, want := range map[string]string{
 		`"active":true`:                                  "",

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"sojourn/internal/urlmatch"
@@ -16,17 +17,22 @@ type Verdict struct {
 }
 
 // Admit decides an HTTP request, whose method is the action. It returns the first refusal among the ways to read the
-// request, or else the decision about the literal one. A deny of GET also covers HEAD, which runs the same code.
+// request, or else the decision about the literal one. Many servers ignore a trailing slash, so the path without it
+// must not be restricted either. It need not be allowed, because /docs/* does not match /docs.
 func (s *Set) Admit(req *Request, visit urlmatch.Visit) (first Verdict) {
 	for _, resource := range visit.Resources {
 		d := s.Evaluate(req, resource)
+		var withoutSlash Decision
+		if trimmed := resource.WithoutTrailingSlash(); trimmed != resource {
+			withoutSlash = s.Evaluate(req, trimmed)
+		}
 		for _, method := range visit.Methods {
-			if allowsGet, isDecided := d.Actions["GET"]; method == "HEAD" && isDecided && !allowsGet {
-				method = "GET"
-			}
-			v := Verdict{Decision: d, Method: method, IsAllowed: d.Actions[method]}
+			v := d.verdict(method)
 			if !v.IsAllowed {
 				return v
+			}
+			if other := withoutSlash.verdict(method); other.isRestricted() {
+				return other
 			}
 			if !first.IsAllowed {
 				first = v
@@ -34,6 +40,20 @@ func (s *Set) Admit(req *Request, visit urlmatch.Visit) (first Verdict) {
 		}
 	}
 	return first
+}
+
+// verdict applies a decision to a method. A deny of GET also covers HEAD, which runs the same code.
+func (d Decision) verdict(method string) Verdict {
+	if allowsGet, isDecided := d.Actions["GET"]; method == "HEAD" && isDecided && !allowsGet {
+		method = "GET"
+	}
+	return Verdict{Decision: d, Method: method, IsAllowed: d.Actions[method]}
+}
+
+// isRestricted reports whether a policy refuses the method, which is more than that none allows it.
+func (v Verdict) isRestricted() bool {
+	allows, isDecided := v.Actions[v.Method]
+	return isDecided && !allows || len(v.Advices) > 0 || slices.ContainsFunc(v.Effects, func(e Effect) bool { return e.Policy.isBroken })
 }
 
 // maxExplained limits the policies that an explanation names.

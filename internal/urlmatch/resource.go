@@ -34,6 +34,12 @@ func Parse(text string) (Resource, error) {
 	return r, nil
 }
 
+// WithoutTrailingSlash returns r without the slash that ends its path, unless that is the whole path.
+func (r Resource) WithoutTrailingSlash() Resource {
+	r.path = cmp.Or(strings.TrimSuffix(r.path, "/"), r.path)
+	return r
+}
+
 // split cuts a resource or pattern into its parts, of which only the scheme and host are normalized.
 func split(text string) (r Resource) {
 	scheme, rest, isURL := strings.Cut(text, "://")
