@@ -75,6 +75,9 @@ func (c *Catalog) readPolicySets(ctx context.Context, r realm.Name, old *policyS
 // ChooseAdvice returns the first of the advices that a login in the realm can satisfy, or the zero value.
 func (c *Catalog) ChooseAdvice(ctx context.Context, r realm.Name, advices []policy.Advice) (policy.Advice, error) {
 	for _, advice := range advices {
+		if advice.IsFutile {
+			continue
+		}
 		login := journey.StartRequest{Realm: r}
 		switch advice.Name {
 		case policy.SessionAdvice:

@@ -163,9 +163,9 @@ func (c compiler) sessionAge(f sessionFields) (test, error) {
 		return nil, errors.New("maxSessionTime must be a number of minutes")
 	}
 	c.hasAdvice = true
-	advices := []Advice{{Name: SessionAdvice, Value: "deny"}}
+	advices := []Advice{{Name: SessionAdvice, Value: "deny", IsFutile: minutes == 0}}
 	if f.TerminateSession {
-		advices = append(advices, Advice{Name: SessionAdvice, Value: terminateSession})
+		advices = append(advices, Advice{Name: SessionAdvice, Value: terminateSession, IsFutile: minutes == 0})
 	}
 	return func(req *Request) result {
 		if !req.hasOwnSession() {

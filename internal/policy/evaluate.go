@@ -47,7 +47,11 @@ type Details interface {
 func (req *Request) hasOwnSession() bool { return req.Session != nil && req.Session.Realm == req.Realm }
 
 // Advice tells the caller which login would satisfy a condition.
-type Advice struct{ Name, Value string }
+type Advice struct {
+	Name, Value string
+	// IsFutile is true if no login would. The advice still cancels all actions, but nobody is told to follow it.
+	IsFutile bool
+}
 
 // The names of advices.
 const (
@@ -70,6 +74,9 @@ func (a Advice) Describe() string {
 		return "a login in the realm " + a.Value
 	case TransactionAdvice:
 		return "a transaction"
+	}
+	if a.IsFutile {
+		return "a more recent login than is possible"
 	}
 	return "a recent login"
 }
@@ -99,7 +106,7 @@ type Effect struct {
 
 // EndsSession reports whether a policy demands that the caller ends the session.
 func (d Decision) EndsSession() bool {
-	return slices.Contains(d.Advices, Advice{Name: SessionAdvice, Value: terminateSession})
+	return slices.ContainsFunc(d.Advices, func(a Advice) bool { return a.Name == SessionAdvice && a.Value == terminateSession })
 }
 
 // ErrNoSet means that a realm has no policy set of the given name.

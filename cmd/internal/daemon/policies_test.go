@@ -129,7 +129,8 @@ func TestForwardAuthWithAPolicySet(t *testing.T) {
 	s.requireOK(s.asOperator(http.MethodPut, alphaPath+"/realm-config/forwardAuthApps/other", `{"url":"https://other.example.com","policySet":"iPlanetAMWebAgentService"}`))
 	s.wantForward(s.forward(token, "&application=other", "GET /x"), http.StatusForbidden, "") // the Host header names the wiki
 
-	s.wantForward(s.forward(token, stockSetQuery, "GET /fresh"), http.StatusUnauthorized, "ForceAuth=true")
+	s.expect(s.evaluate(s.tokenOf("", "kim", firstPassword), "/fresh", ""), http.StatusOK, `"actions":{}`, `"advices":{}`)
+	s.wantForward(s.forward(token, stockSetQuery, "GET /fresh"), http.StatusForbidden, "") // no login is recent enough
 	if s.valid(token) {
 		t.Error("terminateSession has left the session valid")
 	}
@@ -152,6 +153,7 @@ func TestPolicyDecisionsWriteNothing(t *testing.T) {
 
 func TestStoredPolicies(t *testing.T) {
 	s, token := newPolicyServer(t)
+	s.expect(s.asOperator(http.MethodGet, alphaPath+"/resourcetypes?_queryFilter="+url.QueryEscape(`name eq "URL" AND name eq "^(?!Delegation Service$).*"`), ""), http.StatusOK, `"resultCount":1`)
 	first := s.putPolicy("others", "/", notInStaff)
 	if again := s.putPolicy("others", "/", notInStaff+`,"lastModifiedBy":"someone"`); again.field(t, "lastModifiedDate") != first.field(t, "lastModifiedDate") || again.field(t, "lastModifiedBy") != "operator" {
 		t.Errorf("the same policy changes from %s to %s", first.text, again.text)
