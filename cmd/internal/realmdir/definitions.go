@@ -18,6 +18,8 @@ import (
 type Directory struct {
 	// Errors lists the mistakes in the files. What they concern is missing from the result of Desired.
 	Errors []FileError
+	// skipped lists the stock objects of PingAM that are missing too, but are nobody's mistake.
+	skipped []FileError
 
 	name        string
 	kinds       config.Table
@@ -137,7 +139,9 @@ func (d *Directory) reject(refusals []changelog.Remark) (isDifferent bool) {
 		refused := config.DocumentOf(changelog.Document{Address: refusal.Address})
 		address := config.AddressOf(refused)
 		isDifferent = isDifferent || !d.kept[address]
-		if !d.kept[address] {
+		if !d.kept[address] && d.isUnusableStock(address) {
+			d.skipped = append(d.skipped, d.Locate(refusal))
+		} else if !d.kept[address] {
 			d.Errors = append(d.Errors, d.Locate(refusal))
 		} else if refused.Kind == realm.KindRealm && d.scopes[scopeOf(refused)] != nil { // it is refused even without its aliases
 			isDifferent = true
@@ -155,6 +159,20 @@ func (d *Directory) reject(refusals []changelog.Remark) (isDifferent bool) {
 	}
 	d.definitions = slices.DeleteFunc(d.definitions, func(def definition) bool { return d.scopes[scopeOf(def.Document)] == nil })
 	return isDifferent || len(invalid) > 0
+}
+
+// isUnusableStock reports whether a refused document is a module or chain that every export of PingAM has. Skipping it
+// opens no login, because a chain that needs a missing module is refused as a whole.
+func (d *Directory) isUnusableStock(address config.Address) bool {
+	i := slices.IndexFunc(d.definitions, func(def definition) bool { return config.AddressOf(def.Document) == address })
+	if i < 0 || isYAML(d.definitions[i].file) {
+		return false
+	}
+	if address.Kind == realm.KindAuthChain {
+		return address.ID == "amsterService"
+	}
+	typ, _ := config.DecodeObject(d.definitions[i].Body)["_type"].(config.Object)
+	return address.Kind == realm.KindAuthModule && typ["_id"] == address.ID && slices.Contains([]string{"amster", "federation", "oath", "sae"}, address.ID)
 }
 
 // drop removes an invalid definition, together with the rest of its journey or realm.yaml.

@@ -99,3 +99,19 @@ func TestOnlyApplyIsRefusedIfItCannotBeAtomic(t *testing.T) {
 		t.Errorf("the loader has not stored the groups: %v", errs)
 	}
 }
+
+// Release 0.4.0 ignored these files, and every export of PingAM has them.
+func TestUnusableStockObjectsAreNoError(t *testing.T) {
+	const chain = `{"authenticationChains":{"%s":{"authChainConfiguration":[{"module":"Amster","criteria":"REQUIRED"}]}}}`
+	files := map[string]string{
+		"root/modules.json": `{"authenticationModules":{"amster":{"_type":{"_id":"amster"}},"oath":{"_type":{"_id":"oath"}}}}`,
+		"root/stock.json":   fmt.Sprintf(chain, "amsterService"),
+	}
+	if errs := newInstallation(t).load(writeFiles(t, files)); len(errs) > 0 {
+		t.Errorf("got %v", errs)
+	}
+	files["root/own.json"] = fmt.Sprintf(chain, "own")
+	if errs := newInstallation(t).load(writeFiles(t, files)); len(errs) != 1 {
+		t.Errorf("a chain that needs a skipped module gives %v", errs)
+	}
+}

@@ -120,6 +120,11 @@ func (s *Syncer) poll(ctx context.Context, isLeader, immediate bool) error {
 			l.log.Error("invalid file in realmsDir: its previous configuration stays in effect", "file", s.relative(e.File), "line", e.Line, "err", e.Err)
 		}
 	}
+	for _, e := range dir.skipped {
+		if isNew {
+			l.log.Warn("skipped a stock object of PingAM in realmsDir, which Sojourn cannot use", "file", s.relative(e.File), "err", e.Err)
+		}
+	}
 	s.references = dir.references
 	s.lastSeenHash = hashFiles(files, s.references)
 	s.loadedHash = s.lastSeenHash
