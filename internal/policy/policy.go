@@ -92,9 +92,21 @@ func (p *Policy) decode(d realm.Document, loadLocation LoadLocation) (err error)
 	return nil
 }
 
+func (p *Policy) restricts() bool {
+	return p.hasAdvice || slices.Contains(slices.Collect(maps.Values(p.Actions)), false)
+}
+
+// Favors reports whether users gain anything by being listed in the subject. Under NOT, they are spared its restrictions.
+func (p *Policy) Favors(isNegated bool) bool {
+	if isNegated {
+		return p.restricts()
+	}
+	return len(p.Attributes) > 0 || slices.Contains(slices.Collect(maps.Values(p.Actions)), true)
+}
+
 // Warnings describes where a valid policy probably covers less than its author expects.
 func (p *Policy) Warnings() (warnings []string) {
-	restricts := p.hasAdvice || slices.Contains(slices.Collect(maps.Values(p.Actions)), false)
+	restricts := p.restricts()
 	hasPlainForm := slices.ContainsFunc(p.patterns, func(pattern urlmatch.Pattern) bool { return !pattern.NeedsQuery() })
 	if !hasPlainForm {
 		warnings = append(warnings, fmt.Sprintf(`%.200q matches only URLs with a query: add the same pattern without "?*"`, p.Resources[0]))

@@ -82,6 +82,14 @@ func ParseMember(id string) (m Member, ok bool) {
 	return m, ok
 }
 
+// Is reports whether both are the same user, or the same group.
+func (m Member) Is(other Member) bool {
+	if m.IsGroup != other.IsGroup || m.Realm.Key() != other.Realm.Key() {
+		return false
+	}
+	return m.IsGroup && strings.EqualFold(m.Name, other.Name) || !m.IsGroup && identity.SameName(m.Name, other.Name)
+}
+
 type identityFields struct {
 	typed
 	SubjectValues []string

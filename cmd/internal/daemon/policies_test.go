@@ -165,6 +165,42 @@ func TestStoredPolicies(t *testing.T) {
 	s.expect(s.asOperator(http.MethodGet, alphaPath+"/policies/others", ""), http.StatusOK, `["id=a\\+b,ou=group,o=alpha,ou=services,dc=am"]`)
 }
 
+func TestPoliciesFollowTheirUsersAndGroups(t *testing.T) {
+	s, _ := newPolicyServer(t)
+	const lee = `{"type":"Identity","subjectValues":["id=lee,ou=user,o=alpha,ou=services,dc=am"]}`
+	s.addUser("lee", firstPassword)
+	s.requireOK(s.asOperator(http.MethodPut, alphaPath+"/groups/staff", `{"uniquemember":["kim"]}`))
+	s.putPolicy("open", "/open", `"description":"for all"`)
+	s.putPolicy("user", "/user", `"subject":`+lee)
+	s.putPolicy("denied", "/open/denied", `"actionValues":{"GET":false},"subject":`+lee)
+	s.putPolicy("exempt", "/open/exempt", `"actionValues":{"GET":false},"subject":{"type":"NOT","subject":`+lee+`}`)
+	s.putPolicy("group", "/group", inStaff)
+	s.putPolicy("outsiders", "/outsiders", notInStaff)
+	wantAllowed := func(name, want string) {
+		t.Helper()
+		token := s.tokenOf("", name, firstPassword)
+		allowed := slices.DeleteFunc([]string{"/user", "/open/denied", "/open/exempt", "/group", "/outsiders"}, func(path string) bool {
+			return s.forward(token, stockSetQuery, "GET "+path).status != http.StatusOK
+		})
+		if got := strings.Join(allowed, " "); got != want {
+			t.Errorf("%s may open %q, want %q", name, got, want)
+		}
+	}
+	s.requireOK(s.asOperator(http.MethodPost, alphaPath+"/users/lee?_action=rename", `{"username":"leo"}`))
+	wantAllowed("leo", "/user /open/exempt /outsiders")
+	s.addUser("lee", firstPassword)
+	wantAllowed("lee", "/open/denied /outsiders")
+
+	s.requireOK(s.asOperator(http.MethodDelete, alphaPath+"/users/leo", ""))
+	s.addUser("leo", firstPassword)
+	wantAllowed("leo", "/outsiders")
+
+	wantAllowed("kim", "/open/denied /group")
+	s.requireOK(s.asOperator(http.MethodDelete, alphaPath+"/groups/staff", ""))
+	s.requireOK(s.asOperator(http.MethodPut, alphaPath+"/groups/staff", `{"uniquemember":["kim"]}`))
+	wantAllowed("kim", "/open/denied")
+}
+
 func TestPoliciesDuringADirectoryOutage(t *testing.T) {
 	testenv.SkipUnlessSlow(t, "starts a whole member")
 	t.Parallel()

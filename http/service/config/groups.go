@@ -107,9 +107,9 @@ type GroupRename struct {
 	IsLast   bool
 }
 
-// GroupRenamePlan holds the changes of the configuration for one GroupRename.
-type GroupRenamePlan struct {
-	// Transaction must be committed with the write of the group. It has the documents and their history entries,
+// NamePlan holds the changes of the configuration that follow from the rename or deletion of a group or a user.
+type NamePlan struct {
+	// Transaction must be committed with the write of the group or user. It has the documents and their history entries,
 	// and fails with realm.ErrConflict if the configuration has changed since it was read.
 	Transaction record.Transaction
 	// ChangesRules is true if the last step takes the old name out of a rule.
@@ -120,7 +120,7 @@ type GroupRenamePlan struct {
 
 // PlanGroupRename plans one step of a rename. The first step returns a *service.ConflictError if a list has only the new
 // name, or if a list that this service cannot change has only the old one.
-func (s *Service) PlanGroupRename(ctx context.Context, rename GroupRename) (plan GroupRenamePlan, err error) {
+func (s *Service) PlanGroupRename(ctx context.Context, rename GroupRename) (plan NamePlan, err error) {
 	tx, err := s.plan(ctx, func(tx *Tx) error {
 		for _, kind := range s.Kinds {
 			if kind.Groups == nil {
@@ -141,6 +141,13 @@ func (s *Service) PlanGroupRename(ctx context.Context, rename GroupRename) (plan
 	if err != nil {
 		return plan, err
 	}
+	plan.attach(ctx, tx, rename.Realm)
+	return plan, nil
+}
+
+// attach fills in Transaction and Committed from the writes of tx in the realm r.
+func (plan *NamePlan) attach(ctx context.Context, tx *Tx, r realm.Name) {
+	s := tx.service
 	// Every write is attached, because a leader of release 0.4.0 commits only those together with the group.
 	t := &plan.Transaction
 	t.Attached = s.entriesFor(ctx, tx.writes)
@@ -151,7 +158,7 @@ func (s *Service) PlanGroupRename(ctx context.Context, rename GroupRename) (plan
 		check := ifUnchanged(realm.DocumentWrite{Document: guard})
 		check.CheckOnly = true
 		t.Documents = append(t.Documents, check)
-		if guard.Realm == rename.Realm && len(tx.writes) > 0 {
+		if guard.Realm == r && len(tx.writes) > 0 {
 			t.Attached = append(t.Attached, check.DocumentWrite)
 		}
 	}
@@ -160,11 +167,10 @@ func (s *Service) PlanGroupRename(ctx context.Context, rename GroupRename) (plan
 			s.OnWrite(ctx, w)
 		}
 	}
-	return plan, nil
 }
 
 // update adds the write of d to tx, if the step changes one of its lists.
-func (r GroupRename) update(ctx context.Context, tx *Tx, kind Kind, d realm.Document, plan *GroupRenamePlan) (err error) {
+func (r GroupRename) update(ctx context.Context, tx *Tx, kind Kind, d realm.Document, plan *NamePlan) (err error) {
 	isWritable := !kind.Shared && tx.service.Writable(kind.Name) == nil
 	for _, list := range kind.Groups(d) {
 		if err := r.check(ctx, tx, d, list, isWritable); err != nil {

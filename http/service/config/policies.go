@@ -8,12 +8,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
 
-	"sojourn/internal/amjson"
 	"sojourn/internal/policy"
 	"sojourn/internal/realm"
 )
@@ -211,46 +209,6 @@ func policyReferences(d realm.Document) []Key {
 	var p policy.Policy
 	_ = json.Unmarshal(d.Body, &p) // an invalid value does not affect the others
 	return []Key{policySetNameKey(p.Set), resourceTypeIDKey(p.Type)}
-}
-
-func policyGroups(d realm.Document) []GroupList {
-	if !bytes.Contains(d.Body, []byte("ou=group")) {
-		return nil // saves decoding most of a realm's thousands of policies
-	}
-	return subjectGroups(d.Realm, valueAt(d.Body, "subject"), []string{"subject"})
-}
-
-// subjectGroups returns the groups of the realm r in the subject at path, and in the subjects within it.
-func subjectGroups(r realm.Name, subject json.RawMessage, path []string) (lists []GroupList) {
-	if subject == nil {
-		return nil
-	}
-	var members []json.RawMessage
-	_ = json.Unmarshal(valueAt(subject, "subjects"), &members) // only AND and OR have them
-	for i, member := range members {
-		lists = append(lists, subjectGroups(r, member, slices.Concat(path, []string{"subjects", strconv.Itoa(i)}))...)
-	}
-	lists = append(lists, subjectGroups(r, valueAt(subject, "subject"), slices.Concat(path, []string{"subject"}))...)
-	ids, _ := amjson.Strings(valueAt(subject, "subjectValues")) // only Identity has them
-	list := GroupList{Path: slices.Concat(path, []string{"subjectValues"})}
-	var others []string
-	var realmDN string
-	for _, id := range ids {
-		if m, ok := policy.ParseMember(id); ok && m.IsGroup && m.Realm.Key() == r.Key() {
-			list.Names = append(list.Names, m.Name)
-			realmDN = m.RealmDN
-		} else {
-			others = append(others, id)
-		}
-	}
-	list.Encode = func(names []string) []string {
-		encoded := slices.Clone(others)
-		for _, name := range names {
-			encoded = append(encoded, realm.GroupID(name, realmDN))
-		}
-		return encoded
-	}
-	return append(lists, list)
 }
 
 // policyForm returns the form of a kind whose entries have the given keys, and may have PingAM's other ones.

@@ -11,6 +11,7 @@ import (
 	"sojourn/actors/account"
 	"sojourn/http/service"
 	"sojourn/http/service/config"
+	"sojourn/internal/policy"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 )
@@ -160,8 +161,15 @@ func (s *Service) finish(ctx context.Context, r realm.Name, g Group, actor accou
 	deletion.Delete = true
 	deletion.MustExist = true
 	c := Change{Realm: r, Actor: actor, Groups: []realm.ConditionalWrite{deletion}, Events: []Event{{Group: g.Name, Operation: "DELETE"}}}
-	if newName == "" { // rules keep the name, because an empty list of allowed groups admits everyone
-		_, err := s.commit(ctx, c)
+	if newName == "" { // other rules keep the name, because an empty list of allowed groups admits everyone
+		plan, err := s.Config(actor).PlanNameRelease(ctx, policy.Member{Name: g.Name, IsGroup: true, Realm: r}, "")
+		if err != nil {
+			return err
+		}
+		c.with = plan.Transaction
+		if _, err = s.commit(ctx, c); err == nil {
+			plan.Committed()
+		}
 		return err
 	}
 	plan, err := s.Config(actor).PlanGroupRename(ctx, config.GroupRename{Realm: r, From: g.Name, To: newName, IsLast: true})

@@ -12,6 +12,7 @@ import (
 	"sojourn/cts/token"
 	"sojourn/http/service"
 	"sojourn/http/service/groups"
+	"sojourn/internal/policy"
 	"sojourn/internal/realm"
 	"sojourn/internal/users/identity"
 	"sojourn/internal/users/userstore"
@@ -46,9 +47,32 @@ type Writer struct {
 	OnRecordWrite func(before, after identity.Identity, by account.Actor)
 }
 
-// Commit stores w exactly as given.
+// maxPolicyAttempts limits the retries of a rename or deletion while the realm's configuration keeps changing.
+const maxPolicyAttempts = 20
+
+// Commit stores w exactly as given. If w renames or deletes a user, the policies that name the user change with it,
+// except in a restore, which brings its own policies.
 func (a *Writer) Commit(ctx context.Context, w account.Write) (identity.Identity, error) {
-	var tx record.Transaction
+	if w.User == nil || w.Actor.Bulk || w.Before.Name == "" || identity.SameName(w.Before.Name, w.After.Name) {
+		return a.commitWith(ctx, w, record.Transaction{})
+	}
+	for attempt := 1; ; attempt++ {
+		plan, err := a.Groups.Config(w.Actor).PlanNameRelease(ctx, policy.Member{Name: w.Before.Name, Realm: w.User.Realm}, w.After.Name)
+		if err != nil {
+			return identity.Identity{}, err
+		}
+		stored, err := a.commitWith(ctx, w, plan.Transaction)
+		if err == nil {
+			plan.Committed()
+		}
+		if !errors.Is(err, realm.ErrConflict) || len(plan.Transaction.Documents) == 0 || attempt == maxPolicyAttempts {
+			return stored, err
+		}
+	}
+}
+
+// commitWith adds w to tx, and commits that.
+func (a *Writer) commitWith(ctx context.Context, w account.Write, tx record.Transaction) (identity.Identity, error) {
 	var cutoffs []session.Cutoff
 	for _, part := range w.All() {
 		notifications, err := a.Notify(part.Event)
