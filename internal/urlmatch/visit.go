@@ -58,7 +58,7 @@ func ParseVisit(origin, target string, methods []string, allowsAmbiguous bool) (
 	}
 	for parameter := range strings.FieldsFuncSeq(r.query, func(c rune) bool { return c == '?' || c == '&' || c == ';' }) {
 		name, value, _ := strings.Cut(parameter, "=")
-		name = name[:strings.IndexAny(name+"[", "[\x00")] // an array, or the end of a string in C
+		name = name[:strings.IndexAny(name+"[", "[\x00")]                               // an array, or the end of a string in C
 		if name = strings.TrimLeft(name, " "); name == "_method" || name == ".method" { // PHP reads a dot as an underscore
 			v.addMethod(value)
 		}
