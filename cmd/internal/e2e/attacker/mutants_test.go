@@ -125,7 +125,7 @@ var mutants = []mutant{
 		{"actors/journey/completion.go", "(used.Has(account.Password) && !used.Has(account.RememberMe) || ownCheck)", "(ownCheck || true)"},
 	}},
 	{"a wrong password counts only when its login ends", livenessRule, "could not complete", []edit{
-		{"internal/users/userstore/lockout.go", "if result == identity.Wrong {\n", "if result == identity.Wrong && pc.realm == identity.PseudoRealm {\n"},
+		{"internal/users/userstore/lockout.go", "!pc.guess.Provisional {\n", "pc.realm == identity.PseudoRealm {\n"},
 	}},
 	{"a password reset leaves the lockout", livenessRule, "could not complete (ResetPassword|Login)", []edit{
 		{editorFile, "change.Status = identity.Active", "change.Status = \"\""},
