@@ -49,7 +49,7 @@ func (req *Request) hasOwnSession() bool { return req.Session != nil && req.Sess
 // Advice tells the caller which login would satisfy a condition.
 type Advice struct {
 	Name, Value string
-	// IsFutile is true if no login would. The advice still cancels all actions, but nobody is told to follow it.
+	// IsFutile is true if no login would. The REST API returns it as PingAM does, but forward auth does not follow it.
 	IsFutile bool
 }
 

@@ -129,7 +129,7 @@ func TestForwardAuthWithAPolicySet(t *testing.T) {
 	s.requireOK(s.asOperator(http.MethodPut, alphaPath+"/realm-config/forwardAuthApps/other", `{"url":"https://other.example.com","policySet":"iPlanetAMWebAgentService"}`))
 	s.wantForward(s.forward(token, "&application=other", "GET /x"), http.StatusForbidden, "") // the Host header names the wiki
 
-	s.expect(s.evaluate(s.tokenOf("", "kim", firstPassword), "/fresh", ""), http.StatusOK, `"actions":{}`, `"advices":{}`)
+	s.expect(s.evaluate(s.tokenOf("", "kim", firstPassword), "/fresh", ""), http.StatusOK, `"actions":{}`, `"SessionConditionAdvice":["deny"`)
 	s.wantForward(s.forward(token, stockSetQuery, "GET /fresh"), http.StatusForbidden, "") // no login is recent enough
 	if s.valid(token) {
 		t.Error("terminateSession has left the session valid")

@@ -145,9 +145,6 @@ func (e *evaluation) respond(ctx context.Context, resource string, d policy.Deci
 		response.TTL = d.Expires.UnixMilli()
 	}
 	for _, advice := range d.Advices {
-		if advice.IsFutile {
-			continue
-		}
 		if isTransaction(advice) {
 			if e.subject == nil || e.subject.Principal.Realm != e.request.Realm || response.Advices[advice.Name] != nil {
 				continue
