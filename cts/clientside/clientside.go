@@ -36,6 +36,9 @@ func (p Purpose) String() string {
 // HasTokenPrefix reports whether s starts with the encoded JWT header prefix of tokens for this
 // purpose. It does not verify the token; use Codec.Open for that.
 func (p Purpose) HasTokenPrefix(s string) bool {
+	if !strings.HasPrefix(s, "eyJ") { // the start of every JWT, which saves the encoding for other tokens
+		return false
+	}
 	header := headerPrefix + p.String()
 	return strings.HasPrefix(s, b64.EncodeToString([]byte(header[:len(header)/3*3])))
 }

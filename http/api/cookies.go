@@ -175,7 +175,7 @@ func (r *Request) cookiePairs() iter.Seq[string] {
 // prefix of their value.
 func parseCookiePair(pair string) (name, value string, isPersistent bool) {
 	name, value, _ = strings.Cut(pair, "=")
-	name, value = strings.TrimSpace(name), strings.Trim(value, "\" \t")
+	name, value = strings.TrimSpace(name), strings.TrimFunc(value, func(c rune) bool { return c == '"' || c == ' ' || c == '\t' })
 	return name, value, clientside.PersistentCookie.HasTokenPrefix(value)
 }
 

@@ -52,11 +52,14 @@ func (g *Guard) enforce(v *visitor, sets []namedSet, visit urlmatch.Visit, user 
 	if len(sets) == 0 {
 		return nil, true, nil
 	}
-	req := policy.Request{Realm: v.sess.Principal.Realm, Session: access.DescribeSession(v.sess, user, v.settings), IP: v.ClientIP(), Now: v.Now}
+	req := policy.Request{Realm: v.sess.Principal.Realm, Session: access.DescribeSession(v.sess, user, v.settings), Now: v.Now}
 	for _, set := range sets {
 		if set.Set == nil {
 			g.denyAccess(v, fmt.Sprintf("the policy set %.100q does not exist", set.name))
 			return nil, false, nil
+		}
+		if set.NeedsIP {
+			req.IP = v.ClientIP()
 		}
 		verdict := set.Admit(&req, visit)
 		if !verdict.IsAllowed {

@@ -32,7 +32,7 @@ func (c compiler) condition(raw json.RawMessage) (test, error) {
 	case "SessionProperty":
 		return decodeFields(raw, compileProperties)
 	case "IPv4", "IPv6":
-		return decodeFields(raw, compileAddress)
+		return decodeFields(raw, c.address)
 	case "SimpleTime":
 		return decodeFields(raw, c.schedule)
 	case "OAuth2Scope":
@@ -215,7 +215,7 @@ type addressFields struct {
 	IPRange        []string // PingAM exports this obsolete field, normally empty
 }
 
-func compileAddress(f addressFields) (test, error) {
+func (c compiler) address(f addressFields) (test, error) {
 	var tests []test
 	if f.StartIP != "" || f.EndIP != "" {
 		start, startErr := netip.ParseAddr(cmp.Or(f.StartIP, f.EndIP))
@@ -225,6 +225,7 @@ func compileAddress(f addressFields) (test, error) {
 		if startErr != nil || endErr != nil || start.Is4() != end.Is4() || end.Less(start) {
 			return nil, fmt.Errorf("startIp and endIp must be the first and the last of a range of %s addresses", f.Type)
 		}
+		c.needsIP = true
 		tests = append(tests, func(req *Request) result {
 			ip, err := netip.ParseAddr(req.IP)
 			if err != nil {

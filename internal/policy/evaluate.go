@@ -2,6 +2,7 @@ package policy
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -85,7 +86,7 @@ const terminateSession = "terminateSession"
 
 // Decision is the combined result of the policies for one resource.
 type Decision struct {
-	// Actions is empty if there is an advice. An action that is missing is not allowed.
+	// Actions is empty if there is an advice. An action that is missing is not allowed. It must not be modified.
 	Actions    map[string]bool
 	Attributes map[string][]string
 	Advices    []Advice
@@ -116,6 +117,8 @@ var ErrNoSet = errors.New("no such policy set")
 type Set struct {
 	// NeedsAccount is true if a policy depends on the user's groups or attributes.
 	NeedsAccount bool
+	// NeedsIP is true if a policy depends on Request.IP.
+	NeedsIP bool
 
 	policies []*Policy
 	index    urlmatch.Index
@@ -136,6 +139,7 @@ func NewSet(policies []*Policy) *Set {
 			s.index.Add(pattern, len(s.policies))
 		}
 		s.NeedsAccount = s.NeedsAccount || p.needsAccount
+		s.NeedsIP = s.NeedsIP || p.needsIP
 		s.policies = append(s.policies, p)
 	}
 	return s
@@ -144,7 +148,7 @@ func NewSet(policies []*Policy) *Set {
 // Evaluate combines the policies that match a resource. For each action, a deny overrides an allow. An advice cancels
 // all actions, so that a step-up for one path overrides an allow for the whole site.
 func (s *Set) Evaluate(req *Request, resource urlmatch.Resource) Decision {
-	d := Decision{Actions: map[string]bool{}}
+	var d Decision
 	isBroken := false
 	for _, i := range s.index.Find(make([]int, 0, 8), resource) {
 		p := s.policies[i]
@@ -163,7 +167,7 @@ func (s *Set) Evaluate(req *Request, resource urlmatch.Resource) Decision {
 		d.Advices = nil
 	}
 	if isBroken || len(d.Advices) > 0 {
-		clear(d.Actions)
+		d.Actions = nil
 		d.Approvals = nil
 	}
 	return d
@@ -178,11 +182,7 @@ func (d *Decision) add(req *Request, effect *Effect) {
 	d.Advices = appendNew(d.Advices, r.advices)
 	d.Expires = earliest(d.Expires, r.changes)
 	applies := min(effect.subject, r.truth)
-	for action, allows := range p.Actions {
-		if _, isDecided := d.Actions[action]; allows && applies == yes && !isDecided || !allows && applies != no {
-			d.Actions[action] = allows
-		}
-	}
+	d.Actions = combineActions(d.Actions, p.Actions, applies)
 	if applies != yes {
 		return
 	}
@@ -200,6 +200,29 @@ func (d *Decision) add(req *Request, effect *Effect) {
 		}
 		d.Attributes[a.Name] = appendNew(append([]string{}, d.Attributes[a.Name]...), values)
 	}
+}
+
+// combineActions adds the actions of a policy to those decided so far. It modifies neither, so that the decision of a
+// single policy needs no copy.
+func combineActions(decided, actions map[string]bool, applies truth) map[string]bool {
+	if applies == yes && len(decided) == 0 {
+		return actions
+	}
+	combined := decided
+	isCopy := false
+	for action, allows := range actions {
+		before, isDecided := decided[action]
+		if allows && (applies != yes || isDecided) || !allows && (applies == no || isDecided && !before) {
+			continue
+		}
+		if !isCopy {
+			combined = make(map[string]bool, len(decided)+len(actions))
+			maps.Copy(combined, decided)
+			isCopy = true
+		}
+		combined[action] = allows
+	}
+	return combined
 }
 
 // appendNew appends those values that the list lacks.

@@ -31,6 +31,7 @@ type Policy struct {
 // traits is what Decode learns about a subject and a condition as a whole.
 type traits struct {
 	needsAccount bool
+	needsIP      bool
 	hasAdvice    bool
 	otherRealms  []string // the users and groups of other realms than the policy's
 }

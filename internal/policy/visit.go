@@ -44,8 +44,10 @@ func (s *Set) Admit(req *Request, visit urlmatch.Visit) (first Verdict) {
 
 // verdict applies a decision to a method. A deny of GET also covers HEAD, which runs the same code.
 func (d Decision) verdict(method string) Verdict {
-	if allowsGet, isDecided := d.Actions["GET"]; method == "HEAD" && isDecided && !allowsGet {
-		method = "GET"
+	if method == "HEAD" {
+		if allowsGet, isDecided := d.Actions["GET"]; isDecided && !allowsGet {
+			method = "GET"
+		}
 	}
 	return Verdict{Decision: d, Method: method, IsAllowed: d.Actions[method]}
 }

@@ -109,11 +109,13 @@ func TestForwardAuthWithAPolicySet(t *testing.T) {
 	s.putPolicy("archive", "/archive", `"actionValues":{"GET":false}`)
 	s.putPolicy("pay", "/pay", `"condition":{"type":"AuthenticateToService","authenticateToService":"Strong"}`)
 	s.putPolicy("high", "/high", `"condition":{"type":"AuthLevel","authLevel":99}`)
+	s.putPolicy("abroad", "/office", `"actionValues":{"GET":false},"condition":{"type":"NOT","condition":{"type":"IPv4","startIp":"127.0.0.1"}}`)
 	s.putPolicy("fresh", "/fresh", `"condition":{"type":"Session","maxSessionTime":0,"terminateSession":true}`)
 
 	if a := s.forward(token, stockSetQuery, "GET /x?y"); a.status != http.StatusOK || a.header.Get("Remote-Tier") != "gold" {
 		t.Errorf("got %d %v", a.status, a.header)
 	}
+	s.wantForward(s.forward(token, stockSetQuery, "GET /office"), http.StatusOK, "")
 	s.wantForward(s.forward(token, stockSetQuery, "POST /x"), http.StatusForbidden, "")
 	s.wantForward(s.forward(token, stockSetQuery, "HEAD /archive"), http.StatusForbidden, "")
 	s.wantForward(s.forward(token, stockSetQuery, "GET /high"), http.StatusForbidden, "")

@@ -136,7 +136,8 @@ func isTransaction(a policy.Advice) bool { return a.Name == policy.TransactionAd
 
 // respond converts a decision, and starts the first transaction that it demands, because a login approves only one.
 func (e *evaluation) respond(ctx context.Context, resource string, d policy.Decision) (decision, error) {
-	response := decision{Resource: resource, Actions: d.Actions, Attributes: map[string][]string{}, Advices: map[string][]string{}, TTL: math.MaxInt64}
+	response := decision{Resource: resource, Actions: map[string]bool{}, Attributes: map[string][]string{}, Advices: map[string][]string{}, TTL: math.MaxInt64}
+	maps.Copy(response.Actions, d.Actions)
 	maps.Copy(response.Attributes, d.Attributes)
 	switch {
 	case len(d.Approvals) > 0 || slices.ContainsFunc(d.Advices, isTransaction):
