@@ -116,7 +116,7 @@ func TestVisits(t *testing.T) {
 		"covered":   "/admin /admin/ /ADMIN/x?a /admin? /%61dmin//x /admin%3Fx /%EF%BD%81dmin /%2561dmin /admin%252e /admin%E2%80%A6 /admin%2500x /ad%2509min",
 		"other":     "/ /administrator /x/admin /x?/admin /.well-known/x /100%25 /a%20b /x?a=%2F;.. /20%25deal.pdf /wait%E2%80%A6 /100%2510",
 		"ambiguous": `/admin%2Fx /admin\x /admin%5cx /admin;v=1/x /;/admin /admin%3B /admin%252Fx /admin. /admin%20/x /admin/%ff /;a%2Fb/admin/x /;%5Cx/admin /;%252Fb/admin /;a\b/admin /%3Ba%252Fb/admin /\x/admin`,
-		"invalid":   "admin //x/admin /x/../admin /admin/../x /x/%2e%2E/admin /x/..;/admin /x%2f..%2fadmin /x/%3B%252F/..%3B/admin /x/.%3B%252Fa/admin /./admin /admin%00 /x/%252e%252e/admin /x/%E2%80%A5/admin /admin%0a /x#/admin /%u0061dmin /%25252561dmin",
+		"invalid":   "/%25u0061dmin /admin::$DATA /admin:%24i30/x admin //x/admin /x/../admin /admin/../x /x/%2e%2E/admin /x/..;/admin /x%2f..%2fadmin /x/%3B%252F/..%3B/admin /x/.%3B%252Fa/admin /./admin /admin%00 /x/%252e%252e/admin /x/%E2%80%A5/admin /admin%0a /x#/admin /%u0061dmin /%25252561dmin",
 	} {
 		for target := range strings.FieldsSeq(targets) {
 			_, strictErr := reachesAdmin(target, false)

@@ -3,6 +3,7 @@ package urlmatch
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -136,6 +137,9 @@ func mapSegments(path string, change func(string) string) string {
 	return strings.Join(segments, "/")
 }
 
+// windowsSpelling matches what only IIS reads as another path, such as "/admin::$DATA".
+var windowsSpelling = regexp.MustCompile(`(?i)%u[0-9a-f]{4}|:\$`)
+
 // findAmbiguity returns the ambiguity and the errors of readLoosely that need no list of readings.
 func findAmbiguity(path string) (string, error) {
 	once := Unescape(path)
@@ -149,6 +153,8 @@ func findAmbiguity(path string) (string, error) {
 	switch {
 	case strings.ContainsFunc(once, unicode.IsControl) || strings.Contains(strings.ToLower(path), "%u"):
 		return "", errors.New("the path has a control character or a %u escape")
+	case windowsSpelling.MatchString(decoded):
+		return "", errors.New("the path has an encoded %u escape, or names an NTFS stream")
 	case strings.Count(decoded, "/") != strings.Count(path, "/"):
 		return "an encoded slash", nil
 	case strings.Contains(decoded, `\`):
@@ -166,7 +172,7 @@ func findAmbiguity(path string) (string, error) {
 // isPlain reports whether readLoosely has nothing to do, as for most paths.
 func isPlain(path string) bool {
 	for i, c := range []byte(path) {
-		if c <= ' ' || c > '~' || c == '%' || c == ';' || c == '\\' || c == '.' && (i == len(path)-1 || path[i+1] == '/') {
+		if c <= ' ' || c > '~' || c == '%' || c == ';' || c == '$' || c == '\\' || c == '.' && (i == len(path)-1 || path[i+1] == '/') {
 			return false
 		}
 	}
