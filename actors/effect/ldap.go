@@ -1,6 +1,7 @@
 package effect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -55,17 +56,19 @@ func (e *Runner) checkLDAPPassword(ctx context.Context, inv Invocation, r realm.
 	if !inv.Lockout.Enabled || e.hasDirectory(r) {
 		return directory.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
 	}
-	name := b.User
 	user, err := directory.Lookup(ctx, r, b.User) // the user may have entered another attribute than the name
-	if err == nil {
-		name = user.Name
-		if _, err = e.config.Users.Lookup(ctx, r, name); errors.Is(err, identity.ErrNotFound) { // no account to lock
+	if errors.Is(err, identity.ErrNotFound) || errors.Is(err, identity.ErrAmbiguous) {
+		user, err = e.findByEmail(ctx, r, b.User) // the failure will count for that account
+	} else if err == nil {
+		// Without an account there is only the counter that unknown names share, with which strangers could lock the user out.
+		if _, err = e.config.Users.Lookup(ctx, r, user.Name); errors.Is(err, identity.ErrNotFound) {
 			return directory.Authenticate(ctx, r, b.User, b.Password, identity.Guess{})
 		}
 	}
-	if err != nil && !errors.Is(err, identity.ErrNotFound) && !errors.Is(err, identity.ErrAmbiguous) {
+	if err != nil {
 		return identity.Mismatch, user, err
 	}
+	name := cmp.Or(user.Name, b.User)
 	attempt := inv.authenticatorAttempt(r, name, identity.LDAPAuthenticator, inv.Lockout)
 	attempt.Provisional = true
 	verdict := identity.Mismatch
@@ -78,6 +81,7 @@ func (e *Runner) checkLDAPPassword(ctx context.Context, inv Invocation, r realm.
 	if limited == identity.Locked {
 		verdict = identity.Locked
 	}
+	user.Name = cmp.Or(user.Name, name)
 	return verdict, user, err
 }
 

@@ -17,6 +17,8 @@ type provisionalCheck struct {
 	user      string
 	password  identity.Secret
 	isCorrect bool
+	// isNameless is true if the realm has no account under the entered name, which an LDAP directory may still know.
+	isNameless bool
 }
 
 // markProvisional returns the effect to run in place of the requested one.
@@ -36,10 +38,15 @@ func (e *executor) recordProvisional(effect, result any) {
 	switch check := effect.(type) {
 	case node.Authenticate:
 		if r, _ := result.(node.AuthenticateResult); check.Provisional && !r.Identity.InDirectory {
-			e.provisional = append(e.provisional, provisionalCheck{user: cmp.Or(r.Identity.Name, check.User), password: check.Password, isCorrect: isCorrect(r.Verdict)})
+			e.provisional = append(e.provisional, provisionalCheck{
+				user: cmp.Or(r.Identity.Name, check.User), password: check.Password, isCorrect: isCorrect(r.Verdict), isNameless: r.Identity.Name == "",
+			})
 		}
 	case node.LDAPBind:
 		if r, _ := result.(node.LDAPBindResult); check.NewPassword == "" && r.ErrorMessage == "" {
+			e.provisional = slices.DeleteFunc(e.provisional, func(earlier provisionalCheck) bool { // those have reserved nothing
+				return earlier.isNameless && r.Name != "" && identity.SameName(earlier.user, check.User)
+			})
 			e.provisional = append(e.provisional, provisionalCheck{user: cmp.Or(r.Name, check.User), password: check.Password, isCorrect: isCorrect(r.Verdict)})
 			e.recordWrongPassword(r.Verdict, identity.Identity{})
 		}
@@ -65,8 +72,7 @@ func (e *executor) countProvisional() {
 
 func (e *executor) countChecks(user string, checks []provisionalCheck) {
 	isWrong := func(check provisionalCheck) bool {
-		check.isCorrect = true
-		return !slices.Contains(checks, check)
+		return !slices.ContainsFunc(checks, func(other provisionalCheck) bool { return other.isCorrect && other.password == check.password })
 	}
 	if slices.ContainsFunc(checks, isWrong) {
 		counted := e.updateCounter(user, identity.CountFailure{At: e.env.Now, Policy: e.env.Settings.Lockout})

@@ -86,6 +86,20 @@ func TestPasswordThatAnyModuleAcceptsDoesNotCount(t *testing.T) {
 	}
 }
 
+func TestStoresThatKnowAUserUnderDifferentNames(t *testing.T) {
+	s, _ := newLockoutServer(t, "LDAP SUFFICIENT", "Password REQUIRED reuse")
+	s.addWithEmail("bob", "bob@example.com") // not in the directory
+	s.wantSession(s.enterPassword(lockoutThreshold+1, "bob@example.com", firstPassword), "bob", "Password")
+	s.enterPassword(2, "bob@example.com", "wrong")
+	if bob := s.storedUser("bob"); bob.Failures.Count != 2 || len(bob.Permits) != 0 {
+		t.Errorf("bob has %+v and %+v", bob.Failures, bob.Permits)
+	}
+
+	s.putChain("chain", "Password SUFFICIENT", "LDAP REQUIRED reuseOnly")
+	s.wantSession(s.enterPassword(lockoutThreshold, "Dr ann", secondPassword), "ann", "LDAP")
+	s.expect(s.loginAs("", "Dr ann", "wrong"), http.StatusUnauthorized, "Login failure") // not locked out
+}
+
 func TestLDAPOutageLocksNobodyOut(t *testing.T) {
 	s, directory := newLockoutServer(t, "Password SUFFICIENT", "LDAP REQUIRED reuseOnly")
 	directory.SetDown(true)
