@@ -18,7 +18,6 @@ import (
 	"sojourn/actors/tree"
 	"sojourn/cmd/internal/cli/command"
 	"sojourn/cmd/internal/realmdir"
-	"sojourn/http/changelog"
 	"sojourn/http/client"
 	"sojourn/http/manage/journeys"
 )
@@ -29,9 +28,7 @@ type journeyRow struct {
 	InnerOnly   bool   `json:"innerOnly"`
 	Nodes       int    `json:"nodes"`
 	Description string `json:"description,omitempty"`
-	// Chain and Provided mark the journeys that are not stored: see changelog.JourneySummary.
-	Chain    bool `json:"chain,omitempty"`
-	Provided bool `json:"provided,omitempty"`
+	Chain       bool   `json:"chain,omitempty"`
 }
 
 func newJourneysListCommand(env command.Env, member *command.Member) *cobra.Command {
@@ -51,6 +48,7 @@ func newJourneysListCommand(env command.Env, member *command.Member) *cobra.Comm
 	return cmd
 }
 
+// listJourneys omits the journeys that the server provides, which a script could not delete.
 func listJourneys(ctx context.Context, c *client.Client, realmPath string) (all []journeyRow, err error) {
 	set, err := journeys.FetchTrees(ctx, c, realmPath)
 	if err != nil {
@@ -60,18 +58,20 @@ func listJourneys(ctx context.Context, c *client.Client, realmPath string) (all 
 	if err != nil {
 		return nil, err
 	}
-	summaries := map[string]changelog.JourneySummary{}
+	var chains []string
 	for _, j := range derived {
-		summaries[j.Name] = j
+		if j.Chain {
+			chains = append(chains, j.Name)
+		}
 	}
-	if err := journeys.AddDerived(ctx, c, set, slices.Collect(maps.Keys(summaries))...); err != nil {
+	if err := journeys.AddDerived(ctx, c, set, chains...); err != nil {
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(set.Trees)) {
 		t := set.Trees[name]
 		all = append(all, journeyRow{
 			Name: name, Enabled: t.Enabled, InnerOnly: t.InnerOnly, Nodes: len(t.Nodes), Description: t.Description,
-			Chain: summaries[name].Chain, Provided: summaries[name].Provided,
+			Chain: slices.Contains(chains, name),
 		})
 	}
 	return all, nil
